@@ -55,7 +55,11 @@ SETUP = """\
 from mypyc.build import mypycify
 from setuptools import setup
 
-setup(ext_modules=mypycify({files}, opt_level="2", multi_file=True))
+modules = mypycify({files}, opt_level="2", debug_level="0", multi_file=True)
+# All code is in the first, whose files are compiled one after the other; what is left to the linker uses every core.
+modules[0].extra_compile_args = [*modules[0].extra_compile_args, "-flto"]
+modules[0].extra_link_args = ["-flto=auto", "-O2", "-g0"]
+setup(ext_modules=modules)
 """
 
 
@@ -122,6 +126,8 @@ def _fit(text: str) -> str:
         line = lines[row].encode()
         lines[row] = (line[:begin] + repr(ast.unparse(field.annotation)).encode() + line[end:]).decode()
     for node in sorted(classes, key=lambda node: -node.lineno):
+        if _is_plain_dataclass(node):
+            lines.insert(node.end_lineno or 0, _constructor(node))
         methods = {each.name: each for each in node.body if isinstance(each, ast.FunctionDef)}
         if "__len__" in methods and "__bool__" not in methods and not _has_base(node, "Protocol"):
             lines.insert(methods["__len__"].end_lineno or 0, f"\n{NOT_EMPTY}")
@@ -130,6 +136,19 @@ def _fit(text: str) -> str:
             lines.insert(first, f"{' ' * node.col_offset}@mypyc_attr({wishes})")
     text = re.sub(r", strict=(True|False)\)", ")", "\n".join(lines))  # else a loop makes an object of each zip()
     return text.replace(FUTURE, f"{FUTURE}from mypy_extensions import mypyc_attr\n", 1)
+
+
+def _is_plain_dataclass(node: ast.ClassDef) -> bool:
+    """Whether its constructor does nothing but store what it is given."""
+    is_dataclass = [ast.unparse(decorator) for decorator in node.decorator_list] == ["dataclass(slots=True)"]
+    return is_dataclass and not node.bases and not re.search(r"field\(|init__|ClassVar", ast.unparse(node))
+
+
+def _constructor(node: ast.ClassDef) -> str:
+    """Written out, since the one that `dataclass` makes is not compiled."""
+    fields = [each for each in node.body if isinstance(each, ast.AnnAssign)]
+    stored = "; ".join(f"self.{name} = {name}" for name in [ast.unparse(field.target) for field in fields])
+    return f"    def __init__(self, {', '.join(map(ast.unparse, fields))}) -> None: {stored}"
 
 
 def _wishes(node: ast.ClassDef) -> Iterator[tuple[str, bool]]:

@@ -29,10 +29,10 @@ def test_the_next_search_starts_behind_the_last_node_examined() -> None:
     fits = np.ones(10, dtype=np.bool_)
     fits[1] = False
 
-    first, second = sampling.cut(fits, rows), sampling.cut(fits, rows)
+    first, second = sampling.found(fits, rows), sampling.found(fits, rows)
 
-    assert np.flatnonzero(first).tolist() == [0, 2]  # node 3 was examined too, and dropped
-    assert np.flatnonzero(second).tolist() == [4, 5]
+    assert first.tolist() == [0, 2]  # node 3 was examined too, and dropped
+    assert second.tolist() == [4, 5]
 
 
 def test_a_search_that_finds_too_few_keeps_its_start() -> None:
@@ -40,5 +40,5 @@ def test_a_search_that_finds_too_few_keeps_its_start() -> None:
     fits = np.zeros(10, dtype=np.bool_)
     fits[7] = True
 
-    assert np.flatnonzero(sampling.cut(fits, np.arange(10))).tolist() == [7]
-    assert np.flatnonzero(sampling.cut(np.ones(10, dtype=np.bool_), np.arange(10))).tolist() == [0, 1, 2, 3, 4]
+    assert sampling.found(fits, np.arange(10)).tolist() == [7]
+    assert sampling.found(np.ones(10, dtype=np.bool_), np.arange(10)).tolist() == [0, 1, 2, 3, 4]

@@ -7,6 +7,7 @@ room.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, ClassVar
@@ -148,8 +149,7 @@ class Reclaim:
         hunt = Hunt(ssn, ask, self.name, wanted, ssn.reclaimable, between_queues=True)
         rows = rows_to_try(ssn, ask, are_all=not self._rotates)
         if self._rotates:
-            worth = self._worth_a_try.among(ask, rows)
-            return any(self._on_node(hunt, row, parent) is not None for row in worth.tolist())
+            return any(self._on_node(hunt, row, parent) is not None for row in self._worth_a_try.among(ask, rows))
         limit = under_limit(ssn, ask)
         if limit is not None:
             return self._beyond_limit(hunt, rows, limit, parent)
@@ -211,7 +211,7 @@ class Reclaim:
             cost = (below, pods, place.kind, highest, total, -place.score)
             if best is None or cost < least:
                 # who could go alone was read from an iterator, so those who would go are kept
-                best, least = place._replace(alone=found.victims) if place.alone else place, cost
+                best, least = replace(place, alone=found.victims) if place.alone else place, cost
         if best is None and self._is_first:
             self._offers.in_vain.note(ssn, hunt.ask)
         return best is not None and self._at(hunt, best, parent) is not None

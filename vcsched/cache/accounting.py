@@ -163,8 +163,7 @@ class Accounting:
         task.node = None
 
     def _job_sums(self, job: Job, task: Task, sign: int) -> None:
-        membership = self._members[task.is_held][task.status]
-        self._count(job, task, membership, np.add if sign > 0 else np.subtract)
+        self._count(job, task, self._members[task.is_held][task.status], np.add if sign > 0 else np.subtract)
         if task.gated:
             job.gated_count += sign
 
@@ -259,6 +258,7 @@ class Accounting:
         self._queue_sums(job, queue, -1.0)
         self.set_contribution(job, None)
         del queue.jobs[job.key]
+        queue.departures += 1
         job.queue, job.fit_errors, job.refusal, job.invalid = None, {}, None, None  # reasons were of its old queue
         del self.picture.attached[job.key]
         self.index(job)

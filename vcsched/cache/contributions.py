@@ -32,15 +32,18 @@ def contribution(job: Job, picture: Picture) -> Contribution:
     A job that was passed over reserves nothing.
     """
     table, names, row = picture.job_table, picture.space.names, job.row
+    reserves = job.phase in ("Inqueue", "Running") and job.key not in picture.passed_over
+    if not reserves and not readiness.holding(job.counts):
+        return ()
     allocated = _row(table.cells.alloc, names, row) if readiness.holding(job.counts) else {}
     minimum = job.min_resources
     parts = [(ELASTIC, elastic(allocated, minimum or {}))]
-    if minimum is not None and job.key not in picture.passed_over:
+    if minimum is not None and reserves:
         gated = _row(table.cells.gated, names, row) if job.gated_count else {}
         if job.phase == "Inqueue":
             parts.append((INQUEUE, ungate(reserve(minimum, allocated), gated)))
             parts.append((ADMITTED, ungate(minimum, gated)))
-        elif job.phase == "Running" and readiness.holding(job.counts) >= job.min_available:
+        elif readiness.holding(job.counts) >= job.min_available:
             missing = ungate(reserve(minimum, allocated), gated)
             parts += [(INQUEUE, missing), (RUNNING_RESERVE, missing)]
     column = picture.space.column

@@ -6,8 +6,7 @@ tables when the first one asks, and holds until the room of a node changes.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -19,7 +18,9 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Request
 
-T = TypeVar("T")
+
+REQUESTS = 1_000
+"""Of so many it is kept whether a node is large enough."""
 
 
 class Held(NamedTuple):
@@ -38,20 +39,27 @@ class Holdings:
     def __init__(self, picture: Picture) -> None:
         self._picture = picture
         self._largest: dict[int, Job] = {}  # by column, as last found
-        self._answers: dict[tuple[object, ...], Any] = {}
-        self._at = -1  # where the log of changed room was when they were given
+        self._totals: dict[str, float] = {}
+        self._used: dict[str, float] = {}
+        self._held_by: dict[str, Held] = {}
+        self._offered: dict[Request, bool] = {}
+        self._at = self._nodes_at = -1  # where the logs of changed room and nodes were when these were found
 
     def total(self, name: str) -> float:
         """What all nodes offer."""
-        return self._once(self._sum, "alloc", name)
+        self._refresh()
+        return self._totals.get(name, 0.0)
 
     def free(self, name: str) -> float:
         """What all nodes offer beyond what pods on them ask; less than 0 where they are overfilled."""
-        return self._once(self._sum, "alloc", name) - self._once(self._sum, "used", name)
+        return self.total(name) - self._used.get(name, 0.0)
 
     def held(self, name: str) -> Held:
         """Who has what is not free."""
-        return self._once(self._held, name)
+        self._refresh()
+        if name not in self._held_by:
+            self._held_by[name] = self._held(name)
+        return self._held_by[name]
 
     def largest_node(self, name: str) -> float:
         """The most that one node offers."""
@@ -60,25 +68,29 @@ class Holdings:
 
     def is_offered(self, request: Request) -> bool:
         """Whether a node, were it empty, would have room for such a pod."""
-        return self._once(self._is_offered, request)
+        self._refresh()
+        if request not in self._offered:
+            self._offered[request] = self._is_offered(request)
+        return self._offered[request]
 
     # ------------------------------------------------------------------ read off the tables
 
-    def _once(self, read: Callable[..., T], *about: object) -> T:
-        now = self._picture.room_log.position
-        if now != self._at:
-            self._at = now
-            self._answers.clear()
-        key = (read.__name__, *about)
-        found: T | None = self._answers.get(key)
-        if found is None:
-            found = self._answers[key] = read(*about)
-        return found
+    def _refresh(self) -> None:
+        picture = self._picture
+        if self._at == picture.room_log.position:
+            return
+        self._at = picture.room_log.position
+        self._totals = dict(zip(picture.space.names, picture.total("alloc").tolist(), strict=True))
+        self._used = dict(zip(picture.space.names, picture.total("used").tolist(), strict=True))
+        self._held_by.clear()
+        if self._nodes_at != picture.node_log.position or len(self._offered) > REQUESTS:
+            self._nodes_at = picture.node_log.position
+            self._offered.clear()
 
     def _held(self, name: str) -> Held:
         picture, column = self._picture, self._picture.space.index[name]
-        amounts = picture.job_table.alloc[column, : picture.job_table.n]
-        used, jobs = self._sum("used", name), int(np.count_nonzero(amounts))
+        amounts = picture.job_table.alloc[column, : picture.job_table.n].copy()  # its cells lie far apart
+        used, jobs = self._used.get(name, 0.0), int(np.count_nonzero(amounts))
         if not jobs:
             return Held(used, 0, None, 0.0)
         row = int(amounts.argmax())
@@ -91,10 +103,6 @@ class Holdings:
             if column != PODS:
                 fits &= nodes.alloc[column, : nodes.n] >= amount
         return bool(fits.any())
-
-    def _sum(self, what: str, name: str) -> float:
-        column = self._picture.space.index.get(name)
-        return 0.0 if column is None else float(self._picture.total(what)[column])
 
     def _job_at(self, row: int, column: int) -> Job | None:
         """The job of this row of the job table. It is mostly the same as last time."""

@@ -53,6 +53,7 @@ class Picture:
         self.nodes_by_name: dict[str, Node] = {}
         self.tasks: dict[str, Task] = {}  # by pod uid
         self.jobs: dict[str, Job] = {}
+        self.priorities: dict[int, int] = {}  # how many jobs have each
         self.queues: dict[str, Queue] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
         self.namespaces: dict[str, Namespace] = {}

@@ -40,8 +40,8 @@ class BestRows:
 
     def rebuild(self, values: FloatArray) -> None:
         """Find the highest value and its rows among all values."""
-        self.best = float(values.max(initial=NEVER))
-        self._found = cells(np.flatnonzero(values == self.best) if self.best != NEVER else _NOWHERE)
+        self.best = values.item(values.argmax()) if len(values) else NEVER
+        self._found = cells((values == self.best).nonzero()[0] if self.best != NEVER else _NOWHERE)
         self._listed = None
         self.stale = False
 

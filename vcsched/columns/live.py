@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
+from operator import itemgetter
 from typing import Any, Generic, Protocol, TypeVar
 
 T = TypeVar("T")
@@ -18,12 +19,39 @@ FEW = 16
 """To sort a line anew takes as long as to insert a part of it as small as this: one in so many."""
 
 
+_KEY = itemgetter(0)  # to compare the pairs would compare each key twice
+
+
 class Waiting(Protocol[T]):
     """The interface of all queues."""
 
     def __len__(self) -> int: ...
     def push(self, item: T) -> None: ...
     def pop(self) -> T: ...
+
+
+class Joined(Generic[T]):
+    """The keys of several mappings, each once. Who only asks for a few of them does not pay for all."""
+
+    __slots__ = ("_parts",)
+
+    def __init__(self, parts: tuple[dict[T, Any], ...]) -> None:
+        self._parts = parts
+
+    def __contains__(self, item: object) -> bool:
+        return any(item in part for part in self._parts)
+
+    def __iter__(self) -> Iterator[T]:
+        return iter(self._all())
+
+    def __len__(self) -> int:
+        return len(self._all())
+
+    def _all(self) -> dict[T, Any]:
+        items: dict[T, Any] = {}
+        for part in self._parts:
+            items.update(part)
+        return items
 
 
 class LiveQueue(Generic[T]):
@@ -97,14 +125,14 @@ class KeyedQueue(Generic[T]):
     def push(self, item: T) -> None:
         entry = (self._key(item), item)
         if self._is_sorted:
-            insort(self._items, entry, lo=self._first)
+            insort(self._items, entry, lo=self._first, key=_KEY)
         else:
             self._items.append(entry)
 
     def first(self) -> tuple[Any, T]:
         """The first item with its key; IndexError when empty."""
         if not self._is_sorted:
-            self._items.sort()
+            self._items.sort(key=_KEY)
             self._is_sorted = True
         return self._items[self._first]
 
@@ -134,12 +162,22 @@ class JoinedQueue(Generic[T]):
 
     def pop(self) -> T:
         """Remove and return the first item; IndexError when empty."""
-        front = min([first for first, _ in self._lines], default=None)
-        if front is None or (self._pushed and self._pushed.first() < front):
+        lines = self._lines
+        if not lines:
             return self._pushed.pop()
-        item = front[1]
-        after = [(next(line, None) if first[1] is item else first, line) for first, line in self._lines]
-        self._lines = [(first, line) for first, line in after if first is not None]
+        key, item = lines[0][0]
+        for (other_key, other), _ in lines:
+            if other is not item and other_key < key:
+                key, item = other_key, other
+        if self._pushed and self._pushed.first()[0] < key:
+            return self._pushed.pop()
+        for place in range(len(lines) - 1, -1, -1):
+            first, line = lines[place]
+            if first[1] is item:
+                if (after := next(line, None)) is None:
+                    del lines[place]
+                else:
+                    lines[place] = after, line
         return item
 
 
@@ -167,7 +205,7 @@ class Line(Generic[T]):
         if item not in self._keys:
             self._fresh.pop(item, None)
             return
-        place = bisect_left(self._items, (self._keys.pop(item),))
+        place = bisect_left(self._items, self._keys.pop(item), key=_KEY)
         if place == len(self._items) or self._items[place][1] is not item:  # some key is not a number
             place = next(place for place, (_, other) in enumerate(self._items) if other is item)
         del self._items[place]
@@ -187,10 +225,10 @@ class Line(Generic[T]):
             if FEW * len(fresh) < len(self._items):
                 items = self._items.copy()  # the line stays as it was if keys cannot be compared
                 for place in places:
-                    insort(items, place)
+                    insort(items, place, key=_KEY)
                 self._items = items
             else:
-                self._items = sorted(chain(self._items, places))
+                self._items = sorted(self._items + places, key=_KEY)
             self._keys |= fresh
             self._fresh.clear()
         return self._items

@@ -8,7 +8,7 @@ formula whose result changes with a placement is written once with these functio
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -16,84 +16,76 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
 
 
-class Maths(Protocol):
-    """What a formula may use besides + - * and comparisons."""
+class Maths:
+    """What a formula may use besides + - * and comparisons, on plain floats and bools. `div` by zero gives 0."""
 
-    def both(self, a: Any, b: Any) -> Any: ...
-    def either(self, a: Any, b: Any) -> Any: ...
-    def no(self, a: Any) -> Any: ...
-    def where(self, test: Any, yes: Any, otherwise: Any) -> Any: ...
-    def div(self, a: Any, b: Any) -> Any: ...
-    def trunc(self, a: Any) -> Any: ...
-    def sqrt(self, a: Any) -> Any: ...
-    def minimum(self, a: Any, b: Any) -> Any: ...
-    def maximum(self, a: Any, b: Any) -> Any: ...
-    def look_up(self, table: FloatArray, number: Any) -> Any: ...
-
-
-class ArrayMaths:
-    """All rows at once. `div` by zero gives 0, as in `FloatMaths`."""
-
-    both = staticmethod(np.logical_and)
-    either = staticmethod(np.logical_or)
-    no = staticmethod(np.logical_not)
-    where = staticmethod(np.where)
-    trunc = staticmethod(lambda a: np.trunc(a) + 0.0)  # no negative zero, as on floats
-    sqrt = staticmethod(np.sqrt)
-    minimum = staticmethod(np.minimum)
-    maximum = staticmethod(np.maximum)
-
-    @staticmethod
-    def look_up(table: FloatArray, number: Any) -> Any:
-        return table.take(number.astype(np.intp), mode="clip")  # beyond an end: the last entry
-
-    @staticmethod
-    def div(a: Any, b: Any) -> Any:
-        divisible = np.not_equal(b, 0)
-        if divisible.all():
-            return np.divide(a, b)  # without a mask this costs a fifth
-        a, b = np.broadcast_arrays(a, b)
-        return np.divide(a, b, out=np.zeros(a.shape), where=divisible)
-
-
-class FloatMaths:
-    """One row: plain floats and bools, bit for bit what `ArrayMaths` gives for that row."""
-
-    @staticmethod
-    def both(a: Any, b: Any) -> Any:
+    def both(self, a: Any, b: Any) -> Any:
         return a and b
 
-    @staticmethod
-    def either(a: Any, b: Any) -> Any:
+    def either(self, a: Any, b: Any) -> Any:
         return a or b
 
-    @staticmethod
-    def no(a: Any) -> Any:
+    def no(self, a: Any) -> Any:
         return not a
 
-    @staticmethod
-    def where(test: Any, yes: Any, otherwise: Any) -> Any:
+    def where(self, test: Any, yes: Any, otherwise: Any) -> Any:
         return yes if test else otherwise
 
-    @staticmethod
-    def div(a: Any, b: Any) -> Any:
-        return a / b if b != 0 else 0.0
+    def div(self, a: Any, b: Any) -> Any:
+        return a / b if b else 0.0
 
-    trunc = staticmethod(lambda a: float(math.trunc(a)))
-    sqrt = staticmethod(math.sqrt)
+    def trunc(self, a: Any) -> Any:
+        return float(math.trunc(a))
 
-    @staticmethod
-    def minimum(a: Any, b: Any) -> Any:
+    def sqrt(self, a: Any) -> Any:
+        return math.sqrt(a)
+
+    def minimum(self, a: Any, b: Any) -> Any:
         return a if a < b else b
 
-    @staticmethod
-    def maximum(a: Any, b: Any) -> Any:
+    def maximum(self, a: Any, b: Any) -> Any:
         return a if a > b else b
 
-    @staticmethod
-    def look_up(table: FloatArray, number: Any) -> Any:
+    def look_up(self, table: FloatArray, number: Any) -> Any:
         return table.item(min(max(int(number), 0), len(table) - 1))
 
 
+class ArrayMaths(Maths):
+    """The same for all rows at once, bit for bit."""
+
+    def both(self, a: Any, b: Any) -> Any:
+        return np.logical_and(a, b)
+
+    def either(self, a: Any, b: Any) -> Any:
+        return np.logical_or(a, b)
+
+    def no(self, a: Any) -> Any:
+        return np.logical_not(a)
+
+    def where(self, test: Any, yes: Any, otherwise: Any) -> Any:
+        return np.where(test, yes, otherwise)
+
+    def div(self, a: Any, b: Any) -> Any:
+        divisible = np.not_equal(b, 0)
+        if np.count_nonzero(divisible) == divisible.size:
+            return np.divide(a, b)  # without a mask this costs a fifth
+        return np.divide(a, b, out=np.zeros(np.broadcast(a, b).shape), where=divisible)
+
+    def trunc(self, a: Any) -> Any:
+        return np.trunc(a) + 0.0  # no negative zero, as on floats
+
+    def sqrt(self, a: Any) -> Any:
+        return np.sqrt(a)
+
+    def minimum(self, a: Any, b: Any) -> Any:
+        return np.minimum(a, b)
+
+    def maximum(self, a: Any, b: Any) -> Any:
+        return np.maximum(a, b)
+
+    def look_up(self, table: FloatArray, number: Any) -> Any:
+        return table.take(number.astype(np.intp), mode="clip")  # beyond an end: the last entry
+
+
 ARRAYS: Maths = ArrayMaths()
-FLOATS: Maths = FloatMaths()
+FLOATS: Maths = Maths()

@@ -51,18 +51,28 @@ class RowLog:
             self._asked, self._distinct = asked, list(set(rows[start:]))
         return self._distinct if len(self._distinct) <= limit else None
 
+    def few_since(self, position: int, limit: int) -> list[int] | None:
+        """The same for who takes `all_since` otherwise: None also where it would take as long to find out."""
+        return self.since(position, limit) if self.position - position <= 4 * limit else None
+
     def all_since(self, position: int) -> IntArray | None:
         """The same for those who take many rows at once, in ascending order; None only if that is trimmed away."""
         if position < self.base:
             return None
         first, end = max(self._noted, self.base), self.position
         if first < end:
-            new = np.array(self.rows[first - self.base :])
-            if (short := int(new.max()) + 1 - len(self._last)) > 0:
-                self._last = np.concatenate((self._last, np.zeros(short, dtype=np.int64)))
-            np.maximum.at(self._last, new, np.arange(first + 1, end + 1))
+            self._note(self.rows[first - self.base :], first)
             self._noted = end
-        return np.flatnonzero(self._last > position)
+        return (self._last > position).nonzero()[0]
+
+    def _note(self, rows: list[int], position: int) -> None:
+        """These rows were logged from this position on."""
+        if (short := max(rows) + 1 - len(self._last)) > 0:
+            self._last = np.concatenate((self._last, np.zeros(short, dtype=np.int64)))
+        last = self._last.data
+        for row in rows:
+            position += 1
+            last[row] = position
 
     def trim(self, keep: int) -> None:
         """Forget all but the last `keep` entries, or a few more: each time all that stay are moved."""

@@ -10,7 +10,6 @@ eviction may be undone.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -61,13 +60,14 @@ class Freeable:
     def __init__(self, ssn: Session, jobs: Iterable[Job]) -> None:
         self._nodes = ssn.node_table
         self.tasks: dict[int, list[Task]] = {}
-        held: Counter[tuple[int, int, bool, Request]] = Counter()  # row, priority, whether its gang can spare it
+        held: dict[tuple[int, int, bool, Request], int] = {}  # row, priority, whether its gang can spare it
         for job in ssn.preemptable.who_could_lose(jobs):
             spared = job.min_available < 2 or gangs.spare(job) != 0
             for task in job.tasks.values():
                 if task.node is not None and task.preemptable and (task.status in EVICTABLE or task.hidden):
                     self.tasks.setdefault(task.node.row, []).append(task)
-                    held[task.node.row, job.priority, spared, task.request] += 1
+                    like = task.node.row, job.priority, spared, task.request
+                    held[like] = held.get(like, 0) + 1
         self.amounts = {row: [0.0] * ssn.space.width for row in self.tasks}
         for (row, _, _, request), count in held.items():
             amounts = self.amounts[row]
@@ -83,8 +83,10 @@ class Freeable:
         """Whether the task could fit some node that takes such ones if these tasks went, found out when first asked."""
         helps = self._helps.get(ask.shape)
         if helps is None:
-            rows = [row for row, amounts in self.amounts.items() if self._would_fit(ask.request, row, amounts)]
-            helps = self._helps[ask.shape] = len(rows) > 0 and _is_any_among(rows, ssn.search.openable(ask))
+            helps = self._helps[ask.shape] = any(
+                self._would_fit(ask.request, row, amounts) and _is_among(row, ssn.search.openable(ask))
+                for row, amounts in self.amounts.items()
+            )
         return helps
 
     def _would_fit(self, request: Request, row: int, more: list[float]) -> bool:
@@ -107,10 +109,14 @@ class Freeable:
     def could_fit(self, request: Request, rows: IntArray) -> IntArray:
         """Those of the rows where the request would fit if all these tasks went."""
         place, amounts = self._as_arrays()
-        fits, places = np.ones(len(rows), dtype=np.bool_), place.take(rows)
         for column, amount in request.items:
-            fits &= self._nodes.future[column].take(rows) + amounts[column].take(places) > amount - EPSILON
-        return rows[fits]
+            room = self._nodes.future[column][rows]
+            if self.tasks:
+                room += amounts[column][place[rows]]
+            rows = rows[room > amount - EPSILON]
+            if not len(rows):
+                break
+        return rows
 
     def _as_arrays(self) -> _Arrays:
         if self._arrays is None:
@@ -134,7 +140,7 @@ class Freeable:
             fits = left & (level.together[PODS, at] > 0)
             for column, lack in lacks:
                 fits &= level.together[column, at] > lack
-            places = np.flatnonzero(fits)
+            places = fits.nonzero()[0]
             if not len(places):
                 continue
             pods = np.ones(len(places))
@@ -164,9 +170,9 @@ class Freeable:
         return [_Level(*level) for level in zip(steps, together, largest, strict=True)]
 
 
-def _is_any_among(some: list[int], rows: IntArray) -> bool:
-    """Whether one of them is among these rows, which are in order."""
-    return len(rows) > 0 and bool((rows.take(rows.searchsorted(some), mode="clip") == some).any())
+def _is_among(row: int, rows: IntArray) -> bool:
+    """Whether it is among these rows, which are in order."""
+    return len(rows) > 0 and rows.item(rows.searchsorted(row) % len(rows)) == row
 
 
 class Nobody(Freeable):

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.placement.fit import fit_test
-from vcsched.placement.promises import without_leaving
+from vcsched.placement.promises import WithoutLeaving
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def _holds(ssn: Session, statement: Statement, promise: _Promise) -> bool:
     ask = ssn.search.ask(task)
     assert ask.queue is not None
     statement.withdraw(task)
-    with without_leaving(ssn, node):
+    with WithoutLeaving(ssn, node):
         holds = fit_test(ssn, ask, node, ask.queue)()
     refusal = statement.pipeline(task, node, after_eviction=promise.after_eviction)
     assert not refusal, refusal  # the same promise was made before

@@ -12,7 +12,8 @@ before it in vain, one after the other.
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Set
+from collections.abc import Hashable, Iterable, Iterator, Set
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.session import Session
     from vcsched.model.form import Shape
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
     from vcsched.search.rules import Ask
@@ -173,20 +175,33 @@ class WorthATry:
         self._changes: IntArray = np.zeros(ssn.node_table.n, dtype=np.int64)  # of who may go from each node
         self._change_cells = cells(self._changes)
         self._closed: dict[Hashable, IntArray] = {}  # by who asked: the change of each node at which it was in vain
+        self._large: dict[Request, BoolArray] = {}  # nodes that would have room if they were empty
         self._pods: dict[Queue, dict[Request, IntArray]] = {}  # rows with pods of a queue, by what they ask
 
-    def among(self, ask: Ask, rows: IntArray) -> IntArray:
-        """Those of the rows that are worth a try for the task."""
-        nodes, queue = self._ssn.node_table, ask.queue
-        assert queue is not None
-        for column, amount in ask.request.items:
-            most = nodes.alloc[column].take(rows) - nodes.pipelined[column].take(rows)  # if all pods went
-            rows = rows[most > amount - 2 * EPSILON]  # sums of floats may differ a little
-        for like in _likes(ask, None) + _likes(ask, queue):
+    def among(self, ask: Ask, rows: IntArray) -> Iterator[int]:
+        """Those of the rows that are worth a try for the task; most often the first is all."""
+        large = self._large.get(ask.request)
+        if large is None:
+            large = self._large[ask.request] = self._large_enough(ask.request)
+        rows = rows[large[rows]]
+        for like in _likes(ask, None) + _likes(ask, ask.queue):
             closed = self._closed.get(like)
             if closed is not None:
-                rows = rows[closed.take(rows) != self._changes.take(rows)]
-        return rows
+                rows = rows[closed[rows] != self._changes[rows]]
+        return filter(partial(self._is_left, ask.request), rows.data)
+
+    def _large_enough(self, request: Request) -> BoolArray:
+        large = np.ones(len(self._changes), dtype=np.bool_)
+        for column, amount in request.items:
+            large &= self._ssn.node_table.alloc[column, : len(large)] > amount - 2 * EPSILON
+        return large
+
+    def _is_left(self, request: Request, row: int) -> bool:
+        """Whether promises would leave room if all pods went. Sums of floats may differ a little."""
+        alloc, promised = self._ssn.node_table.cells.alloc, self._ssn.node_table.cells.pipelined
+        return all(
+            alloc[column][row] - promised[column][row] > amount - 2 * EPSILON for column, amount in request.items
+        )
 
     def in_vain(self, ask: Ask, row: int, *, whatever_plugins_say: bool) -> None:
         """All pods that may go from a node are not enough for the task."""
@@ -203,7 +218,7 @@ class WorthATry:
         """These operations have been made, or taken back."""
         gained: dict[Queue, None] = {}
         for op in ops if self._closed else ():
-            job = op.task.job
+            job: Job = op.task.job
             if op.kind == EVICT:  # its gang has one pod less to spare, so others may be asked for
                 for task in job.tasks.values():
                     if task.node is not None:

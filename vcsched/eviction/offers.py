@@ -10,14 +10,15 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence, Set
+from dataclasses import dataclass
 from itertools import chain, groupby
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
-from vcsched.eviction.bounds import Bounds, Held
+from vcsched.eviction.bounds import Bounds
 from vcsched.eviction.in_vain import InVain
 from vcsched.eviction.prices import Place, Prices, best_first, where_several_go
 from vcsched.eviction.shares import KEPT, SURPLUS, Kinds
@@ -42,7 +43,8 @@ AHEAD = 7
 """So many nodes are looked at together with the first: as arrays they take hardly longer than one."""
 
 
-class _Like(NamedTuple):
+@dataclass(slots=True)
+class _Like:
     """Pods on a node that are equally dear and ask for the same."""
 
     level: int
@@ -109,8 +111,7 @@ class Offers:
 
     def _build(self, made_of: Any) -> None:
         self._made_of = made_of
-        priorities = {job.priority for job in self._ssn.jobs.values()}
-        self._bounds = Bounds(priorities, KEPT, self._nodes, self._ssn.space.width)
+        self._bounds = Bounds(self._ssn.picture.priorities, KEPT, self._nodes, self._ssn.space.width)
         kept = self._prices, self.kinds, self._alone, self._thinned, self._unknown, self._changed, self.in_vain
         for each in kept:
             each.clear()
@@ -136,13 +137,9 @@ class Offers:
 
     def _look(self, rows: Sequence[int]) -> None:
         """Note what pods of these nodes could free: each that could go alone, and all of them together."""
-        held: dict[Held, int] = {}
-        for place, row in enumerate(rows):
-            self._thinned.discard(row)
-            for task, kind, level in self._givers(row):
-                like = place, kind, level, task.request
-                held[like] = held.get(like, 0) + 1
-        self._bounds.note(rows, held)
+        self._thinned.difference_update(rows)
+        pods = [[(kind, level, task.request) for task, kind, level in self._givers(row)] for row in rows]
+        self._bounds.note(rows, pods)
 
     def _givers(self, row: int) -> list[tuple[Task, int, int]]:
         """The pods of a node that their queues give, with kind, and level if they could go alone, else -1."""
@@ -243,12 +240,12 @@ class Offers:
         in_vain: list[int] = []
         ahead = AHEAD
         while (level := int(of[of.argmin()])) < several:
-            cheapest = np.flatnonzero(of == level)
+            cheapest = (of == level).nonzero()[0]
             for place, score in best_first(prices.scores(ssn, ask, cheapest)):
                 row = int(cheapest[place])
-                if not self._bounds.known[row]:
+                if not self._bounds.known_cells[row]:
                     unknown = cheapest[~self._bounds.known[cheapest]]
-                    some = np.append(unknown[unknown != row][:ahead], row)
+                    some = np.concatenate((unknown[unknown != row][:ahead], [row]))
                     self._look(some.tolist())
                     of[some] = prices.at(ssn, some)
                     ahead = 2 * ahead + 1  # the more were in vain, the more are looked at together
@@ -273,7 +270,7 @@ class Offers:
         closed = self.closed_to(ask)
         of[list(closed)] = prices.nobody
         alone = np.array([row for row in in_vain if row not in closed], dtype=np.int64)
-        others = prices.where_some_go(ssn, np.flatnonzero(of < prices.nobody), kinds)
+        others = prices.where_some_go(ssn, (of < prices.nobody).nonzero()[0], kinds)
         if not (is_any_alone or prices.free or len(others)) and prices.are_all(rows):
             self.in_vain.close_all(ssn, self._like(ask), self._bounds.log.position)
         for place, score in best_first(prices.scores(ssn, ask, alone)):

@@ -8,11 +8,12 @@ are being deleted already count as gone, so that no other pod is evicted for the
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from vcsched.eviction.victims import Hunt, Unit, in_order
 from vcsched.placement.fit import Test
-from vcsched.placement.promises import without_leaving
+from vcsched.placement.promises import WithoutLeaving
 
 if TYPE_CHECKING:
     from vcsched.eviction.freeable import Price
@@ -21,7 +22,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-class Eviction(NamedTuple):
+@dataclass(slots=True)
+class Eviction:
     """What an attempt on one node took."""
 
     node: Node
@@ -95,7 +97,7 @@ def make_room(
     With `keep_all` nobody who was taken is given back.
     """
     statement = hunt.ssn.statement()
-    with without_leaving(hunt.ssn, node):
+    with WithoutLeaving(hunt.ssn, node):
         units = evict_until(hunt, statement, in_order(hunt, allowed), enough)
         if units is not None and not keep_all:
             units = reprieve(hunt, statement, units, enough)

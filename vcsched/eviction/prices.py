@@ -7,7 +7,8 @@ and only of those that changed it is worked out again when the next task asks.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -20,15 +21,18 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from numpy.typing import NDArray
 
-    from vcsched.columns.table import BoolArray, Cells, FloatArray, IntArray
+    from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.eviction.bounds import Bounds
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
 
-ONE_BY_ONE = 16
+ONE_BY_ONE = 48
 """So many rows are brought up to date on floats, more as arrays."""
+
+SCORED = 16
+"""The same for their scores."""
 
 FEW = 64
 """So many rows are picked one by one before all are sorted."""
@@ -37,7 +41,8 @@ ENOUGH_NODES = 16
 """How many nodes with possible evictions are compared; more would take time and seldom be better."""
 
 
-class Place(NamedTuple):
+@dataclass(slots=True)
+class Place:
     """A node where evictions could make room, and the least that it takes there."""
 
     row: int
@@ -55,8 +60,7 @@ class Prices:
 
     def __init__(self, bounds: Bounds) -> None:
         self._bounds = bounds
-        self._cells = [*bounds.largest_cells, bounds.together_cells[-1]]
-        self.nobody = len(self._cells)
+        self.nobody = bounds.levels + 1
         self.free: set[int] = set()
         self._node_changed = -1
         self._room_at = self._bounds_at = -1
@@ -64,27 +68,22 @@ class Prices:
     def refresh(self, ssn: Session, ask: Ask) -> None:
         """Bring every price up to date."""
         room, bounds = ssn.picture.room_log, self._bounds.log
-        if self._room_at == room.position and self._bounds_at == bounds.position:
+        room_at, bounds_at = self._room_at, self._bounds_at
+        if room_at == room.position and bounds_at == bounds.position:
             return
-        moved, seen = room.since(self._room_at, self._bounds.n // 8), bounds.since(self._bounds_at, self._bounds.n)
         self._room_at, self._bounds_at = room.position, bounds.position
-        if moved is None or seen is None or self._node_changed != ssn.search.state_at(ask, ()).node.changed:
+        if room_at < 0 or self._node_changed != ssn.search.state_at(ask, ()).node.changed:
             self._work_out(ssn, ask)
             return
-        future = ssn.node_table.cells.future
-        for row in moved:
-            self._behind_cells[row] = True
-            if not self._refused[row] and self._is_room(future, row):
-                self.free.add(row)
-            else:
-                self.free.discard(row)
-        changed = [row for row in {*moved, *seen} if self._is_open_cells[row]]
-        if len(changed) > ONE_BY_ONE:
-            rows = np.array(changed)
-            self.of[rows] = self.at(ssn, rows)
+        moved, seen = room.few_since(room_at, ONE_BY_ONE), bounds.few_since(bounds_at, ONE_BY_ONE)
+        if moved is not None and seen is not None:
+            self._repair(ssn, moved, seen)
+            return
+        all_moved, all_seen = room.all_since(room_at), bounds.all_since(bounds_at)
+        if all_moved is None or all_seen is None:
+            self._work_out(ssn, ask)
         else:
-            for row in changed:
-                self._of_cells[row] = self._price(future, row)
+            self._repair_many(ssn, all_moved, all_seen)
 
     def are_all(self, rows: IntArray) -> bool:
         """Whether these open rows are all there are."""
@@ -101,7 +100,7 @@ class Prices:
     def scores(self, ssn: Session, ask: Ask, rows: IntArray) -> FloatArray:
         """How good these rows are for the task, compared among each other."""
         behind = rows[self._behind[rows]]
-        if len(behind) > ONE_BY_ONE:
+        if len(behind) > SCORED:
             self._behind[:] = False
             scores = ssn.search.scores(ask, rows)
         else:
@@ -111,6 +110,19 @@ class Prices:
 
     # ------------------------------------------------------------------ one row, on floats
 
+    def _repair(self, ssn: Session, moved: list[int], seen: list[int]) -> None:
+        """The room of some rows has changed, and the bounds of some."""
+        future = ssn.node_table.cells.future
+        for row in moved:
+            self._behind_cells[row] = True
+            if not self._refused_cells[row] and self._is_room(future, row):
+                self.free.add(row)
+            else:
+                self.free.discard(row)
+        for row in moved + seen:
+            if self._is_open_cells[row]:
+                self._of_cells[row] = self._price(future, row)
+
     def _is_room(self, future: list[memoryview[float]], row: int) -> bool:
         for column, limit in self._limits:  # noqa: SIM110 (asked for every row that changed: a loop costs half of all())
             if future[column][row] <= limit:
@@ -118,26 +130,29 @@ class Prices:
         return True
 
     def _price(self, future: list[memoryview[float]], row: int) -> int:
-        lacks = [(column, limit - future[column][row]) for column, limit in self._limits]
-        for level, largest in enumerate(self._cells):
-            if largest[PODS][row] > 0 and _all_above(largest, row, lacks):
-                return level
-        return self.nobody
+        level = self._bounds.first_level(row, PODS, 0.0, 0)
+        for column, limit in self._limits:
+            if level < self.nobody and (lack := limit - future[column][row]) >= 0:
+                level = self._bounds.first_level(row, column, lack, level)
+        return level
 
     # ------------------------------------------------------------------ many rows, as arrays
 
     def at(self, ssn: Session, rows: IntArray) -> NDArray[np.int8]:
         """The prices of these open rows as things stand; all others may be behind."""
-        future, largest, n = ssn.node_table.future, self._bounds.largest, self._bounds.n
-        enough = self._are_enough(ssn, rows, -1)
-        some = rows[enough]
-        where = slice(n) if len(some) > n // 8 else some  # to gather many would take longer
-        alone = largest[:, PODS, where] > 0
-        for column, limit in self._limits:
-            alone &= largest[:, column, where] > limit - future[column, where]
-        able = alone.sum(axis=0, dtype=np.int8)  # what a level can do, those above it can
-        of = np.full(len(rows), self.nobody, dtype=np.int8)
-        of[enough] = len(largest) - (able if where is some else able[some])
+        if len(rows) <= ONE_BY_ONE:
+            room = ssn.node_table.cells.future
+            return np.array([self._price(room, row) for row in rows.tolist()], dtype=np.int8)
+        future, enough = ssn.node_table.future, self._are_enough(ssn, rows, -1)
+        of: NDArray[np.int8] = ~enough * np.int8(self.nobody)
+        places = (enough & self._bounds.known[rows]).nonzero()[0]
+        if len(places):
+            some = rows[places]
+            largest = self._bounds.largest.take(some, axis=0)
+            too_small = largest[:, PODS] <= 0
+            for column, limit in self._limits:
+                too_small |= largest[:, column] <= (limit - future[column][some])[:, None]
+            of[places] = too_small.sum(axis=1, dtype=np.int8)  # what a level can do, those above it can
         return of
 
     def where_some_go(self, ssn: Session, rows: IntArray, kinds: int) -> IntArray:
@@ -147,39 +162,44 @@ class Prices:
     def _are_enough(self, ssn: Session, rows: IntArray, kind: int) -> BoolArray:
         """Whether all pods of a kind and those before it would make room on these rows."""
         future, together = ssn.node_table.future, self._bounds.together[kind]
-        enough: BoolArray = together[PODS].take(rows) > 0
+        enough: BoolArray = together[PODS][rows] > 0
         for column, limit in self._limits:
-            enough &= together[column].take(rows) > limit - future[column].take(rows)
+            enough &= together[column][rows] > limit - future[column][rows]
         return enough
+
+    def _repair_many(self, ssn: Session, moved: IntArray, seen: IntArray) -> None:
+        self._behind[moved] = True
+        self._find_free(ssn, np.concatenate((moved, np.array(list(self.free), dtype=np.int64))))
+        changed = np.concatenate((moved, seen))
+        changed = changed[self._is_open[changed]]
+        self.of[changed] = self.at(ssn, changed)
+
+    def _find_free(self, ssn: Session, rows: IntArray) -> None:
+        """No others than these rows can have room."""
+        free = ~self._refused[rows]
+        for column, limit in self._limits:
+            free &= ssn.node_table.future[column][rows] > limit
+        self.free = set(rows[free].tolist())
 
     def _work_out(self, ssn: Session, ask: Ask) -> None:
         state = ssn.search.state(ask)
-        n, future = self._bounds.n, ssn.node_table.future
+        n = self._bounds.n
         self._limits = [(column, amount - EPSILON) for column, amount in ask.request.items]
-        self._node_changed, self._refused = state.node.changed, state.node.refused_cells
+        self._node_changed = state.node.changed
+        self._refused, self._refused_cells = state.node.refused, state.node.refused_cells
         opened = ssn.search.openable(ask)
         if state.openable is None or state.openable[0] != state.node.changed:
             opened = np.arange(n)  # else what is closed stays so until its node object changes
         self.of = np.full(n, self.nobody, dtype=np.int8)
         self.of[opened] = self.at(ssn, opened)
         self._open = len(opened)
-        is_open = np.zeros(n, dtype=np.bool_)
+        is_open = self._is_open = np.zeros(n, dtype=np.bool_)
         is_open[opened] = True
         self._is_open_cells: memoryview[bool] = cells(is_open)
-        free = ~state.node.refused
-        for column, limit in self._limits:
-            free &= future[column, :n] > limit
-        self.free = set(np.flatnonzero(free).tolist())
+        self._find_free(ssn, opened)
         self._of_cells: memoryview[int] = cells(self.of)
         self._behind = np.zeros(n, dtype=np.bool_)
         self._behind_cells: memoryview[bool] = cells(self._behind)
-
-
-def _all_above(largest: Cells, row: int, lacks: list[tuple[int, float]]) -> bool:
-    for column, lack in lacks:  # noqa: SIM110 (asked for every row that changed: a loop costs half of all())
-        if largest[column][row] <= lack:
-            return False
-    return True
 
 
 def best_first(scores: FloatArray) -> Iterator[tuple[int, float]]:

@@ -13,7 +13,7 @@ from vcsched.eviction.on_node import Eviction, evict_until, reprieve
 from vcsched.eviction.victims import in_order
 from vcsched.framework.statement import Statement
 from vcsched.placement.fit import fit_test, has_room
-from vcsched.placement.promises import without_leaving
+from vcsched.placement.promises import WithoutLeaving
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
@@ -53,7 +53,8 @@ class TopologyAware:
                 found.append(Eviction(node, units))
         if not found:
             return False
-        node, units = min(found, key=self._cost)
+        best = min(found, key=self._cost)
+        node, units = best.node, best.units
         statement = ssn.statement()
         for unit in units:
             for victim in unit:
@@ -73,7 +74,7 @@ class TopologyAware:
             return []
         trial = Statement(ssn, is_trial=True)
         needed = self._needed if ssn.care.asks_filters else self._needed_by_copies
-        with without_leaving(ssn, node):
+        with WithoutLeaving(ssn, node):
             units = needed(hunt, node, allowed, trial)
         trial.rollback()
         return units

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Hashable, Iterable
-from typing import TYPE_CHECKING, NamedTuple
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
 from vcsched.columns.live import Line
@@ -23,7 +24,8 @@ Waiting = dict["Queue", Line["Job"]]
 """Jobs, by the queue in which they were refused."""
 
 
-class Chances(NamedTuple):
+@dataclass(slots=True)
+class Chances:
     """Jobs that an action may have something for: those about which nothing is known, and those that were refused and
     wait on a ground that has given way. There may be thousands of these, so they are looked at queue by queue."""
 
@@ -99,7 +101,10 @@ class Grounds:
         known = self._waiting.setdefault(action, {})
         for ground in grounds:
             ground.refused()
-            known.setdefault(ground, {}).setdefault(queue, Line()).add(job)
+            waiting = known.setdefault(ground, {})
+            if queue not in waiting:
+                waiting[queue] = Line()
+            waiting[queue].add(job)
         if job.torn:
             self._in_pieces[job] = None
         job.blocked = Blocked(action, queue, tuple(grounds), may_be_bad_luck)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from itertools import chain
 from numbers import Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
+from vcsched.columns.live import Joined, JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import Named, Point, Turn
 
 if TYPE_CHECKING:
@@ -38,6 +38,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)
         self.keys: dict[str, Callable[[T], Any]] = {}
+        self._key: Callable[[T], tuple[Any, ...]] | None = None  # of the whole order, once somebody has asked
         self._lasting: set[str] = set()
         self._waiting: dict[str, Callable[[Collection[T]], Waiting[T] | None]] = {}
 
@@ -50,6 +51,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
         waiting: Callable[[Collection[T]], Waiting[T] | None] | None = None,
     ) -> None:
         super().add(plugin, function)
+        self._key = None
         if self.registered and self.registered[-1].plugin == plugin.name:
             if key is not None:
                 is_ours = type(plugin).__module__.startswith("vcsched.plugins.")
@@ -92,16 +94,22 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
 
     def sort_key(self) -> Callable[[T], tuple[Any, ...]] | None:
         """One key for the whole order, or None if some plugin only compares."""
-        if any(r.plugin not in self.keys for r in self.registered):
-            return None
-        keys = [self.keys[r.plugin] for r in self.registered]
-        if len(keys) == 2:  # these two are a third cheaper than the general form
-            first, second = keys
-            return lambda item: (first(item), second(item))
-        if len(keys) == 3:
-            first, second, third = keys
-            return lambda item: (first(item), second(item), third(item))
-        return lambda item: tuple([key(item) for key in keys])
+        if self._key is None and all(entry.plugin in self.keys for entry in self.registered):
+            self._key = _one_key([self.keys[entry.plugin] for entry in self.registered])
+        return self._key
+
+
+def _one_key(keys: list[Callable[[T], Any]]) -> Callable[[T], tuple[Any, ...]]:
+    if len(keys) == 1:  # these three are a third cheaper than the general form
+        first = keys[0]
+        return lambda item: (first(item),)
+    if len(keys) == 2:
+        first, second = keys
+        return lambda item: (first(item), second(item))
+    if len(keys) == 3:
+        first, second, third = keys
+        return lambda item: (first(item), second(item), third(item))
+    return lambda item: tuple([key(item) for key in keys])
 
 
 def _comparable(key: object) -> tuple[str, Any]:
@@ -123,18 +131,16 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
     return (a.created, a.name) < (b.created, b.name)
 
 
-def queue_of_queues(points: Points, *parts: Mapping[Queue, Any], all_move: bool = False) -> Waiting[Queue]:
+def queue_of_queues(points: Points, *parts: dict[Queue, Any], all_move: bool = False) -> Waiting[Queue]:
     """The queues of all parts. Under most actions the place of a queue changes only when it is its turn; `all_move`:
     also while it waits."""
-    queues: dict[Queue, Any] = {}
-    for part in parts:
-        queues.update(part)
+    queues: Collection[Queue] = parts[0] if len(parts) == 1 else Joined(parts)
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None
     waiting: Waiting[Queue] = LiveQueue(partial(queue_less, points))
     if key is not None:
-        waiting = KeyedQueue(lambda queue: (key(queue), queue.created, queue.name))
+        waiting = KeyedQueue(lambda queue: (*key(queue), queue.created, queue.name))
     for queue in queues:
         waiting.push(queue)
     return waiting
@@ -155,13 +161,13 @@ def job_queue(ssn: Session, refused: Sequence[tuple[Ground, Line[Job]]] = ()) ->
     waiting: Waiting[Job] = LiveQueue(partial(job_less, ssn))
     if key is not None:
 
-        def place(job: Job) -> tuple[Any, float, str]:
-            return key(job), job.created, job.key
+        def place(job: Job) -> tuple[Any, ...]:
+            return *key(job), job.created, job.key
 
         if refused and ssn.job_order.lasts:
             return JoinedQueue(place, [_while_open(ground, line.in_order(place).copy()) for ground, line in refused])
         waiting = KeyedQueue(place)
-    for job in dict.fromkeys(chain(*[line for _, line in refused])):
+    for job in dict.fromkeys(chain(*[line for _, line in refused])) if refused else ():
         waiting.push(job)
     return waiting
 

@@ -13,10 +13,12 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.volumes.telling import about_claims
 from vcsched.cache.writes.nominations import promised_node
+from vcsched.columns.space import PODS
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
 from vcsched.model.waiting.notes import ANY, INCOMPLETE, NO_ROOM, RESERVED, UNFIT, UNMET, WAITS, Why
+from vcsched.model.waiting.texts import first_unfit
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -81,20 +83,20 @@ def _promised(cache: SchedulerCache, job: Job) -> Why | None:
         node = task.node if task.status == PIPELINED else None
         if task.status == PENDING and (name := promised_node(task)):
             node = cache.picture.nodes_by_name.get(name)
-            node = node if node is not None and _leaving(node) else None
+            node = node if node is not None and _leaving(cache, node) else None
         if node is not None:
             nodes.append(node)
     missing = job.min_available - readiness.counted(job.counts)
     if not nodes or len(nodes) < missing:
         return None
-    leaving = sum(_leaving(node) for node in {node.name: node for node in nodes}.values())
+    leaving = sum(_leaving(cache, node) for node in {node.name: node for node in nodes}.values())
     promised = len(nodes) + job.counts[ALLOCATED]
     text = f"room for {promised} of {max(promised, job.min_available)} is promised"
     return Why(WAITS, f"{text}; pods that still leave there: {leaving}" if leaving else text)
 
 
-def _leaving(node: Node) -> int:
-    return [task.status for task in node.tasks.values()].count(RELEASING)
+def _leaving(cache: SchedulerCache, node: Node) -> int:
+    return int(cache.picture.nodes.cells.releasing[PODS][node.row])
 
 
 def _incomplete(job: Job, have: int) -> Why:
@@ -119,21 +121,20 @@ def _incomplete(job: Job, have: int) -> Why:
 
 def _does_not_fit(cache: SchedulerCache, job: Job) -> Why:
     """How many pods of the gang fit, and why the others do not, though there is room enough in sum."""
-    tried = [job.tasks[uid] for uid in job.fit_errors if uid in job.tasks]
-    first = min(tried, key=lambda task: (task.namespace, task.name, task.uid)) if tried else None
+    first = first_unfit(job)
     fit = job.fit_errors[first.uid] if first is not None else None
     placed = readiness.ready(job.counts) + sum(1 for t in job.pending.values() if t.attempt is not None)
     text = f"does not fit: room for {placed} of {max(job.min_available, 1)}"
     if fit is None or not fit.counts:
         return Why(UNFIT, f"{text}; {fit.base}" if fit is not None and fit.base else text)
-    parts = sorted(fit.counts.items(), key=lambda item: (-item[1], item[0]))
+    commonest, listed = fit.summary
     told = about_claims(cache.picture, first) if first is not None and first.volume_claims else ""
-    _, nowhere, flaw = parts[0][0].partition(FLAW)
+    _, nowhere, flaw = commonest.partition(FLAW)
     if nowhere:
-        return Why(UNMET, f"{flaw}; {told}" if told else flaw, parts[0][0])
-    text += f" on {fit.n:,} nodes: " + " · ".join(f"{count:,} {reason}" for reason, count in parts)
+        return Why(UNMET, f"{flaw}; {told}" if told else flaw, commonest)
+    text += f" on {listed}"
     if told:
         text += f"; {told}"
     if fit.is_for_room:
         return Why(NO_ROOM, text, ANY)
-    return Why(UNFIT, text, parts[0][0])
+    return Why(UNFIT, text, commonest)

@@ -78,7 +78,8 @@ class Statement:
         self._undo(op)
 
     def _do(self, op: Op, status: int, decisions: tuple[Any, ...] = ()) -> str:
-        ssn, task = self._ssn, op.task
+        ssn = self._ssn
+        task: Task = op.task
         ssn.accounting.place(task, status, op.node, hidden=op.kind == EVICT)
         task.after_eviction = op.after_eviction
         task.op = op
@@ -116,7 +117,7 @@ class Statement:
         while len(self.ops) > mark:
             op = self.ops.pop()
             if op.kind != EVICT:
-                task = op.task
+                task: Task = op.task
                 task.attempt = Attempt(task.status, task.node, task.after_eviction)
             self._undo(op)
 
@@ -169,7 +170,7 @@ class Statement:
         """Send binds and evictions. A promise of room that is being freed is kept until the session ends only."""
         ssn = self._ssn
         for op in self.ops:
-            task = op.task
+            task: Task = op.task
             task.attempt = None
             op.state = COMMITTED
             if op.kind == ALLOCATE:
@@ -191,7 +192,7 @@ def undo(ssn: Session, op: Op) -> None:
     """Undo one operation: first the ledgers in reverse order, then the task."""
     for ledger, token in reversed(op.ledgers):
         ledger.undo(op, token)
-    task = op.task
+    task: Task = op.task
     ssn.accounting.place(task, op.was_status, op.was_node, hidden=op.was_hidden)
     task.after_eviction = op.was_after_eviction
     task.op = op.was_op
@@ -230,7 +231,7 @@ def settle(ssn: Session) -> None:
     accounting.quiet, accounting.tentative = True, False
     try:
         for op in reversed(ssn.journal):
-            task = op.task
+            task: Task = op.task
             if _is_undone_at_close(op):
                 for ledger, token in reversed(op.ledgers):
                     ledger.undo(op, token)

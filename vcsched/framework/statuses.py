@@ -51,9 +51,9 @@ def _keep(ssn: Session) -> None:
         _settle_phase(ssn, job, ssn.conditions.get(job.key, ()))
         if job.counts[PIPELINED]:
             for task in job.tasks.values():
-                reason, message, nominated = texts.task_reason(task, job, whole=False)
-                if nominated:
-                    ssn.cache.status_writer.mark(task, reason, message, nominated)
+                said = texts.task_reason(task, job, whole=False)
+                if said.nominated:
+                    ssn.cache.status_writer.mark(task, said.reason, said.message, said.nominated)
 
 
 def _write_job(ssn: Session, job: Job) -> None:
@@ -133,10 +133,10 @@ def _was_stopped(job: Job) -> bool:
 def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
     """Write on each waiting pod why it waits. Gated pods keep the API server's own condition. While another obstacle
     has not held for long enough to be told, only pods that know nothing yet hear of it."""
-    mark, whole = ssn.cache.status_writer.mark, ssn.compat.whole_texts
+    writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
     obstacle = why.obstacle
     settled = job.verdict is not None and job.verdict.obstacle == obstacle
-    job_text = texts.job_message(job, whole=whole)
+    job_text = ""  # most pods have a text of their own
     for status in (ALLOCATED, PENDING, PIPELINED):
         if not job.counts[status]:
             continue
@@ -144,11 +144,14 @@ def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
         for task in tasks:
             if task.gated:
                 continue
-            reason, message, nominated = texts.task_reason(task, job, whole=whole)
+            said = texts.task_reason(task, job, whole=whole)
+            reason, message, nominated = said.reason, said.message, said.nominated
             if not (whole or nominated or why.is_lack_of_nodes):
                 reason, message = why.reason, ""  # whatever the nodes say: another one would not help
             is_due = settled or (task.marked is None and why.stage != INCOMPLETE)
             if not nominated and (not is_due or is_doubtful(ssn, task, reason)):
                 continue
             sentence = "" if whole and message else why.sentence
-            mark(task, reason, message or job_text, nominated, sentence, obstacle)
+            if not message:
+                message = job_text = job_text or texts.job_message(job, whole=whole)
+            writer.mark(task, reason, message, nominated, sentence, obstacle)

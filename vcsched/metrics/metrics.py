@@ -146,19 +146,19 @@ class Metrics:
 
     def observe_cycle(self, seconds: float) -> None:
         """A session ended, status writes handed over."""
-        self._cycle.observe(milliseconds(seconds))
+        self._cycle.observe_many(milliseconds(seconds), 1)
 
     def observe_open(self, seconds: float) -> None:
         """All plugins have opened the session."""
-        self._open.observe(milliseconds(seconds))
+        self._open.observe_many(milliseconds(seconds), 1)
 
     def observe_plugin(self, plugin: str, stage: PluginStage, seconds: float) -> None:
         """A plugin's open or close hook returned."""
-        self._plugin.at(plugin, stage).observe(milliseconds(seconds))
+        self._plugin.at(plugin, stage).observe_many(milliseconds(seconds), 1)
 
     def observe_action(self, action: str, seconds: float) -> None:
         """An action returned."""
-        self._action.at(action).observe(milliseconds(seconds))
+        self._action.at(action).observe_many(milliseconds(seconds), 1)
 
     def observe_stage(self, stage: WorkStage, seconds: float) -> None:
         """A filter or scoring pass of a task, a pre-binder or a bind took so long."""

@@ -15,12 +15,13 @@ ROOT = "root"
 class Queue:
     """`row` is its row in the queue table, `obj` the API object, `jobs` the jobs attached to it by key."""
 
-    __slots__ = ("created", "jobs", "name", "obj", "priority", "row", "uid")
+    __slots__ = ("_state", "created", "departures", "jobs", "name", "obj", "priority", "reclaimable", "row", "uid")
 
     def __init__(self, obj: QueueObject, row: int) -> None:
         self.name = obj.metadata.name
         self.row = row
         self.jobs: dict[str, Job] = {}
+        self.departures = 0  # counts jobs that have left it
         self.replace(obj)
 
     def replace(self, obj: QueueObject) -> None:
@@ -28,21 +29,17 @@ class Queue:
         self.obj = obj
         self.uid = obj.metadata.uid
         self.priority = obj.spec.priority
+        self.reclaimable = obj.spec.reclaimable is not False  # unset means yes
+        self._state = obj.status.state
         self.created = obj.metadata.creation_timestamp.timestamp() if obj.metadata.creation_timestamp else 0.0
 
     @property
     def weight(self) -> int:
         return self.obj.spec.weight
 
-    @property
-    def reclaimable(self) -> bool:
-        """Unset means yes."""
-        return self.obj.spec.reclaimable is not False
-
     def is_open(self, stateless_is_closed: bool) -> bool:
         """Whether the queue admits jobs. A queue without a state counts as open, unless the reference's rule is on."""
-        state = self.obj.status.state
-        return state == OPEN or (not state and not stateless_is_closed)
+        return self._state == OPEN or (not self._state and not stateless_is_closed)
 
     def __repr__(self) -> str:
         return f"Queue({self.name})"

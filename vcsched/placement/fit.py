@@ -23,10 +23,14 @@ def has_room(ssn: Session, task: Task, node: Node, more: Sequence[Task] = ()) ->
     future = ssn.node_table.cells.future
     for column, amount in task.request.items:
         room = future[column][node.row]
+        if room > amount - EPSILON:
+            continue
         name = ssn.space.names[column]
         for victim in more:
-            room += victim.request.by_name.get(name, 0.0)
-        if room <= amount - EPSILON:
+            room += victim.request.get(name)
+            if room > amount - EPSILON:
+                break
+        else:
             return False
     return True
 

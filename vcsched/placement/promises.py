@@ -8,8 +8,6 @@ design-notes §7 row 5).
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
-from contextlib import contextmanager
 from functools import cmp_to_key
 from typing import TYPE_CHECKING
 
@@ -63,20 +61,22 @@ def show_leaving(ssn: Session) -> None:
             ssn.accounting.place(task, task.status, task.node, hidden=False)
 
 
-@contextmanager
-def without_leaving(ssn: Session, node: Node) -> Iterator[None]:
+class WithoutLeaving:
     """While this context is active, filters see the node without the pods that are being deleted."""
-    place = ssn.accounting.place
-    leaving = []
-    if ssn.care.keeps_promises and ssn.node_table.cells.releasing[PODS][node.row] > 0:
-        leaving = [t for t in node.tasks.values() if t.status == RELEASING and not t.hidden]
-    for task in leaving:
-        place(task, RELEASING, node, hidden=True)
-    try:
-        yield
-    finally:
-        for task in leaving:
-            place(task, RELEASING, node, hidden=False)
+
+    def __init__(self, ssn: Session, node: Node) -> None:
+        self._accounting, self._node = ssn.accounting, node
+        self._leaving: list[Task] = []
+        if ssn.care.keeps_promises and ssn.node_table.cells.releasing[PODS][node.row] > 0:
+            self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not t.hidden]
+
+    def __enter__(self) -> None:
+        for task in self._leaving:
+            self._accounting.place(task, RELEASING, self._node, hidden=True)
+
+    def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
+        for task in self._leaving:
+            self._accounting.place(task, RELEASING, self._node, hidden=False)
 
 
 def takes(ssn: Session, ask: Ask, node: Node) -> bool:
@@ -85,7 +85,7 @@ def takes(ssn: Session, ask: Ask, node: Node) -> bool:
         return False
     if not ssn.search.reasons_at(ask, node.row, room=False):
         return True
-    with without_leaving(ssn, node):
+    with WithoutLeaving(ssn, node):
         return not ssn.search.reasons_at(ask, node.row, room=False)
 
 
@@ -103,9 +103,9 @@ def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None) -> Node | No
     nodes = ssn.node_table
     state = ssn.search.state(ask)
     leaving = state.future_ok & ~state.node.refused & (nodes.releasing[PODS, : nodes.n] > 0)
-    if not leaving.any():
+    if not np.count_nonzero(leaving):
         return None
-    for row in ssn.search.tolerable(ask, room=True, rows=np.flatnonzero(leaving)).tolist():
+    for row in ssn.search.tolerable(ask, room=True, rows=leaving.nonzero()[0]).tolist():
         node = _node_at(ssn, row)
         if node is not None and takes(ssn, ask, node):
             return node
@@ -167,7 +167,7 @@ def _place(ssn: Session, statement: Statement, task: Task) -> None:
     if ssn.pre_predicate(task) is not None:
         return
     ask = ssn.search.ask(task)
-    choice = ssn.search.choose(ask, np.array([node.row]))
+    choice = ssn.search.choice_at(ask, node.row)
     if choice is not None and choice.idle:
         if not statement.allocate(task, node):
             ssn.observe_placed(job)

@@ -222,7 +222,7 @@ def above_minimum(evictor: Task, candidates: Sequence[Task]) -> Victims:
     victims = []
     for task in candidates:
         job = task.job
-        if job is None or not job.attached:
+        if job is None or not has_surplus(job):
             continue
         count = ready.get(job.key)
         if count is None:

@@ -71,7 +71,7 @@ def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | 
         waiting &= state.future_ok
         for resource, amount in state.shape.request.items:
             lacking = short & (nodes.future[resource, :n] <= amount - EPSILON)
-            count = int(lacking.sum())
+            count = int(np.count_nonzero(lacking))
             if count:
                 counts[f"{INSUFFICIENT}{picture.space.names[resource]}"] = count
                 short &= ~lacking
@@ -80,26 +80,33 @@ def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | 
         stopped = np.zeros(n, dtype=np.bool_)
         for column in columns:
             hit = waiting & ~stopped & (column.codes != 0)
-            if not hit.any():
+            if not np.count_nonzero(hit):
                 continue
-            numbers = np.bincount(column.reasons[hit], minlength=len(column.texts) + 1)
             for number, text in enumerate(column.texts, start=1):
-                if numbers[number]:
-                    counts[text] = counts.get(text, 0) + int(numbers[number])
+                if count := int(np.count_nonzero(hit & (column.reasons == number))):
+                    counts[text] = counts.get(text, 0) + count
             failed |= hit
             stopped |= hit & (column.codes != UNSCHEDULABLE)
             unresolvable |= hit & (column.codes == UNRESOLVABLE)
         waiting &= ~failed
-    return FitRecord(int((examined & ~waiting).sum()), counts, unresolvable)
+    return FitRecord(int(np.count_nonzero(examined & ~waiting)), counts, unresolvable)
+
+
+def passes(state: ShapeState, row: int) -> bool:
+    """Whether one row will have room, and no filter refuses it."""
+    live = state.live.refused
+    return bool(state.future_ok[row] and not state.summary.refused[row] and (live is None or not live[row]))
 
 
 def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) -> list[tuple[int, str]]:
     """(code, reason) pairs of one row; `skip_pods` leaves out filters that read pods of the whole cluster."""
     if room and not state.future_ok[row]:
         return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.picture, state, row)}")]
-    by_plugin = _by_plugin(state)
+    filters = state.filters
     state.room.judge(ask, row)
-    for columns in by_plugin:
+    if not any(column.code_cells[row] for column in filters):
+        return []
+    for columns in _by_plugin(state):
         found = []
         for column in columns:
             code = int(column.codes[row])
@@ -129,5 +136,6 @@ def _short(picture: Picture, state: ShapeState, row: int) -> str:
 
 
 def _by_plugin(state: ShapeState) -> list[list[FilterColumn]]:
-    """The filters of each plugin, in the order in which they are asked."""
-    return [list(columns) for _, columns in groupby(state.filters, lambda column: column.filter.plugin)]
+    """The filters of each plugin that have ever given a reason, in the order in which they are asked."""
+    refusing = [column for column in state.filters if column.texts]
+    return [list(columns) for _, columns in groupby(refusing, lambda column: column.filter.plugin)]

@@ -132,7 +132,7 @@ class ScoreColumn:
     def _asked(self, ask: Ask, nodes: Nodes) -> FloatArray:
         """The function's answer, as a copy: it may be a column of a table."""
         values = np.array(self.vector(ask, nodes), dtype=np.float64)
-        if np.isnan(values).any():
+        if np.count_nonzero(np.isnan(values)):
             raise ValueError(f"plugin {self.score.plugin} gave a score that is not a number")
         return values
 

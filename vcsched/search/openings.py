@@ -11,8 +11,6 @@ from collections.abc import Mapping
 from math import inf
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -33,16 +31,13 @@ class Openings:
     further pod."""
 
     __slots__ = (
-        "__weakref__", "_amounts", "_columns", "_freed", "_freed_at", "_freed_storage_at", "_picture", "_room",
+        "__weakref__", "_freed", "_freed_at", "_freed_storage_at", "_picture", "_room",
         "_room_at", "_rows", "_shape", "_states", "_storage_at",
     )  # fmt: skip
 
     def __init__(self, picture: Picture, shape: Shape, states: Mapping[Shape, ShapeState]) -> None:
         self._picture = picture
         self._shape = shape
-        items = shape.request.items
-        self._columns = np.array([[column] for column, _ in items])
-        self._amounts = np.array([[max(amount, EPSILON)] for _, amount in items])
         self._states = states  # know the nodes that refuse a shape whatever room they have
         self._freed_at = picture.freed_log.position
         self._freed_storage_at = self._storage
@@ -67,10 +62,10 @@ class Openings:
         end = log.base + len(log.rows)
         if self._room_at != end:
             if self._room != inf:
-                if (few := log.since(self._room_at, ONE_BY_ONE)) is not None:
+                if (few := log.few_since(self._room_at, ONE_BY_ONE)) is not None:
                     self._look_at(few)
                 elif (many := log.all_since(self._room_at)) is not None:
-                    self._look_at_many(many)
+                    self._look_at([*self._rows, *self._with_room(many)])
                 else:
                     self._room = inf  # the log does not go back so far
             self._room_at = end
@@ -88,34 +83,28 @@ class Openings:
         if self._freed_at != end:
             rows = log.all_since(self._freed_at)
             self._freed_at = end
-            if rows is None or self._take_each(rows).any():
+            if rows is None or self._with_room(rows):
                 self._freed += 1
         return self._freed
 
     def _look_at(self, rows: list[int]) -> None:
         for row in rows:
             takes = self._takes(row)
-            self._room += takes - self._rows.pop(row, 0)
+            if row in self._rows:
+                self._room -= self._rows.pop(row)
             if takes:
+                self._room += takes
                 self._rows[row] = takes
 
-    def _look_at_many(self, changed: IntArray) -> None:
-        """The same as arrays."""
-        rows = np.concatenate((changed, np.fromiter(self._rows, np.int64, len(self._rows))))
-        takes = self._take_each(rows)
-        some = takes > 0
-        self._rows = dict(zip(rows[some].tolist(), takes[some].tolist(), strict=True))
-        self._room = float(sum(self._rows.values()))
-
-    def _take_each(self, rows: IntArray) -> IntArray:
-        """How many pods each of many rows takes."""
-        free = self._picture.nodes.future[self._columns, rows] + EPSILON
-        takes: IntArray = np.clip(free / self._amounts, 0, MANY).astype(np.int64).min(axis=0)
-        state = self._states.get(self._shape)
-        if state is not None and state.node.is_current:
-            known = rows < len(state.node.refused)
-            takes[known] *= ~state.node.refused[rows[known]]
-        return takes
+    def _with_room(self, rows: IntArray) -> list[int]:
+        """Those of many rows that take a pod; in a full cluster they are few."""
+        future, state = self._picture.nodes.future, self._states.get(self._shape)
+        if state is not None and state.node.is_current and state.node.refuses:
+            rows = rows[~state.node.refused.take(rows, mode="clip")]  # rows beyond the last have no room
+        for column, amount in self._shape.request.items:
+            rows = rows[future[column][rows] > amount - EPSILON]
+        found: list[int] = rows.tolist()
+        return found
 
     def _takes(self, row: int) -> int:
         """How many pods a row takes."""

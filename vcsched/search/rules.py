@@ -6,6 +6,7 @@ What a rule reads decides how long its answer is kept; `framework.plugin` explai
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Protocol, TypeVar
 
 import numpy as np
@@ -35,7 +36,8 @@ def shared_by(part: Callable[[Form], Hashable]) -> Callable[[F], F]:
     return mark
 
 
-class Ask(NamedTuple):
+@dataclass(slots=True)
+class Ask:
     """What is being placed. A kept answer may read `shape` only."""
 
     shape: Shape
@@ -53,7 +55,8 @@ class Ask(NamedTuple):
         return self.shape.request
 
 
-class Choice(NamedTuple):
+@dataclass(slots=True)
+class Choice:
     """The node chosen: its row, and whether the task fits what is idle there now."""
 
     row: int
@@ -73,7 +76,7 @@ class Verdict:
     def fail(self, mask: BoolArray, reason: str, code: int = UNSCHEDULABLE) -> None:
         """Rows where `mask` holds (and that have not failed yet) fail with this reason and code."""
         new = mask & (self.codes == 0)
-        if new.any():
+        if np.count_nonzero(new):
             self.codes[new] = code
             self.reasons[new] = reason_number(self.texts, reason)
 

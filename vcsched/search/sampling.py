@@ -13,7 +13,6 @@ import numpy as np
 
 from vcsched.cache.tables import NodeSums
 from vcsched.columns.table import BoolArray, IntArray
-from vcsched.search.failures import only
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +31,8 @@ class Sampling:
         self._flags = flags
         self._adaptive = adaptive
         self._cursor = 0
+        self._places: IntArray | None = None  # the feasible ones of the last search, if that moved the cursor
+        self._next = 0  # the first of them from the cursor on
 
     @property
     def is_on(self) -> bool:
@@ -47,22 +48,23 @@ class Sampling:
 
     def begin(self, nodes: NodeSums) -> None:
         """A session begins. These nodes are there until it ends."""
-        alive = nodes.alive[: nodes.n]
+        alive, self._places = nodes.alive[: nodes.n], None
         self._nodes: IntArray | None = None if alive.all() else np.flatnonzero(alive)
         self._count = nodes.n if self._nodes is None else len(self._nodes)
 
-    def cut(self, fits: BoolArray, examined: IntArray | None) -> BoolArray:
-        """`fits` (bool[n]) without the nodes that a sampled search would not have reached; `examined` has the rows of
-        the search in order, if it is not through all nodes."""
+    def found(self, fits: BoolArray, examined: IntArray | None) -> IntArray:
+        """The rows of `fits` (bool[n]) that a search reaches, in ascending order; `examined` has the rows of the search
+        in its order, if it is not through all nodes."""
         if examined is None:
-            rows = np.flatnonzero(fits)
-            found = self.reached(rows)
-            return fits if found is rows else only(fits, found)
-        places = np.flatnonzero(fits[examined])
-        found = self._found(places, len(examined))
-        if found is places:
-            return fits
-        return only(fits, examined[found])
+            return self.reached(fits.nonzero()[0])
+        places = fits[examined].nonzero()[0]
+        rows: IntArray = examined[self._found(places, len(examined)) if self.is_on else places]
+        rows.sort()
+        return rows
+
+    def begin_at_front(self) -> None:
+        """A search has looked at a single node, after which the next one begins with the first."""
+        self._cursor, self._places = 0, None
 
     def reached(self, rows: IntArray) -> IntArray:
         """Those of these feasible rows, which ascend, that a search through all nodes would reach."""
@@ -89,7 +91,10 @@ class Sampling:
         if count:
             self._cursor %= count
         if feasible <= wanted:
+            self._places = None
             return 0, feasible
-        first = int(places.searchsorted(self._cursor))
-        self._cursor = (int(places[(first + wanted) % feasible]) + 1) % count
+        first = self._next if places is self._places else int(places.searchsorted(self._cursor))
+        last = (first + wanted) % feasible
+        self._cursor = (int(places.item(last)) + 1) % count
+        self._places, self._next = places, last + 1 if self._cursor else 0
         return first, first + wanted

@@ -17,7 +17,7 @@ from weakref import WeakValueDictionary
 import numpy as np
 
 from vcsched.cache.affinity.counters import SWEEP_EVERY
-from vcsched.columns.table import BoolArray, FloatArray, IntArray
+from vcsched.columns.table import FloatArray, IntArray
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
@@ -152,10 +152,7 @@ class NodeSearch:
                 self._forget(ask.shape)
                 raise
         if rows is not None and len(rows) == 1:
-            only, state = int(rows[0]), self.state_at(ask, rows.tolist())
-            fits = state.passing(room=True)
-            fits = self._sampling.cut(fits, rows) if self._sampling.is_on else fits
-            return Choice(only, bool(state.idle_ok[only])) if fits[only] else None
+            return self.choice_at(ask, int(rows[0]))
         if rows is None and self._sampling.is_on and self._is_full(ask.shape):
             return None  # and the next search begins where this one would have
         began = perf_counter()
@@ -165,11 +162,12 @@ class NodeSearch:
         if rows is None and self._plain and not state.live.filters and not state.needs_candidates:
             if (best := state.best(ask, self._among_equals(ask))) >= 0:
                 return Choice(best, True)
-            if not state.future_ok.any():
+            if not np.count_nonzero(state.future_ok):
                 return None
-        fits = self._found(state.passing(room=True), rows)
-        for idle, group in ((True, fits & state.idle_ok), (False, fits & ~state.idle_ok)):
-            candidates = np.flatnonzero(group)
+        found = self._sampling.found(state.passing(room=True), rows)
+        is_idle = state.idle_ok[found]
+        for idle in (True, False):
+            candidates = found[is_idle if idle else ~is_idle]
             if len(candidates):
                 began = perf_counter()
                 if few is not None and len(candidates) > 1:
@@ -179,6 +177,12 @@ class NodeSearch:
                 if row is not None:
                     return Choice(row, idle)
         return None
+
+    def choice_at(self, ask: Ask, row: int) -> Choice | None:
+        """The same where one node is all there is to choose from."""
+        self._sampling.begin_at_front()
+        state = self.state_at(ask, (row,))
+        return Choice(row, bool(state.idle_ok[row])) if failures.passes(state, row) else None
 
     def best(self, ask: Ask, rows: IntArray) -> int | None:
         """The best of these feasible rows; a single row is returned without computing scores."""
@@ -213,7 +217,7 @@ class NodeSearch:
             chosen = self._rules.best_node(ask.task, by_score(self._nodes_at(rows), totals))
             if chosen is not None:
                 return int(chosen.row)
-        best = totals.max()
+        best = totals[totals.argmax()]
         if best == -np.inf:
             return None
         ties = rows[totals == best]
@@ -232,13 +236,13 @@ class NodeSearch:
 
     def feasible(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> IntArray:
         """Rows that pass (allocate: with `room`; backfill: without)."""
-        return np.flatnonzero(self._found(self.state(ask).passing(room=room), rows))
+        return self._sampling.found(self.state(ask).passing(room=room), rows)
 
     def tolerable(self, ask: Ask, *, room: bool = False, rows: IntArray | None = None) -> IntArray:
         """Rows that an eviction could open: nothing but plain Unschedulable stands against them (spec 03 §7.6)."""
         if not room and rows is None:
             return self._sampling.reached(self.openable(ask))
-        return np.flatnonzero(self._found(failures.tolerable(self.picture, self.state(ask), room=room), rows))
+        return self._sampling.found(failures.tolerable(self.picture, self.state(ask), room=room), rows)
 
     def pass_over(self, ask: Ask) -> None:
         """Such a search would be in vain: where searches are sampled, the next one begins where it would have ended."""
@@ -252,11 +256,6 @@ class NodeSearch:
             state = self.state(ask)
             state.openable = failures.openable(self.picture, state)
         return state.openable[1]
-
-    def _found(self, fits: BoolArray, rows: IntArray | None) -> BoolArray:
-        """The feasible rows that a search through `rows` (default: all nodes) finds, with sampling if it is on."""
-        fits = fits if rows is None else failures.only(fits, rows)
-        return self._sampling.cut(fits, rows) if self._sampling.is_on else fits
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
         """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""

@@ -79,13 +79,14 @@ class ShapeState:
             if self._node_changed != self.node.changed or self.room.is_stale(ask):
                 self._ask_room(ask)
             elif self._room_at != room.position:
-                changed = room.since(self._room_at, max(ONE_BY_ONE, self.n // MANY))
-                if changed is not None and len(changed) <= ONE_BY_ONE:
-                    self._repair(ask, changed)
-                elif changed is None or self.room.weighs_all:
+                few = room.few_since(self._room_at, ONE_BY_ONE)
+                many = room.all_since(self._room_at) if few is None else None
+                if few is not None:
+                    self._repair(ask, few)
+                elif many is None or self.room.weighs_all or MANY * len(many) > self.n:
                     self._ask_room(ask)
                 else:
-                    self._repair_many(ask, np.array(changed))
+                    self._repair_many(ask, many)
         if self.live.filters and self.live.refresh(ask, picture):
             self.changed += 1
 
@@ -124,7 +125,7 @@ class ShapeState:
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """The same from the columns, which must be up to date and need no candidates."""
         if self._top_at < self._room_at:
-            self._totals.at(ask, np.flatnonzero(self.summary.taking_now))
+            self._totals.at(ask, self.summary.taking_now.nonzero()[0])
             self._rank(self._totals.values)
         return self.tops.pick(chance)
 
@@ -176,7 +177,7 @@ class ShapeState:
         are_few = not self.room.weighs_all and FEW * np.count_nonzero(takes) < self.n
         self._totals.begin(len(self.summary.idle_ok), ~takes if are_few else None)
         if are_few:
-            self.room.score_some(ask, np.flatnonzero(takes))
+            self.room.score_some(ask, takes.nonzero()[0])
         if are_few or not self.room.score_all(ask, distinct):
             self._to_rows()
         if self._of is None:

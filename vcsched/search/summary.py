@@ -26,6 +26,9 @@ EPSILON = 0.1  # amounts within this count as equal (spec 01); amounts of nodes 
 ONE_BY_ONE = 12
 """So many rows are scored on floats, more as arrays."""
 
+LOOKED_UP = 64
+"""So many are scored one by one as long as most of their scores are remembered."""
+
 
 class Summary:
     """`idle_ok`, `future_ok`: the request fits what is idle, or will be; `refused`: by a kept filter, or no node."""
@@ -80,8 +83,8 @@ class Summary:
         future_ok = idle_ok.copy()
         for column, amount in self._request.items:
             limit = amount - EPSILON
-            idle_ok &= table.idle[column, rows] > limit
-            future_ok &= table.future[column, rows] > limit
+            idle_ok &= table.idle[column][rows] > limit
+            future_ok &= table.future[column][rows] > limit
         return idle_ok, future_ok
 
     def lay_out(self, of: Numbers, refused: BoolArray) -> None:
@@ -128,10 +131,14 @@ class Totals:
 
     def score_some(self, ask: Ask, rows: IntArray) -> None:
         """The same for some rows."""
-        if len(rows) <= ONE_BY_ONE:
+        if len(rows) <= (ONE_BY_ONE if self._room.has_odd else LOOKED_UP):
+            most = self._room.remembered + ONE_BY_ONE
             for row in rows.tolist():
                 self.score(ask, row)
-            return
+                if self._room.remembered > most:
+                    break
+            else:
+                return
         self._room.score_some(ask, rows)
         self.values[rows] = summed(ask, Nodes(self._picture, rows, len(rows)), self._kept)
         if self.unscored is not None:

@@ -97,7 +97,8 @@ class Binder:
         else:
             self._outbox.send(message)
         self.sent += 1
-        log.log(_V4, "binding pod %s to node %s", task.key, node.name)
+        if log.isEnabledFor(_V4):
+            log.log(_V4, "binding pod %s to node %s", task.key, node.name)
 
     def _ended(self, task: Task, wrote: Wrote) -> None:
         job = task.job

@@ -6,6 +6,7 @@ design-notes §1 items 15-17).
 
 from __future__ import annotations
 
+from dataclasses import replace
 from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, Any
 
@@ -16,7 +17,7 @@ from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Mapping
 
     from vcsched.cache.accounting import Accounting
     from vcsched.cache.picture import Picture
@@ -30,8 +31,7 @@ if TYPE_CHECKING:
 
 PLAIN = ("phase", "running", "succeeded", "failed")  # fields of a PodGroup's status that are not lists
 plain_sent, plain_shown = itemgetter(*PLAIN), attrgetter(*PLAIN)
-_NEWS = ("status", "reason", "message")  # of a condition
-news_sent, news_shown = itemgetter(*_NEWS), attrgetter(*_NEWS)
+news_sent = itemgetter("status", "reason", "message")  # of a condition
 
 DASH = " — "
 """Stands between the reference's text and our sentence."""
@@ -46,13 +46,16 @@ def _said_by(task: Task) -> Mark:
     return Mark(condition.reason, condition.message, None, status.nominated_node_name)
 
 
-def has_all(shown: Iterable[PodGroupCondition], wanted: Iterable[dict[str, Any]]) -> bool:
-    """Whether a PodGroup has all these conditions, whenever they came."""
-    by_type = {condition.type: news_shown(condition) for condition in shown}
-    for condition in wanted:  # noqa: SIM110 (asked for every job that is looked at: a loop costs half of all())
-        if by_type.get(condition["type"]) != news_sent(condition):
-            return False
-    return True
+def has_all(shown: tuple[PodGroupCondition, ...], wanted: list[dict[str, Any]]) -> bool:
+    """Whether a PodGroup has all these conditions, whenever they came. Of several of a type the last one counts."""
+    return all(_has(shown, condition) for condition in wanted)
+
+
+def _has(shown: tuple[PodGroupCondition, ...], wanted: dict[str, Any]) -> bool:
+    for each in reversed(shown):
+        if each.type == wanted["type"]:
+            return bool((each.status, each.reason, each.message) == news_sent(wanted))
+    return False
 
 
 def _is_shown(job: Job) -> bool:
@@ -84,12 +87,11 @@ class StatusWriter:
         does not clear one that was set.
         """
         said = task.marked or _said_by(task)
+        stands = said.reason == reason and (not nominated or nominated == said.nominated)
+        if stands and obstacle and said.obstacle == obstacle:
+            return False
         message = printable(f"{text}{DASH}{sentence}" if sentence else text)
-        if obstacle and said.obstacle is not None:
-            known = said.obstacle == obstacle
-        else:
-            known = not texts.is_news(said.text, message)
-        if known and said.reason == reason and (not nominated or nominated == said.nominated):
+        if stands and (not obstacle or said.obstacle is None) and not texts.is_news(said.text, message):
             return False
         task.marked = Mark(reason, message, obstacle, nominated or said.nominated)
         number = self._outbox.number(self._marked, task)
@@ -113,7 +115,7 @@ class StatusWriter:
             return
         self._clearing.add(task.uid)
         if task.marked is not None:
-            task.marked = task.marked._replace(nominated="")
+            task.marked = replace(task.marked, nominated="")
         number = self._outbox.number(lambda wrote: self._clearing.discard(task.uid))
         self._outbox.send(
             PodStatus(

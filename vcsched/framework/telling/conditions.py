@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.writes.status_writer import PLAIN, has_all, news_sent, plain_sent, plain_shown
+from vcsched.cache.writes.status_writer import has_all, news_sent, plain_sent, plain_shown
 from vcsched.framework.notices import joined
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.kube.write.overlay import merged_conditions
@@ -56,7 +56,8 @@ def write_status(ssn: Session, job: Job, phase: str, found: Iterable[dict[str, A
         changed = True
     if not changed:
         return False
-    status = dict(zip(PLAIN, now, strict=True), conditions=merged_conditions(conditions, list(said.values())))
+    status: dict[str, Any] = {"phase": phase, "running": now[1], "succeeded": now[2], "failed": now[3]}
+    status["conditions"] = merged_conditions(conditions, list(said.values()))
     ssn.cache.status_writer.job_status(job, status, said)
     return True
 

@@ -96,4 +96,4 @@ class Refusals:
             said = why()
             found = said if isinstance(said, Why) else Why(LIMIT, str(said)) if said else None
         if found is not None:
-            job.refusal = found._replace(text=refusal.text if refusal is not None else "")
+            job.refusal = Why(found.stage, found.sentence, found.cause, refusal.text if refusal is not None else "")

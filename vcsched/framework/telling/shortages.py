@@ -6,10 +6,10 @@ it. So all who refuse amounts (queues, admission, nodes) are explained here, in 
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from itertools import islice
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import PODS
 from vcsched.model import readiness
@@ -25,11 +25,12 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request
 
 
-class Needs(NamedTuple):
+@dataclass(slots=True)
+class Needs:
     """What is still lacking before a job can start, or go on; `who` says whose need it is."""
 
     who: str
-    amounts: Mapping[str, float]
+    amounts: dict[str, float]
 
 
 def needs_of(job: Job) -> Needs:
@@ -39,7 +40,10 @@ def needs_of(job: Job) -> Needs:
     if job.pending_phase and job.min_resources:
         return Needs(who, {name: amount for name, amount in job.min_resources.items() if name != PODS})
     amounts: dict[str, float] = {}
-    for request, pods in Counter([task.request for task in islice(job.pending.values(), max(missing, 1))]).items():
+    requests: dict[Request, int] = {}
+    for task in islice(job.pending.values(), max(missing, 1)):
+        requests[task.request] = requests.get(task.request, 0) + 1
+    for request, pods in requests.items():
         for name, amount in request.by_name.items():
             if amount and name != PODS:
                 amounts[name] = amounts.get(name, 0.0) + amount * pods
@@ -126,19 +130,19 @@ def _too_large(holdings: Holdings, job: Job) -> Why | None:
 
 
 def _no_room(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
-    for name in _dearest_first(needs.amounts):
-        asked, total, free = needs.amounts[name], holdings.total(name), holdings.free(name)
-        if asked <= free:
-            continue
-        need = f"{needs.who} needs {human(name, asked)}"
-        if asked > total:
-            return Why(UNFIT, f"all nodes together have {name} {human(name, total)}; {need}: add nodes", "cluster")
-        head = f"no {noun(name)} is free"
-        if free > 0:
-            many = f"{noun(name)}s" if noun(name).isupper() else name
-            head = f"{human(name, free)} of {human(name, total)} {many} free"
-        return Why(NO_ROOM, f"{head}: {_users(holdings, job, name, total)}; {need}", ANY)
-    return None
+    short = [name for name, asked in needs.amounts.items() if asked > holdings.free(name) and name != PODS]
+    if not short:
+        return None
+    name = max(short, key=rank)
+    asked, total, free = needs.amounts[name], holdings.total(name), holdings.free(name)
+    need = f"{needs.who} needs {human(name, asked)}"
+    if asked > total:
+        return Why(UNFIT, f"all nodes together have {name} {human(name, total)}; {need}: add nodes", "cluster")
+    head = f"no {noun(name)} is free"
+    if free > 0:
+        many = f"{noun(name)}s" if noun(name).isupper() else name
+        head = f"{human(name, free)} of {human(name, total)} {many} free"
+    return Why(NO_ROOM, f"{head}: {_users(holdings, job, name, total)}; {need}", ANY)
 
 
 def _users(holdings: Holdings, job: Job, name: str, total: float) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from vcsched.model.amounts.quantity import BINARY, DECIMAL, MAX_INT, MIN_INT, UNLIMITED, clamp
+from vcsched.model.amounts.quantity import BINARY, DECIMAL, MAX_INT, MIN_INT, MOST, UNLIMITED, clamp
 
 _POWER_NAME = {power: name for name, power in DECIMAL.items()} | {0: ""}
 _BINARY_NAME = ("", *BINARY)
@@ -20,7 +20,7 @@ class Unit(Enum):
 
 def render(amount: float, unit: Unit) -> str:
     """An amount as canonical quantity text (`1500m`, `4`, `2Gi`); a fraction is cut towards zero."""
-    number = clamp(int(max(MIN_INT, min(MAX_INT, amount))))
+    number = int(amount) if abs(amount) < MOST else clamp(int(max(MIN_INT, min(MAX_INT, amount))))
     if unit is Unit.MILLI:
         return _decimal_text(number, -3)
     if unit is Unit.BYTES and abs(number) >= 1024:

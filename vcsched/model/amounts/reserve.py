@@ -6,29 +6,27 @@ exist. Nothing is reserved for pods with scheduling gates. Spec 01 §3.7, spec 0
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts.algebra import is_empty
 from vcsched.model.amounts.resources import Amounts
 
-Held = Mapping[str, float]
 
-
-def reserve(minimum: Held, allocated: Held) -> Amounts:
+def reserve(minimum: Amounts, allocated: Amounts) -> Amounts:
     """The missing part of a minimum. cpu and memory are present even if 0, other resources are not."""
-    missing = {name: max(0.0, amount - allocated.get(name, 0.0)) for name, amount in minimum.items()}
-    return {name: amount for name, amount in missing.items() if amount > 0 or name in (CPU, MEMORY)}
+    return {
+        name: missing
+        for name, amount in minimum.items()
+        if (missing := max(0.0, amount - allocated.get(name, 0.0))) > 0 or name in (CPU, MEMORY)
+    }
 
 
-def ungate(wanted: Held, gated: Held) -> Amounts:
+def ungate(wanted: Amounts, gated: Amounts) -> Amounts:
     """`wanted` without what gated pods ask; unchanged if these request no resources."""
-    if is_empty(gated):
-        return dict(wanted)
+    if not gated or is_empty(gated):
+        return wanted
     return {name: max(0.0, amount - gated.get(name, 0.0)) for name, amount in wanted.items()}
 
 
-def elastic(allocated: Held, minimum: Held) -> Amounts:
+def elastic(allocated: Amounts, minimum: Amounts) -> Amounts:
     """What is held beyond the minimum, and could be taken without stopping the gang."""
-    surplus = {name: amount - minimum.get(name, 0.0) for name, amount in allocated.items()}
-    return {name: amount for name, amount in surplus.items() if amount > 0}
+    return {name: more for name, amount in allocated.items() if (more := amount - minimum.get(name, 0.0)) > 0}

@@ -116,6 +116,7 @@ def _written(names: tuple[str, ...]) -> list[tuple[str, Unit]]:
     return [(name, _unit(name)) for name in in_order({CPU, MEMORY, *names})]
 
 
+@lru_cache(maxsize=1024)  # all who wait are told the same few amounts
 def human(name: str, amount: float) -> str:
     """One amount as people write it: `4`, `500m`, `2Gi`."""
     return quantity_text.human(amount, Unit.BYTES if column(name) is Kind.BYTES else _unit(name))

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Hashable
-from typing import TYPE_CHECKING, NamedTuple
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
@@ -37,7 +38,8 @@ class Ground:
             self.needed = math.nextafter(self.measure(), math.inf)  # shares of queues have fractions
 
 
-class Lack(NamedTuple):
+@dataclass(slots=True)
+class Lack:
     """What a plugin says of its refusal: a number to ask for in later sessions, too, and how much is needed for one
     more pod or job. `name` is the same for all that measure the same."""
 
@@ -50,7 +52,8 @@ STANDS = Lack(lambda: 0.0, 1.0, "stands")
 """Of what does not loosen by itself: it takes a change of the queue or of the configuration."""
 
 
-class Blocked(NamedTuple):
+@dataclass(slots=True)
+class Blocked:
     """Why `action` had nothing for a job, and would have nothing now."""
 
     action: str

@@ -21,7 +21,7 @@ def histogram(counts: dict[str, int]) -> str:
 class FitRecord:
     """Reasons over `n` examined nodes. `unresolvable[row]` marks nodes that no eviction can open."""
 
-    __slots__ = ("_text", "base", "counts", "hypernode", "n", "unresolvable")
+    __slots__ = ("_summary", "_text", "base", "counts", "hypernode", "is_for_room", "n", "unresolvable")
 
     def __init__(
         self,
@@ -37,12 +37,19 @@ class FitRecord:
         self.unresolvable = unresolvable
         self.base = base
         self.hypernode = hypernode
+        # whether some node would take the task if it had more free
+        self.is_for_room = any(reason.startswith(INSUFFICIENT) for reason in self.counts)
+        self._summary: tuple[str, str] | None = None
         self._text: str | None = None
 
     @property
-    def is_for_room(self) -> bool:
-        """Whether some node would take the task if it had more free."""
-        return any(reason.startswith(INSUFFICIENT) for reason in self.counts)
+    def summary(self) -> tuple[str, str]:
+        """The reason of most nodes, and all for people: `5 nodes: 3 Insufficient cpu · 2 …`. There must be one."""
+        if self._summary is None:
+            parts = sorted([(-count, reason) for reason, count in self.counts.items()])
+            listed = " · ".join([f"{-count:,} {reason}" for count, reason in parts])
+            self._summary = parts[0][1], f"{self.n:,} nodes: {listed}"
+        return self._summary
 
     @property
     def clause(self) -> str:

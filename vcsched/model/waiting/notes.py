@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import NamedTuple
 
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR
@@ -25,7 +26,8 @@ ANY = "any"
 """The cause of an obstacle that stays the same whatever its sentence says."""
 
 
-class Why(NamedTuple):
+@dataclass(slots=True)
+class Why:
     """The first obstacle: a short stage name and the sentence; both empty where nothing holds a job back. `cause` tells
     obstacles of a stage apart where the sentence does not. `text`: the reference's, where it has one for this."""
 
@@ -76,7 +78,8 @@ class Said:
         self.doubts: dict[str, float] = {}
 
 
-class Mark(NamedTuple):
+@dataclass(slots=True)
+class Mark:
     """What a pod was last told; `obstacle` None: told before this process started. `text` is the whole message."""
 
     reason: str

@@ -7,7 +7,8 @@ own sentence follows after a dash, and is made in `framework.reasons`.
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, NamedTuple
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_UNSCHEDULABLE
 from vcsched.model.status import ALLOCATED, NAMES, PENDING, PIPELINED, STATUSES
@@ -17,7 +18,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-class TaskReason(NamedTuple):
+@dataclass(slots=True)
+class TaskReason:
     """Why one task waits; if `message` is empty, the job's message is used."""
 
     reason: str
@@ -58,6 +60,16 @@ def is_news(old: str, new: str) -> bool:
     return old != new and (not old or _DETAILS.sub("", old) != _DETAILS.sub("", new))
 
 
+def first_unfit(job: Job) -> Task | None:
+    """Of the tasks that no node took the one that is spoken of."""
+    first: Task | None = None
+    for uid in job.fit_errors:
+        task = job.tasks.get(uid)
+        if task is not None and (first is None or (task.key, task.uid) < (first.key, first.uid)):
+            first = task
+    return first
+
+
 def job_message(job: Job, *, whole: bool) -> str:
     """`pod group is not ready, 3 Pending, 3 minAvailable; Pending: 3 Unschedulable. Origin reason is …`."""
     has_group = job.obj is not None or job.bare
@@ -73,9 +85,7 @@ def job_message(job: Job, *, whole: bool) -> str:
             reason = task_reason(task, job).reason
             reasons[reason] = reasons.get(reason, 0) + 1
         text += f"; Pending: {histogram(reasons)}"
-    failed = [job.tasks[uid] for uid in job.fit_errors if uid in job.tasks]
-    if failed:
-        first = min(failed, key=lambda task: (task.namespace, task.name, task.uid))
+    if (first := first_unfit(job)) is not None:
         text += f". Origin reason is {first.name}: {job.fit_errors[first.uid].text}"
     return text
 

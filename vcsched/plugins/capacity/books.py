@@ -7,7 +7,7 @@ Then each operation updates what queues hold. Spec 05 §8.1, §8.8, §9.2.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
     from vcsched.plugins.capacity.limits import Limits
+    from vcsched.plugins.capacity.tree import Children
 
 
 class LimitCells(NamedTuple):
@@ -69,8 +70,8 @@ class Books:
             self.claims: Cells = [memoryview(column) for column in claims_of(ssn, np.arange(table.n))]
         else:
             self.held, self.claims = held.cells, held.claims
-        self._shares: list[float] = []  # of all queues, as they were when somebody first asked
-        self._standing: Container[int] = ()  # queues with children, where their shares stay so until the session ends
+        self._shares: list[float] = []  # of all queues, as they were when the session opened
+        self._standing: dict[int, Children] = {}  # queues with children, where their shares stay so until it ends
         if held is not None and ssn.compat.inner_shares_stand:
             self._shares = shares(held.amounts, limits, tolerance).tolist()
             self._standing = tree.below
@@ -81,12 +82,15 @@ class Books:
 
     def share(self, row: int) -> float:
         """What a queue holds divided by what it deserves, in the resource where this is highest; 1 if it deserves
-        nothing. In a tree few of those asked for have changed since the session began."""
+        nothing. In a tree few of those asked for have changed since somebody last asked."""
         if self.ledger is None:
             return self._share(row)
-        if not self._shares:
-            self._shares = shares(self.ledger.amounts, self.limits, self.tolerance).tolist()
-        return self._share(row) if row in self.ledger.moved and row not in self._standing else self._shares[row]
+        if self._standing and row in self._standing:
+            return self._shares[row]
+        share = self.ledger.shares.get(row)
+        if share is None:
+            share = self.ledger.shares[row] = self._share(row)
+        return share
 
     def _share(self, row: int) -> float:
         if self.nothing[row]:
@@ -119,7 +123,7 @@ class Books:
                         return False
         return True
 
-    def deserves_some(self, row: int, more: Mapping[int, float]) -> bool:
+    def deserves_some(self, row: int, more: dict[int, float]) -> bool:
         """Whether a queue that held so much more would stay within its deserved amount in one of these resources."""
         for column, amount in more.items():
             least = self.least[column]

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.capacity.tree import Children, Path
 
 
-Place = tuple[tuple[float, bool], ...]
+Place = tuple[float, ...]
 """What the shares of a queue and those above it come to, from the root down."""
 
 
@@ -124,13 +124,14 @@ class QueueOrder:
 
     def _key_in_tree(self, queue: Queue) -> tuple[int, bool, Place, float, str]:
         """Equal to `first_in_tree`, then the older one."""
-        own, is_inner = (self._part(queue.row),), queue.row in self._below
+        own: Place = self._part(queue.row)
+        is_inner = queue.row in self._below
         if is_inner:
             return -queue.priority, is_inner, own, queue.created, queue.name
         parents = self._paths[queue.name][:-1]
         above = self._places.get(parents)
         if above is None:
-            above = self._places[parents] = tuple([self._part(row) for row in parents])
+            above = self._places[parents] = tuple([each for row in parents for each in self._part(row)])
         return -queue.priority, is_inner, above + own, queue.created, queue.name
 
     def _part(self, row: int) -> tuple[float, bool]:

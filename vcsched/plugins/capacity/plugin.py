@@ -156,6 +156,8 @@ class Capacity(Plugin):
         self._limits = self._written.within(left, ssn.total, top)
         self.deserved = self._limits.deserved
         self._limit_cells = LimitCells.of(self._limits)
+        if self._held is not None:
+            self._held.shares.clear()
 
     def _fault_of_all(self, ssn: Session) -> str:
         """An error that stops the jobs of all queues, as in the reference; "" if there is none."""
@@ -227,14 +229,17 @@ class Capacity(Plugin):
         books, row = self._books, queue.row
         if any(books.held[c][row] + amount > books.most[c][row] for c, amount in wanted.items()):
             return False
-        near = self._tree.near(queue, self._level)
-        return any(books.deserves_some(each, wanted) for each in (row, *near))
+        return any(books.deserves_some(each, wanted) for each in self._deserving(queue))
 
     def wants(self, queue: Queue) -> bool:
         """Whether the queue may reclaim room for any task at all."""
         if not self._is_open(queue) or queue.name not in self._books.ways:
             return False
-        return any(map(self._books.lacks_some, (queue.row, *self._tree.near(queue, self._level))))
+        return any(self._books.lacks_some(row) for row in self._deserving(queue))
+
+    def _deserving(self, queue: Queue) -> list[int]:
+        """The rows of the queues whose deserved amounts give this one a claim."""
+        return [queue.row, *self._tree.near(queue, self._level)] if self._level else [queue.row]
 
     def claims(self, home: Queue, victim: Request) -> bool:
         """Whether a queue deserves what it holds now, in what such a pod asks: it could reclaim the room of one."""

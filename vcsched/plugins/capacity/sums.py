@@ -15,6 +15,7 @@ from vcsched.framework.plugin import EVICT, Ledger, Op
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray, IntArray
     from vcsched.framework.session import Session
+    from vcsched.model.task import Task
     from vcsched.plugins.capacity.tree import Path, Tree
 
 
@@ -32,6 +33,7 @@ class Held(Ledger):
         self.cells: Cells = [memoryview(column) for column in self.amounts]
         self.claims: Cells = [memoryview(column) for column in amounts[len(amounts) // 2 :]]
         self.moved: set[int] = set()  # rows that may hold or claim something else than when the session opened
+        self.shares: dict[int, float] = {}  # by row, as `Books` found them; forgotten when it holds something else
         self._seen: object = None  # the queues that had changed when a session last opened
 
     def begin(self, ssn: Session) -> None:
@@ -41,24 +43,29 @@ class Held(Ledger):
         others = [*self.moved.union(self._sums.update(rows, _charged_and_claims(ssn, rows)))]
         self._amounts[:, others] = self._sums.total.take(others, axis=0).T
         self.moved.clear()
+        for row in others:
+            self.shares.pop(row, None)
 
     def apply(self, op: Op, again: Any = None) -> float:
         """Charge a placed task to its queue, or take a victim off."""
         sign = -1.0 if op.kind == EVICT else 1.0
-        self._change(op, sign)
+        self._change(op.task, sign)
         return sign
 
     def undo(self, op: Op, token: Any) -> None:
-        self._change(op, -token)
+        self._change(op.task, -token)
 
-    def _change(self, op: Op, sign: float) -> None:
-        job = op.task.job
+    def _change(self, task: Task, sign: float) -> None:
+        job = task.job
         if job is None or job.queue is None:
             return
         path: Path = self._paths.get(job.queue.name, ())
-        self.moved.update(path)
+        for row in path:
+            self.moved.add(row)
+            if row in self.shares:
+                del self.shares[row]
         cells = self.cells
-        for column, amount in op.task.request.items:
+        for column, amount in task.request.items:
             amount *= sign
             column_cells = cells[column]
             for row in path:

@@ -50,6 +50,8 @@ class Whys:
         """The capability of the queue, or of one above it, if the gang needs more."""
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
+        if self._is_within(queue, needs.amounts):
+            return None
         row, found = self.first_excess(queue, needs.amounts)
         capped = self._capped(row, found)
         return over_limit(self._called(queue, row), capped, needs) if capped else None
@@ -62,6 +64,18 @@ class Whys:
         guarantee = self._books.guarantee[self._column[excess.name]]
         others = {name: guarantee[other] for name, other in self._books.tree.siblings(row).items()}
         return guaranteed_away(self._called(queue, row), excess, needs, others)
+
+    def _is_within(self, queue: Queue, asked: dict[str, float]) -> bool:
+        """Whether no limit is near, as for most who wait."""
+        books = self._books
+        way = books.ways.get(queue.name, ())
+        for name, amount in asked.items():
+            if (column := self._column.get(name)) is not None:
+                held, most = books.held[column], books.most[column]
+                for row in way:
+                    if held[row] + amount > most[row]:
+                        return False
+        return True
 
     def _capped(self, row: int, found: list[Excess]) -> list[Excess]:
         return [e for e in found if e.limit == self._capability[self._column[e.name], row]]

@@ -19,11 +19,11 @@ from vcsched.columns.space import PODS
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.queues.requests import Requests
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.plugins.drf.smallest import Smallest
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
     from vcsched.framework.session import Session
-    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.plugins.drf.hierarchy import Hierarchy
 
@@ -41,15 +41,13 @@ class Parts:
         self._hierarchy: Hierarchy | None = None
         self._made_of: tuple[FloatArray, ...] = ()
         self._requests = Requests()
-        self._smallest: dict[Queue, FloatArray] = {}
+        self._smallest = Smallest()
 
     def begin(self, ssn: Session, hierarchy: Hierarchy) -> None:
         """A session begins: divide the cluster, unless nothing has changed."""
         if hierarchy is not self._hierarchy:
             self._hierarchy, self._made_of = hierarchy, ()
-            self._smallest.clear()
-        for queue in ssn.cluster.touched_queues.values():
-            self._smallest.pop(queue, None)
+        self._smallest.begin(ssn)
         table, n = ssn.queue_table, ssn.queue_table.n
         asked = self._requests.highest(ssn.steady, table.requested[:, :n].copy())
         made_of = left_by_others(ssn), asked, table.charged[:, :n]
@@ -85,24 +83,10 @@ class Parts:
         for column in np.flatnonzero(~has_all.all(axis=1)).tolist():
             if column != PODS:
                 short = np.flatnonzero(~has_all[column, rows])
-                pod = self._smallest_of(ssn, [queues[place][0] for place in short])[:, column]
+                pod = self._smallest.of(ssn, column)[rows[short]]
                 amounts = (part[column, rows[short]] for part in (due, asked, held))
                 due[column, rows[short]] = in_whole_pods(hierarchy, nodes[short], pod, *amounts)
         return due
-
-    def _smallest_of(self, ssn: Session, queues: list[Queue]) -> FloatArray:
-        """float64[k, C]: the least with which a job of each queue starts; infinite where none asks for any."""
-        unknown = [queue for queue in queues if queue.jobs and queue not in self._smallest]
-        if unknown:  # all at once
-            jobs = [job for queue in unknown for job in queue.jobs.values()]
-            asked = ssn.job_table.requested[:, [job.row for job in jobs]]
-            least = np.array([max(1, job.min_available) for job in jobs], dtype=np.float64)
-            starts = asked * np.minimum(1.0, least / np.maximum(asked[PODS], 1.0))
-            first = np.cumsum([0, *[len(queue.jobs) for queue in unknown[:-1]]])
-            found = np.minimum.reduceat(np.where(starts > 0, starts, np.inf), first, axis=1)
-            self._smallest.update(zip(unknown, found.T, strict=True))
-        nothing = np.full(ssn.space.width, np.inf)
-        return np.array([self._smallest.get(queue, nothing) for queue in queues])
 
 
 def divided(total: FloatArray, hierarchy: Hierarchy, nodes: IntArray, asked: FloatArray) -> FloatArray:

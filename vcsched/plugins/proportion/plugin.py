@@ -58,6 +58,7 @@ class Proportion(Plugin):
         super().__init__(args)
         self._inputs: tuple[np.ndarray, ...] = ()
         self._requests = Requests()
+        self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._gauges = QueueGauges()
         self._overused: dict[str, bool] = {}  # by queue, as last found
 
@@ -105,7 +106,7 @@ class Proportion(Plugin):
         )  # fmt: skip
         if len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs)):
             return
-        self._inputs = tuple(array.copy() for array in inputs)
+        self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
         self.deserved = self.allowance
@@ -116,10 +117,12 @@ class Proportion(Plugin):
         """Find out what queues may hold, and deserve, when those whose pods are being restarted have them back."""
         shared, total, *others = self._inputs
         most = self._requests.highest(ssn.steady, others[3])
-        allowance = without_gaps(self._tolerance, total, self.allowance, most, *others)
-        deserved = allowance
-        if self.deserved is not self.allowance:
-            deserved = without_gaps(self._tolerance, shared, self.deserved, most, *others)
+        if self._ahead is None or not np.array_equal(most, self._ahead[0]):
+            deserved = allowance = without_gaps(self._tolerance, total, self.allowance, most, *others)
+            if self.deserved is not self.allowance:
+                deserved = without_gaps(self._tolerance, shared, self.deserved, most, *others)
+            self._ahead = most, deserved, allowance
+        _, deserved, allowance = self._ahead  # the same objects tell reclaim that what it knows still holds
         if deserved is not self.deserved or allowance is not self.allowance:
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved

@@ -11,10 +11,15 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, CONFIGURATIONS, Situation, situations
 from tests.generators.effort import examples, play_until
 from vcsched.actions import preempt, reclaim
-from vcsched.eviction.attempts import Likeness
-from vcsched.eviction.claimants import Claimants, claims_rest_on, reclaimers, waiting
+from vcsched.eviction.waiting.attempts import Likeness
+from vcsched.eviction.waiting.claimants import Claimants, claims_rest_on, reclaimers, waiting
+from vcsched.eviction.waiting.twins import Twins
 from vcsched.framework.session import Session
 from vcsched.model.job import Job
+
+
+def jobs_of(found: Iterable[Twins]) -> list[Job]:
+    return [job for twins in found for job in twins.jobs]
 
 
 class Checked(Claimants):
@@ -23,18 +28,24 @@ class Checked(Claimants):
     kept = 0
     wrong: list[str] = []  # noqa: RUF012 (collected over all sessions of a test)
 
-    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Job]:
+    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Twins]:
         before = self._found.copy()
-        found = list(super().find(ssn, rests_on))
+        kept = list(super().find(ssn, rests_on))
+        found = jobs_of(kept)
         anew = [job for job in waiting(ssn) if job in self._judge(ssn, job.queue, [job])]  # type: ignore[arg-type]
 
         if sorted(job.key for job in found) != sorted(job.key for job in anew):
             Checked.wrong.append(f"{found}, not {anew}")
+        for twins in kept:
+            if twins.task is not None:
+                tasks = [twins.task, *[task for job in twins.jobs for task in job.tasks.values()]]
+                if len({(t.job.priority, t.priority, t.status, ssn.search.shapes.of(t)) for t in tasks}) > 1:
+                    Checked.wrong.append(f"{twins} are no twins")
         for job in found:
             if self.likeness.of(ssn, job, ssn.reclaimable) != Likeness().of(ssn, job, ssn.reclaimable):
                 Checked.wrong.append(f"{job} asks for something else")
         Checked.kept += sum(len(jobs) for queue, jobs in before.items() if self._found.get(queue) is jobs)
-        return iter(found)
+        return iter(kept)
 
 
 @pytest.mark.inside
@@ -65,7 +76,7 @@ def test_what_changes_after_a_look_counts_in_the_next_session() -> None:
     for number in range(2):
         ssn = world.open()
         world.scheduler.actions[0].execute(ssn)
-        found.append([job.name for job in claimants.find(ssn, claims_rest_on(ssn))])
+        found.append([job.name for job in jobs_of(claimants.find(ssn, claims_rest_on(ssn)))])
         if not number:
             statement = ssn.statement()
             statement.allocate(world.task("first-0"), ssn.nodes["n-0"])
@@ -86,7 +97,7 @@ def test_what_a_job_asks_for_follows_its_pods(are_all_asked: bool) -> None:
         ssn = world.open()
         world.scheduler.actions[0].execute(ssn)
         jobs = claimants.everybody(ssn) if are_all_asked else claimants.find(ssn, claims_rest_on(ssn))
-        asked += [claimants.likeness.of(ssn, job, ssn.reclaimable) for job in jobs]
+        asked += [claimants.likeness.of(ssn, job, ssn.reclaimable) for job in jobs_of(jobs)]
         ssn.close()
         if len(asked) == 1:
             world.delete(next(pod for pod in world.of("Pod") if pod["metadata"]["name"] == "first-1"))

@@ -11,8 +11,6 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
-from vcsched.eviction.attempts import Memory, claim, stage, task_likeness
-from vcsched.eviction.claimants import Claimants, Preemptors, pre_filters_have_seen, pre_filters_pass
 from vcsched.eviction.freeable import Freeable, Nobody
 from vcsched.eviction.limits import is_at_limit, make_way
 from vcsched.eviction.on_node import make_room
@@ -20,10 +18,19 @@ from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.shares import under_limit
 from vcsched.eviction.topology_aware import TopologyAware
 from vcsched.eviction.victims import Hunt, closed_for_good, rows_to_try
-from vcsched.framework.orders import by_queue, waiting_tasks
+from vcsched.eviction.waiting.attempts import Memory, claim, stage, task_likeness
+from vcsched.eviction.waiting.claimants import (
+    Claimants,
+    Preemptors,
+    is_starving,
+    pre_filters_have_seen,
+    pre_filters_pass,
+)
+from vcsched.eviction.waiting.twins import hopefuls_by_queue
+from vcsched.framework.orders import queue_of_queues, waiting_tasks
 from vcsched.model import podflags
-from vcsched.model.status import EVICTABLE, UNRESOLVABLE
-from vcsched.placement.fit import fit_test, has_room, may_hold
+from vcsched.model.status import EVICTABLE, PIPELINED, UNRESOLVABLE
+from vcsched.placement.fit import fit_test, has_room
 from vcsched.placement.promises import free_node
 from vcsched.placement.role_errors import RoleErrors
 
@@ -59,19 +66,20 @@ class Preempt:
         self._freeable: dict[tuple[str, int], Freeable] = {}  # (queue, priority) -> what lower jobs hold
         self._nobody = Nobody(ssn)
         self._outcome = Outcome(ssn, self.name)
-        jobs = self._claimants.find(ssn) if ssn.care.protects else self._claimants.everybody(ssn)
-        starving = [job for job in jobs if ssn.valid(job) and ssn.job_starving(job) and not _has_topology(job)]
-        queues, jobs_of = by_queue(ssn, starving)
-        inside: dict[str, list[Job]] = {}
-        for job in starving:
-            inside.setdefault(job.queue_name, []).append(job)
+        claimants = self._claimants.find(ssn) if ssn.care.protects else self._claimants.everybody(ssn)
+        has_hope = partial(self._has_hope, ssn) if ssn.care.preempt_spares else None
+        jobs_of = hopefuls_by_queue(ssn, claimants, partial(_takes_part, ssn), has_hope)
+        queues = queue_of_queues(ssn, jobs_of)
         while queues:
-            queue = queues.pop()
-            while jobs_of[queue.name]:
-                job = jobs_of[queue.name].pop()
+            jobs = jobs_of[queues.pop()]
+            jobs.review()
+            while jobs:
+                job = jobs.pop()
                 with ssn.guard(job):
                     self._between_jobs(ssn, job)
-            for job in inside[queue.name]:
+                if job.counts[PIPELINED]:
+                    jobs.review()
+            for job in jobs.listed:  # twins hold nothing
                 with ssn.guard(job):
                     self._inside(ssn, job)
         self._outcome.close()
@@ -81,7 +89,7 @@ class Preempt:
     def _between_jobs(self, ssn: Session, job: Job) -> None:
         victims = self._victims(ssn, job)
         remembers = ssn.care.preempt_spares
-        if remembers and not any(_could_help(ssn, task, victims) for task in job.pending.values()):
+        if remembers and not any(self._has_hope(ssn, task) for task in job.pending.values()):
             return  # the room that is free is allocate's business
         like = self._claimants.likeness.of(ssn, job, ssn.preemptable) if remembers else None
         if remembers and self._memory.has(ssn, like):
@@ -118,6 +126,11 @@ class Preempt:
                 return
 
     # ------------------------------------------------------------------ one task
+
+    def _has_hope(self, ssn: Session, task: Task) -> bool:
+        """Whether the task could get room from lower jobs, or a part of its queue's limit where room is free."""
+        assert task.job is not None
+        return self._victims(ssn, task.job).could_help(ssn, ssn.search.ask(task))
 
     def _attempt(self, ssn: Session, task: Task, parent: Statement, wanted: TaskTest, victims: Freeable) -> bool:
         """Find a node for the task, with evictions if necessary; the operations are added to `parent`."""
@@ -252,15 +265,6 @@ class Preempt:
         return not any((t.pod.spec.priority or 0) < mine and _is_leaving(t) for t in node.tasks.values())
 
 
-def _could_help(ssn: Session, task: Task, victims: Freeable) -> bool:
-    """Whether the task could get room from these victims, or a part of its queue's limit where room is free."""
-    if victims.could_help(ssn, ssn.search.ask(task)):
-        return True
-    assert task.job is not None
-    assert task.job.queue is not None
-    return not may_hold(ssn, task.job.queue, task) and victims.is_needless(task.request)
-
-
 def _may_go(preemptor: Task, victim: Task) -> bool:
     return victim.status in EVICTABLE and victim.preemptable and (victim.best_effort or not preemptor.best_effort)
 
@@ -295,5 +299,5 @@ def _is_lower(victim: Task, preemptor: Task) -> bool:
     return other.priority < job.priority and (victim.pod.spec.priority or other.priority) < mine
 
 
-def _has_topology(job: Job) -> bool:
-    return job.topology is not None or any(sub.topology is not None for sub in job.subjobs.values())
+def _takes_part(ssn: Session, job: Job) -> bool:
+    return is_starving(ssn, job) and job.topology is None and all(sub.topology is None for sub in job.subjobs.values())

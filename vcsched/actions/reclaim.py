@@ -16,16 +16,6 @@ import numpy as np
 
 from vcsched.columns.journal import UNDONE
 from vcsched.eviction import gangs
-from vcsched.eviction.attempts import Memory, claim, task_likeness
-from vcsched.eviction.claimants import (
-    Claimants,
-    claims_rest_on,
-    has_claim_for_all,
-    pre_filters_pass,
-    reclaimers,
-    reclaimers_in_turn,
-    waiting,
-)
 from vcsched.eviction.in_vain import WorthATry
 from vcsched.eviction.limits import make_way
 from vcsched.eviction.offers import Offers
@@ -33,10 +23,21 @@ from vcsched.eviction.on_node import make_room
 from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.prices import ENOUGH_NODES, Place
 from vcsched.eviction.rivals import Rivals
-from vcsched.eviction.shares import has_won_from, is_claimed_back, takes_like_others, under_limit
+from vcsched.eviction.shares import is_claimed_back, may_take, takes_like_others, under_limit
 from vcsched.eviction.victims import Hunt, one_by_one, rows_to_try
-from vcsched.framework.orders import by_queue, waiting_tasks
-from vcsched.model.status import RUNNING
+from vcsched.eviction.waiting.attempts import Memory, claim, task_likeness
+from vcsched.eviction.waiting.claimants import (
+    Claimants,
+    claims_rest_on,
+    has_claim_for_all,
+    is_starving,
+    pre_filters_pass,
+    reclaimers,
+    reclaimers_in_turn,
+)
+from vcsched.eviction.waiting.twins import hopefuls_by_queue
+from vcsched.framework.orders import queue_of_queues, waiting_tasks
+from vcsched.model.status import PIPELINED
 from vcsched.placement.fit import fit_test, has_room
 from vcsched.placement.promises import free_node
 
@@ -52,7 +53,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
-    from vcsched.search.rules import Ask
 
 Cost = tuple[bool, int, int, int, int, float]
 """Whether a gang goes and leaves its queue below its share, how many pods go, what one pod is to its queue, the highest
@@ -80,16 +80,20 @@ class Reclaim:
         self._judges_each = all(ssn.reclaimable.manner(entry).judges_each for entry in ssn.reclaimable.registered)
         if self._rotates:
             self._worth_a_try = WorthATry(ssn, is_alike=self._are_open_to_all and not ssn.care.reclaim_spares)
-        jobs = self._claimants.find(ssn, claims_rest_on(ssn)) if ssn.care.reclaim_spares else waiting(ssn)
-        starving = (job for job in jobs if ssn.valid(job) and ssn.job_starving(job))
-        queues, jobs_of = by_queue(ssn, starving, all_move=not ssn.care.reclaim_spares)  # as others take from them
+        spares = ssn.care.reclaim_spares
+        claimants = self._claimants.find(ssn, claims_rest_on(ssn)) if spares else self._claimants.everybody(ssn)
+        jobs_of = hopefuls_by_queue(ssn, claimants, partial(is_starving, ssn), partial(self._has_hope, ssn))
+        queues = queue_of_queues(ssn, jobs_of, all_move=not spares)  # as others take from them
         while queues:
             queue = queues.pop()
             if ssn.overused(queue):
                 continue
-            for job in reclaimers_in_turn(ssn, queue, jobs_of[queue.name]):
+            jobs_of[queue].review()
+            for job in reclaimers_in_turn(ssn, queue, jobs_of[queue]):
                 with ssn.guard(job):
                     self._for_job(ssn, job)
+                if job.counts[PIPELINED]:
+                    jobs_of[queue].review()
         self._outcome.close()
 
     def _for_job(self, ssn: Session, job: Job) -> None:
@@ -129,24 +133,22 @@ class Reclaim:
         if not self._rotates or ssn.care.reclaim_spares:
             (self._offers.undone if undone else self._offers.done)(ops)
 
-    def _for_task(self, ssn: Session, task: Task, parent: Statement) -> bool:
+    def _has_hope(self, ssn: Session, task: Task) -> bool:
+        """False if such a pod is known to find neither room nor anybody who may go."""
         ask = ssn.search.ask(task)
-        if not (parent or self._rotates) and self._offers.are_none(ask) and under_limit(ssn, ask) is None:
+        return self._rotates or not self._offers.are_none(ask) or under_limit(ssn, ask) is not None
+
+    def _for_task(self, ssn: Session, task: Task, parent: Statement) -> bool:
+        if not parent and not self._has_hope(ssn, task):
             return False
+        ask = ssn.search.ask(task)
         self._rivals.begin()
         if ssn.care.reclaim_spares and (free := self._offers.prices(ask).free):
             node = free_node(ssn, ask, np.array(sorted(free)))
             if node is not None:
                 return not parent.pipeline(task, node)
 
-        def wanted(victim: Task) -> bool:
-            if not _may_go(victim, ask):
-                return False
-            assert victim.job is not None
-            assert ask.queue is not None
-            return not ssn.care.reclaim_spares or not has_won_from(ssn, victim.job, ask.queue)
-
-        hunt = Hunt(ssn, ask, self.name, wanted, ssn.reclaimable, between_queues=True)
+        hunt = Hunt(ssn, ask, self.name, lambda each: may_take(ssn, ask, each), ssn.reclaimable, between_queues=True)
         rows = rows_to_try(ssn, ask, are_all=not self._rotates)
         if self._rotates:
             return any(self._on_node(hunt, row, parent) is not None for row in self._worth_a_try.among(ask, rows))
@@ -286,15 +288,3 @@ class Reclaim:
             if not self._rivals.has_found(ask.queue) and takes_like_others(ssn, ask.queue, node):
                 self._offers.close(ask, node.row)
         return None
-
-
-def _may_go(victim: Task, ask: Ask) -> bool:
-    other = victim.job
-    return (
-        victim.status == RUNNING
-        and victim.preemptable
-        and other is not None
-        and other.queue is not None
-        and other.queue is not ask.queue
-        and other.queue.reclaimable
-    )

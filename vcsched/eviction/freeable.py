@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
+from operator import itemgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -18,8 +19,9 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.eviction import gangs
 from vcsched.eviction.bounds import levels
+from vcsched.model import readiness
 from vcsched.model.status import EVICTABLE
-from vcsched.placement.fit import has_room
+from vcsched.placement.fit import has_room, may_hold
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -58,7 +60,7 @@ class Freeable:
     Jobs of which plugins let nobody go do not count."""
 
     def __init__(self, ssn: Session, jobs: Iterable[Job]) -> None:
-        self._nodes = ssn.node_table
+        self._nodes, self._go_whole = ssn.node_table, ssn.care.whole_gangs
         self.tasks: dict[int, list[Task]] = {}
         held: dict[tuple[int, int, bool, Request], int] = {}  # row, priority, whether its gang can spare it
         for job in ssn.preemptable.who_could_lose(jobs):
@@ -76,18 +78,25 @@ class Freeable:
         self._held = held
         self._arrays: _Arrays | None = None  # for those who look at all nodes
         self._levels: list[_Level] | None = None  # worked out when somebody has to choose
+        self._asked_at = -1
         self._helps: dict[Shape, bool] = {}
         self._fits: dict[Request, bool] = {}
 
     def could_help(self, ssn: Session, ask: Ask) -> bool:
-        """Whether the task could fit some node that takes such ones if these tasks went, found out when first asked."""
+        """Whether the task could fit some node that takes such ones if these tasks went, or its queue's limit where
+        room is free."""
+        if self._asked_at != ssn.picture.changes:  # others have made room, or taken it
+            self._asked_at = ssn.picture.changes
+            self._helps.clear()
+            self._fits.clear()
         helps = self._helps.get(ask.shape)
         if helps is None:
             helps = self._helps[ask.shape] = any(
                 self._would_fit(ask.request, row, amounts) and _is_among(row, ssn.search.openable(ask))
                 for row, amounts in self.amounts.items()
             )
-        return helps
+        assert ask.queue is not None
+        return helps or (not may_hold(ssn, ask.queue, ask.task) and self._is_needless(ask.request))
 
     def _would_fit(self, request: Request, row: int, more: list[float]) -> bool:
         future = self._nodes.cells.future
@@ -96,7 +105,7 @@ class Freeable:
                 return False
         return True
 
-    def is_needless(self, request: Request) -> bool:
+    def _is_needless(self, request: Request) -> bool:
         """Whether there is room for the request if nobody goes; these tasks could only help against a limit."""
         known = self._fits.get(request)
         if known is None:
@@ -150,9 +159,14 @@ class Freeable:
             for place in np.argsort(pods, kind="stable"):
                 yield int(rows[places[place]]), (False, level.priority, int(pods[place]))
             left &= ~fits
-        lowest = self._levels[0].priority if self._levels else 0
-        for row in self.could_fit(request, rows[left]):
-            yield int(row), (True, lowest, 1)
+        others = [(row, self._cheapest_gang(row)) for row in self.could_fit(request, rows[left]).tolist()]
+        yield from sorted(others, key=itemgetter(1)) if self._go_whole else others
+
+    def _cheapest_gang(self, row: int) -> Price:
+        """The least that it takes on a node where a gang has to go."""
+        jobs = [task.job for task in self.tasks[row] if task.job is not None and task.status in EVICTABLE]
+        prices = [(True, job.priority, readiness.holding(job.counts)) for job in jobs if job.min_available > 1]
+        return min(prices, default=(True, 0, 0))
 
     def _by_level(self) -> list[_Level]:
         steps = levels(priority for _, priority, _, _ in self._held)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from vcsched.eviction.rivals import foretellers
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.rule_points import Limit
+from vcsched.model.status import RUNNING
 from vcsched.placement.fit import may_hold
 
 if TYPE_CHECKING:
@@ -70,6 +71,17 @@ def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
     weighs queues, its claim may have grown since: there it may try again after a while, which is longer each time."""
     truce = ssn.cache.evictor.ledger.truce(victim, queue.name)
     return truce is not None and (truce.until > ssn.steady or not ssn.reclaimable.weighs_queues)
+
+
+def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
+    """Whether reclaim considers a pod: it runs in another queue that gives, and is not left alone."""
+    job = victim.job
+    if victim.status != RUNNING or not victim.preemptable or job is None or job.queue is None:
+        return False
+    if job.queue is ask.queue or not job.queue.reclaimable:
+        return False
+    assert ask.queue is not None
+    return not ssn.care.reclaim_spares or not has_won_from(ssn, job, ask.queue)
 
 
 def takes_like_others(ssn: Session, queue: Queue, node: Node) -> bool:

@@ -179,9 +179,7 @@ def _while_open(ground: Ground, places: Iterable[T]) -> Iterator[T]:
         yield place
 
 
-def by_queue(
-    ssn: Session, jobs: Iterable[Job], *, all_move: bool = False
-) -> tuple[Waiting[Queue], dict[str, Waiting[Job]]]:
+def by_queue(ssn: Session, jobs: Iterable[Job]) -> tuple[Waiting[Queue], dict[str, Waiting[Job]]]:
     """Queues in the order of their turns, and by queue name its jobs in theirs."""
     queues: dict[Queue, None] = {}
     jobs_of: dict[str, Waiting[Job]] = {}
@@ -192,7 +190,7 @@ def by_queue(
             queues[queue] = None
             jobs_of[queue.name] = job_queue(ssn)
         jobs_of[queue.name].push(job)
-    return queue_of_queues(ssn, queues, all_move=all_move), jobs_of
+    return queue_of_queues(ssn, queues), jobs_of
 
 
 def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:

@@ -6,13 +6,14 @@ jobs are no more important than what runs. That is found out once a queue, befor
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Collection, Iterable, Iterator
 from itertools import chain, islice
-from math import inf
 from operator import is_
 from typing import TYPE_CHECKING
 
-from vcsched.eviction.attempts import Likeness
+from vcsched.eviction.waiting.attempts import Likeness
+from vcsched.eviction.waiting.twins import Kin, Twins, twins_among
 from vcsched.model import readiness
 from vcsched.model.status import BOUND, RUNNING, STATUSES
 
@@ -30,6 +31,11 @@ def waiting(ssn: Session) -> Iterator[Job]:
     for job in {**ssn.picture.placeable, **ssn.picture.best_effort}.values():
         if not job.pending_phase and job not in expected:
             yield job
+
+
+def is_starving(ssn: Session, job: Job) -> bool:
+    """Whether plugins let the job ask for room of others."""
+    return ssn.valid(job) and ssn.job_starving(job)
 
 
 def reclaimers(ssn: Session, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
@@ -107,13 +113,16 @@ class Preemptors:
     def __init__(self) -> None:
         self._losers: dict[Queue, dict[Job, None]] = {}  # and some who have left the queue
 
-    def __call__(self, ssn: Session, queue: Queue, jobs: Collection[Job]) -> Iterator[Job]:
+    def __call__(self, ssn: Session, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
         losers = self._losers.get(queue)
         if not losers:
             return
-        for job in [job for job in losers if job.queue is not queue]:
-            del losers[job]
-        lowest = min([job.priority for job in losers if job.counts[RUNNING] or job.counts[BOUND]], default=inf)
+        lowest = sys.maxsize
+        for job in list(losers):
+            if job.queue is not queue:
+                del losers[job]
+            elif job.priority < lowest and (job.counts[RUNNING] or job.counts[BOUND]):
+                lowest = job.priority
         for job in jobs:
             if lowest < job.priority or job in losers:
                 yield job
@@ -137,61 +146,93 @@ class Preemptors:
                 losers.pop(job, None)
 
 
+class _Waiting:
+    """The admitted jobs of a queue that wait. They are sorted into twins when somebody wants to see them."""
+
+    def __init__(self, queue: Queue) -> None:
+        self.jobs: dict[Job, Kin | None] = {}  # None: not looked at since it changed
+        self.departures = queue.departures  # as of when those who have left were last taken out
+        self.twins: dict[Job, Twins] = {}  # by the first of them; empty when one of the jobs has changed
+
+    def firsts(self, ssn: Session) -> Iterator[Job]:
+        """One of each twins."""
+        if not self.twins:
+            self.twins = {twins.jobs[0]: twins for twins in twins_among(ssn, self.jobs)}
+        yield from self.twins
+
+
 class Claimants:
     """Those of the waiting jobs that could get room, kept by queue as long as nothing about the queue changes. Lives as
     long as its action."""
 
     def __init__(
         self,
-        judge: Callable[[Session, Queue, Collection[Job]], Iterator[Job]],
+        judge: Callable[[Session, Queue, Iterable[Job]], Iterator[Job]],
         hear: Callable[[Session, Iterable[Job] | None], None] | None = None,
     ) -> None:
         self._judge = judge
         self._hear = hear  # is told which jobs have changed
-        self._waiting: dict[Queue, dict[Job, None]] = {}  # and some who have left the queue
-        self._found: dict[Queue, list[Job]] = {}
+        self._waiting: dict[Queue, _Waiting] = {}
+        self._found: dict[Queue, list[Twins]] = {}
         self.likeness = Likeness()
-        self._seen: object = (
-            None  # queues that had changed when this was last asked; others did until the session ended
-        )
-        self._upheavals = -1
+        self._seen: object = None  # queues that had changed when this was last asked, or later in that session
+        self._upheavals = self._shapes = -1
         self._rested_on: list[object] = []
 
-    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Job]:
+    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Twins]:
         """All of them now. What was found is forgotten when one of the objects that it `rests_on` is another one."""
+        changed, rests_on = self._follow(ssn), list(rests_on)
+        if changed is None or not _same(rests_on, self._rested_on):
+            self._found.clear()
+            changed = list(self._waiting)
+        self._rested_on = rests_on
+        if self._shapes != ssn.picture.counters.version:  # twins may differ now
+            self._shapes = ssn.picture.counters.version
+            changed = list(dict.fromkeys([*self._found, *changed]))
+            for each in self._waiting.values():
+                each.jobs = dict.fromkeys(each.jobs)
+                each.twins.clear()
+        for queue in changed:
+            self._found.pop(queue, None)
+            waiting = self._waiting.get(queue)
+            if waiting is not None and self._stayed(queue, waiting):
+                found = [waiting.twins[job] for job in self._judge(ssn, queue, waiting.firsts(ssn))]
+                if found:
+                    self._found[queue] = found
+        expected = ssn.cache.successors.expected
+        for found in self._found.values():
+            for twins in found:
+                yield Twins([job for job in twins.jobs if job not in expected], twins.task) if expected else twins
+
+    def everybody(self, ssn: Session) -> Iterator[Twins]:
+        """All who wait, whether they could get room or not. Who of them has changed is not known."""
+        self.likeness.clear()
+        yield Twins(list(waiting(ssn)))
+
+    def _follow(self, ssn: Session) -> list[Queue] | None:
+        """Take in which jobs have changed. Returns their queues; None: any may have."""
         picture = ssn.picture
         jobs, queues = picture.earlier
-        rests_on = [picture.placeable, *rests_on]
-        is_known = queues is self._seen and picture.upheavals == self._upheavals and _same(rests_on, self._rested_on)
-        self._seen, self._upheavals, self._rested_on = picture.touched_queues, picture.upheavals, rests_on
+        is_known = queues is self._seen and picture.upheavals == self._upheavals
+        self._seen, self._upheavals = picture.touched_queues, picture.upheavals
         touched = {**jobs, **picture.touched}.values() if is_known else None
         if self._hear is not None:
             self._hear(ssn, touched)
-        if touched is None:
-            self._waiting.clear()
-            self._found.clear()
-            self.likeness.clear()
-            self._note(chain(picture.placeable.values(), picture.best_effort.values()))
-            changed = list(self._waiting)
-        else:
+        if touched is not None:
             self._note(touched)
-            changed = list(picture.queues_since(queues))
-            for queue in changed:
-                self._forget_left(queue)
-        for queue in changed:
-            waiting = self._waiting.get(queue)
-            if waiting and (found := list(self._judge(ssn, queue, waiting))):
-                self._found[queue] = found
-        expected = ssn.cache.successors.expected
-        for found in self._found.values():
-            for job in found:
-                if job not in expected:
-                    yield job
-
-    def everybody(self, ssn: Session) -> Iterator[Job]:
-        """All who wait, whether they could get room or not. Who of them has changed is not known."""
+            return list(picture.queues_since(queues))
+        self._waiting.clear()
         self.likeness.clear()
-        return waiting(ssn)
+        for job in chain(picture.placeable.values(), picture.best_effort.values()):
+            if job.queue is not None and not job.pending_phase:
+                self._of(job.queue).jobs[job] = None
+        return None
+
+    def _of(self, queue: Queue) -> _Waiting:
+        waiting = self._waiting.get(queue)
+        if waiting is None:
+            waiting = self._waiting[queue] = _Waiting(queue)
+        return waiting
 
     def _note(self, jobs: Iterable[Job]) -> None:
         """Keep those of the jobs that were admitted and wait, and drop the others."""
@@ -199,21 +240,23 @@ class Claimants:
             self.likeness.changed(job)
             if job.queue is None:
                 continue
-            waiting = self._waiting.get(job.queue)
+            waiting = self._of(job.queue)
             if not job.pending_phase and (job.placeable or job.counts[STATUSES]):
-                if waiting is None:
-                    waiting = self._waiting[job.queue] = {}
-                waiting[job] = None
-            elif waiting is not None:
-                waiting.pop(job, None)
+                waiting.jobs[job] = None
+                waiting.twins.clear()
+            elif job in waiting.jobs:
+                del waiting.jobs[job]
+                waiting.twins.clear()
 
-    def _forget_left(self, queue: Queue) -> None:
-        """Forget what was found of a queue, and those who have left it."""
-        self._found.pop(queue, None)
-        waiting = self._waiting.get(queue, {})
-        for job in [job for job in waiting if job.queue is not queue]:
-            del waiting[job]
-            self.likeness.changed(job)
+    def _stayed(self, queue: Queue, waiting: _Waiting) -> bool:
+        """Forget those who have left the queue. Whether somebody is still there."""
+        if waiting.departures != queue.departures:
+            waiting.departures = queue.departures
+            for job in [job for job in waiting.jobs if job.queue is not queue]:
+                del waiting.jobs[job]
+                waiting.twins.clear()
+                self.likeness.changed(job)
+        return bool(waiting.jobs)
 
 
 def _same(some: list[object], others: list[object]) -> bool:

@@ -1,0 +1,136 @@
+"""Twins: waiting jobs of a queue that hold nothing, are equally important and have pods of one and the same kind.
+
+Thousands of jobs may have a claim while there is room to be made for hardly any. What is hopeless for one of the twins
+is so for all, so they are neither looked at nor put in order until there is hope for one of their pods.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from vcsched.framework import orders
+from vcsched.framework.faults import FAULTS
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+
+Kin = tuple[Hashable, "Task | None"]
+"""What a job has in common with its twins, and the pod that stands for it."""
+
+
+@dataclass(slots=True)
+class Twins:
+    """`task` stands for all pods of the jobs; None: they have nothing in common."""
+
+    jobs: list[Job]
+    task: Task | None = None
+
+
+def twins_among(ssn: Session, jobs: dict[Job, Kin | None]) -> list[Twins]:
+    """These jobs of one queue, each with its twins or alone. What is not known of one is filled in."""
+    found: dict[Hashable, Twins] = {}
+    for job, kin in jobs.items():
+        if kin is None:
+            task = _sample(ssn, job)
+            kin = jobs[job] = job if task is None else (job.priority, task.priority, ssn.search.shapes.of(task)), task
+        like, task = kin
+        if (twins := found.get(like)) is None:
+            found[like] = Twins([job], task)
+        else:
+            twins.jobs.append(job)
+    return list(found.values())
+
+
+def _sample(ssn: Session, job: Job) -> Task | None:
+    """One of its pods, if all of them wait and are alike."""
+    if job.torn or job.gated_count or len(job.pending) < len(job.tasks):
+        return None
+    first: Task | None = None
+    for task in job.pending.values():
+        if task.volume_claims or task.disks:
+            return None  # its shape changes with them, though the job does not
+        if first is None:
+            first = task
+        elif task.priority != first.priority or ssn.search.shapes.of(task) is not ssn.search.shapes.of(first):
+            return None
+    return first
+
+
+class Hopefuls:
+    """The jobs of one queue in their order, but for twins of a pod for which nothing can be done. `listed` has those
+    that were not left aside at first."""
+
+    def __init__(
+        self, ssn: Session, takes_part: Callable[[Job], bool], has_hope: Callable[[Task], bool] | None
+    ) -> None:
+        self._takes_part, self._has_hope = takes_part, has_hope
+        self._waiting = orders.job_queue(ssn)
+        self._key = ssn.job_order.sort_key()
+        self._last: tuple[Any, ...] = ()  # the place of the job that was popped last
+        self.listed: list[Job] = []
+        self.aside: list[Twins] = []
+
+    def __len__(self) -> int:
+        return len(self._waiting)
+
+    def push(self, job: Job) -> None:
+        self._waiting.push(job)
+        self.listed.append(job)
+
+    def pop(self) -> Job:
+        job = self._waiting.pop()
+        if self.aside:
+            self._last = self._place(job)
+        return job
+
+    def review(self) -> None:
+        """The queue's turn begins, or room has changed hands: who has hope now takes part, unless his turn is over."""
+        aside, self.aside = self.aside, []
+        for twins in aside:
+            if self._is_hopeless(twins):
+                self.aside.append(twins)
+                continue
+            for job in twins.jobs:
+                if (not self._last or self._place(job) > self._last) and self._takes_part(job):
+                    self._waiting.push(job)
+
+    def _is_hopeless(self, twins: Twins) -> bool:
+        try:
+            return twins.task is not None and self._has_hope is not None and not self._has_hope(twins.task)
+        except FAULTS:
+            return False  # it comes up again in the turn of each job, which is told
+
+    def _place(self, job: Job) -> tuple[Any, ...]:
+        assert self._key is not None, "nobody is left aside where jobs can only be compared"
+        return self._key(job), job.created, job.key
+
+
+def hopefuls_by_queue(
+    ssn: Session,
+    claimants: Iterable[Twins],
+    takes_part: Callable[[Job], bool],
+    has_hope: Callable[[Task], bool] | None,
+) -> dict[Queue, Hopefuls]:
+    """Of the queues with a job that `takes_part`. Twins are left aside unless a plugin may tell them apart."""
+    are_alike = has_hope is not None and ssn.job_order.sort_key() is not None and ssn.allocatable.all_say_lacks
+    found: dict[Queue, Hopefuls] = {}
+    for twins in claimants:
+        is_aside = are_alike and twins.task is not None
+        for job in twins.jobs:
+            assert job.queue is not None
+            hopefuls = found.get(job.queue)
+            if (hopefuls is None or not is_aside) and not takes_part(job):
+                continue
+            if hopefuls is None:
+                hopefuls = found[job.queue] = Hopefuls(ssn, takes_part, has_hope)
+            if is_aside:
+                hopefuls.aside.append(twins)
+                break
+            hopefuls.push(job)
+    return found

@@ -38,7 +38,7 @@ compiled: $(READY) ## Run the tests of sessions on machine code, as it is in the
 	ln -s ../../benchmarks ../../docs ../../deploy ../../examples build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
 	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
-		$(addprefix tests/,actions cache cases eviction framework model plugins search) \
+		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins search) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go

@@ -23,6 +23,7 @@ from typing import Any
 
 from vcsched.framework.combining import Point
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.points import Points
 from vcsched.framework.session import Session
 
 log = logging.getLogger(__name__)
@@ -131,7 +132,8 @@ def _outwards(frame: FrameType | None) -> Iterator[FrameType]:
 
 def _functions(ssn: Session) -> Iterator[tuple[CodeType, tuple[str, str]]]:
     """The code of every function that is registered at a point of the session, with its plugin and the point."""
-    for name, point in vars(ssn).items():
+    for name in dir(Points()):  # in machine code a session has no `vars`
+        point = getattr(ssn, name, None)
         if not isinstance(point, Point):
             continue
         for listed in ("registered", "filters", "scores"):

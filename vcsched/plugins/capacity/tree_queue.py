@@ -11,8 +11,6 @@ from collections.abc import Collection
 from heapq import heapify, heappop, heappush, heapreplace
 from typing import TYPE_CHECKING
 
-from vcsched.columns.live import Joined
-
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.plugins.capacity.books import Books
@@ -28,12 +26,9 @@ class TreeQueue:
     def __init__(self, books: Books, root: Queue | None, waiting: Collection[Queue]) -> None:
         self._books = books
         self._tree = books.tree
-        self._waiting = waiting
-        self._above: set[int] | None = None  # rows with somebody below; None: many wait, and one is soon found
-        if not isinstance(waiting, Joined):
-            self._above = {row for queue in waiting for row in self._tree.ways.get(queue.name, ())}
+        self._waiting = set(waiting)
         self._branches: dict[int, list[Entry]] = {}  # heaps of children, by row
-        top = [self._entry(queue) for queue in self._tree.jobless if queue.jobs and queue in waiting]
+        top = [self._entry(queue) for queue in self._tree.jobless & self._waiting]
         if root is not None and self._has_jobs(root):
             top.append(self._entry(root, is_branch=root.row in self._tree.below))
         heapify(top)
@@ -80,7 +75,7 @@ class TreeQueue:
         heap = self._branches.get(row)
         if heap is None:
             inner, leaves = self._tree.below[row]
-            heap = [self._entry(queue) for queue in leaves if queue in self._waiting]
+            heap = [self._entry(queue) for queue in leaves & self._waiting]
             heap += [self._entry(queue, is_branch=True) for queue in inner if self._has_jobs(queue)]
             heapify(heap)
             self._branches[row] = heap
@@ -91,9 +86,12 @@ class TreeQueue:
         children = self._tree.below.get(queue.row)
         if children is None:
             return queue in self._waiting
-        if self._above is not None:
-            return queue.row in self._above
-        return any(leaf in self._waiting for leaf in children.leaves) or any(self._has_jobs(q) for q in children.inner)
+        if not children.leaves.isdisjoint(self._waiting):
+            return True
+        for inner in children.inner:  # noqa: SIM110 (asked for every branching: a loop costs half of any())
+            if self._has_jobs(inner):
+                return True
+        return False
 
     def _entry(self, queue: Queue, *, is_branch: bool = False) -> Entry:
         row, books = queue.row, self._books

@@ -22,6 +22,7 @@ COPY pyproject.toml README.md LICENSE ./
 COPY vcsched ./vcsched
 COPY deploy/first ./deploy/first
 COPY deploy/compiled.py ./deploy/
+COPY deploy/native ./deploy/native
 # As machine code sessions take half the time. Without symbols it is half as large.
 RUN python deploy/compiled.py /compiled \
     && LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp /compiled \

@@ -22,7 +22,7 @@ ROOMS = (
     "actions", "cache", "cache/affinity", "cache/handlers", "cache/writes", "columns", "conf/care.py", "eviction",
     "eviction/waiting", "framework", "framework/queues", "framework/telling", "kube/printable.py",
     "kube/write/overlay.py", "metrics", "model", "model/amounts", "model/waiting", "placement", "plugins",
-    "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "search",
+    "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "plugins/proportion", "search",
 )  # fmt: skip
 """Folders and files where sessions spend their time."""
 
@@ -51,20 +51,9 @@ NOT_EMPTY = """\
 """
 """Given to classes that have a length: of something that may be None, mypyc takes `if x` for `if x is not None`."""
 
-SETUP = """\
-from mypyc.build import mypycify
-from setuptools import setup
-
-modules = mypycify({files}, opt_level="2", debug_level="0", multi_file=True)
-# All code is in the first, whose files are compiled one after the other; what is left to the linker uses every core.
-modules[0].extra_compile_args = [*modules[0].extra_compile_args, "-flto"]
-modules[0].extra_link_args = ["-flto=auto", "-O2", "-g0"]
-setup(ext_modules=modules)
-"""
-
 
 def prepare(source: Path, target: Path) -> None:
-    """Write the copy, with a setup.py that compiles it."""
+    """Write the copy, with what compiles it (deploy/native)."""
     shutil.rmtree(target, ignore_errors=True)
     target.mkdir(parents=True)
     for name in ("README.md", "LICENSE"):
@@ -82,7 +71,8 @@ def prepare(source: Path, target: Path) -> None:
         if not left_out and "@shared_by" not in text:  # which notes something on a function
             path.write_text(_fit(text))
             files.append(path.relative_to(target).as_posix())
-    (target / "setup.py").write_text(SETUP.format(files=files))
+    (target / "modules.txt").write_text("\n".join(files))
+    shutil.copytree(source / "deploy" / "native", target, dirs_exist_ok=True)
 
 
 def _modules(room: Path) -> list[Path]:

@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.columns.table import FloatArray
 from vcsched.model.task import Request
 
@@ -45,3 +47,8 @@ class Deltas(dict[Request, FloatArray]):
             }
         vector = self[request] = self._table.vector(amounts, numbers)
         return vector
+
+
+def add(sums: FloatArray, delta: FloatArray, sign: float) -> None:
+    """Add a delta to a row (`sign` 1) or take it away (-1). Machine code does so without numpy (deploy/native)."""
+    (np.add if sign > 0 else np.subtract)(sums, delta, sums)

@@ -1,0 +1,53 @@
+"""Builds the copy that deploy/compiled.py has made; modules.txt has what is compiled.
+
+mypyc knows lists and dicts, but neither memoryviews nor objects of other libraries: to read one cell it makes two
+objects. Here it is taught `shortcuts.h`. Its tables are no public interface, so this goes with the version of mypy in
+pyproject.toml.
+"""
+
+from pathlib import Path
+
+import numpy as np
+from mypyc.build import mypycify
+from mypyc.ir.ops import ERR_MAGIC, ERR_MAGIC_OVERLAPPING
+from mypyc.ir.rtypes import c_int_rprimitive, float_rprimitive, int_rprimitive, is_tagged, object_rprimitive
+from mypyc.irbuild.specialize import specialize_dunder, specialize_function
+from mypyc.primitives.registry import ERR_NEG_INT, custom_op, method_call_ops, method_op
+from setuptools import setup
+
+OBJECT, INT, FLOAT, STATUS = object_rprimitive, int_rprimitive, float_rprimitive, c_int_rprimitive
+
+GET_FLOAT = custom_op([OBJECT, INT], FLOAT, "get_float", ERR_MAGIC_OVERLAPPING)
+ADD_VECTOR = custom_op([OBJECT, OBJECT, FLOAT], STATUS, "add_vector", ERR_NEG_INT)
+
+# Ours come after mypyc's ways for the classes that it knows, and before those for any object.
+for name in ("__getitem__", "__setitem__"):
+    [general] = [op for op in method_call_ops[name] if op.priority == 0]
+    method_call_ops[name].remove(general)
+    method_op(name, general.arg_types, general.return_type, general.c_function_name, general.error_kind, priority=-2)
+method_op("__getitem__", [OBJECT, INT], OBJECT, "get_item", ERR_MAGIC, priority=-1)
+method_op("__setitem__", [OBJECT, INT, OBJECT], STATUS, "set_item", ERR_NEG_INT, priority=-1)
+method_op("__setitem__", [OBJECT, INT, FLOAT], STATUS, "set_float", ERR_NEG_INT, priority=0)
+
+
+@specialize_dunder("__getitem__", OBJECT)
+def get_float(builder, column, args, whole):
+    if builder.node_type(whole) != FLOAT or not is_tagged(builder.node_type(args[0])):
+        return None
+    return builder.call_c(GET_FLOAT, [builder.accept(column), builder.accept(args[0])], whole.line)
+
+
+@specialize_function("vcsched.cache.deltas.add")
+def add_vector(builder, call, callee):
+    builder.call_c(ADD_VECTOR, [builder.accept(each) for each in call.args], call.line)
+    return builder.none()
+
+
+modules = mypycify(Path("modules.txt").read_text().split(), opt_level="2", debug_level="0")
+library = modules[0]  # has all the code; the others only import it
+library.include_dirs = [*library.include_dirs, np.get_include()]
+# In one file of 700,000 lines gcc's look for misleading indentation takes minutes.
+flags = ["-include", "shortcuts.h", "-flto", "-Wno-misleading-indentation"]
+library.extra_compile_args = [*library.extra_compile_args, *flags]
+library.extra_link_args = ["-flto=auto", "-O2", "-g0"]  # what is left to the linker is done on every core
+setup(ext_modules=modules)

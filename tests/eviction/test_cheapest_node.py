@@ -5,9 +5,11 @@ from __future__ import annotations
 import pytest
 from hypothesis import HealthCheck, given, settings
 
+from tests.actions.playing import LiveWorld
 from tests.actions.situations import CONFIGURATIONS, Gang, Situation, situations
+from tests.eviction.test_in_vain import PREEMPT
 from tests.generators.effort import examples, play_until
-from vcsched.actions.preempt import Preempt
+from vcsched.actions.preempt import ENOUGH_NODES, Preempt
 from vcsched.actions.reclaim import Reclaim
 from vcsched.columns.journal import EVICT
 from vcsched.columns.table import IntArray
@@ -49,6 +51,9 @@ class Judged(Reclaim):
             if task.job is not None and task.job.queue is not None
         }
         least = min((cost for row in rows if (cost := self._tried(hunt, int(row), kinds)) is not None), default=None)
+        # Asked about all pods of a node, plugins that count let the first go, and perhaps not the one that is enough.
+        tasks = [task for node in hunt.ssn.nodes.values() for task in hunt.candidates(node)] if least is None else []
+        alone = [[task] for task in tasks if hunt.allowed([task])]
         before = len(parent.ops)
         found = super()._on_cheapest_node(hunt, rows, parent)
         self.searches += 1
@@ -58,7 +63,7 @@ class Judged(Reclaim):
         gone = [op.task for op in parent.ops[before:] if op.kind == EVICT]
         priorities = [task.job.priority for task in gone if task.job is not None]
         cost = (len(gone), _alone(gone, kinds), max(priorities, default=0), sum(priorities))
-        if found != (least is not None) or (least is not None and not least[0] and cost > least[1:]):
+        if found != (least is not None or gone in alone) or (least is not None and not least[0] and cost > least[1:]):
             self.worse.append(f"{hunt.ask.task} takes {gone or 'nobody'}, at least {least}")
         return found
 
@@ -139,3 +144,16 @@ def test_no_node_would_have_cost_less(conf: str, judge_of: type[Judged | JudgedP
     searches: list[int] = []
     is_judged = judge_of.name in CONFIGURATIONS[conf] and conf != "topology-aware"
     play_until(play, lambda: sum(searches) or not is_judged)
+
+
+def test_the_smallest_gang_goes_however_many_nodes_with_larger_ones_come_before() -> None:
+    world = LiveWorld(PREEMPT)
+    world.priority_class("high", 1)
+    world.nodes(ENOUGH_NODES + 2, cpu=6)
+    for number in range(ENOUGH_NODES + 1):
+        world.running(f"large{number}", pods=3, min_member=3, cpu=2, on=f"n-{number}")
+    world.running("small", pods=2, min_member=2, cpu=3, on=f"n-{ENOUGH_NODES + 1}")
+    world.gang("wants", cpu=6, priority_class="high", min_resources=None)
+    world.play()
+
+    assert {gone.job for gone in world.rounds[0].evictions} == {"default/small"}

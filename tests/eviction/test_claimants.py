@@ -11,6 +11,8 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, CONFIGURATIONS, Situation, situations
 from tests.generators.effort import examples, play_until
 from vcsched.actions import preempt, reclaim
+from vcsched.daemon.trials.life import Life
+from vcsched.daemon.trials.outcome import outcome
 from vcsched.eviction.waiting.attempts import Likeness
 from vcsched.eviction.waiting.claimants import Claimants, claims_rest_on, reclaimers, waiting
 from vcsched.eviction.waiting.twins import Twins
@@ -103,3 +105,20 @@ def test_what_a_job_asks_for_follows_its_pods(are_all_asked: bool) -> None:
             world.delete(next(pod for pod in world.of("Pod") if pod["metadata"]["name"] == "first-1"))
 
     assert len(set(asked)) == len(asked) == 2
+
+
+def test_in_a_trial_nobody_goes_for_those_who_are_kept_waiting() -> None:
+    world = LiveWorld(CAPACITY)
+    world.priority_class("high", 1)
+    world.nodes(1, cpu=2)
+    world.running("low", cpu=2, on="n-0")
+    world.play(2)
+    world.gang("other", cpu=2, priority_class="high", phase="Inqueue")
+    world.gang("mine", cpu=2, phase="Inqueue")
+    world.sync()
+    life = Life(world.cache, world.scheduler)
+    life.turn_of(world.job("mine"))
+
+    outcome(life, "default/mine")
+
+    assert not life.evicted

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+import numpy as np
 import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY_ONE_TIER
 from vcsched.conf.arguments import Arguments
+from vcsched.eviction.in_vain import AGAIN_S, InVain
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.session import Session
 from vcsched.model.task import Task
@@ -65,3 +67,17 @@ def test_the_only_one_who_may_go_is_found_wherever_he_is_though_searches_are_sam
     world.play(4)
 
     assert world.placed("wants") == 1
+
+
+def test_all_nodes_are_looked_at_again_after_a_while_however_often_some_were() -> None:
+    world = LiveWorld(CAPACITY_ONE_TIER)
+    world.nodes(2, cpu=1)
+    world.gang("wants", cpu=1)
+    ssn, in_vain, looked_at = world.open(), InVain(), []
+    ask = ssn.search.ask(world.task("wants-0"))
+    for _ in range(4):
+        looked_at.append(len(in_vain.left(ssn, ask, np.arange(2))))
+        in_vain.note(ssn, ask)
+        ssn.steady += 0.6 * AGAIN_S
+
+    assert looked_at == [2, 0, 2, 0]

@@ -39,7 +39,7 @@ def test_a_place_that_is_kept_is_the_one_found_anew(conf: str, monkeypatch: pyte
                     wrong.append(f"{job.key}: {found}, not {place(job)}")
             if line != sorted(line):
                 wrong.append(f"not in order: {line}")
-        return JoinedQueue(place, read)
+        return JoinedQueue(place, map(iter, read))
 
     monkeypatch.setattr(orders, "JoinedQueue", checked)
 
@@ -86,8 +86,8 @@ def test_a_plugin_that_misses_a_session_leaves_no_keys_behind(monkeypatch: pytes
 
     def looked(place: Callable[[Any], Any], lines: Iterable[Places]) -> JoinedQueue[Any]:
         read = [list(line) for line in lines]
-        lengths.update(len(key[0]) - len(place(job)[0]) for line in read for key, job in line)
-        return JoinedQueue(place, read)
+        lengths.update(len(key) - len(place(job)) for line in read for key, job in line)
+        return JoinedQueue(place, map(iter, read))
 
     def fails(_: Priority, __: Session) -> None:
         raise OSError("away")

@@ -12,9 +12,11 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import HIERARCHICAL
 from vcsched.cache.writes.evictions import EvictionLedger
+from vcsched.columns.space import CPU
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.parts import divided
+from vcsched.plugins.drf.smallest import Smallest
 
 Path = tuple[str, ...]  # the steps below the root
 Tree = Mapping[Path, float]  # the weight of the last step
@@ -174,3 +176,29 @@ def test_every_branch_gets_its_part_and_then_nobody_goes(seed: int, monkeypatch:
     assert len(world.victims()) <= cpus
     for path, due in fair(cpus, (), tree, asked).items():
         assert sum(pods for end, pods in held.items() if end[: len(path)] == path) >= math.floor(due + 1e-6)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_smallest_job_of_each_queue_is_known_as_jobs_come_and_go(seed: int) -> None:
+    rng, world, smallest = random.Random(seed), LiveWorld(HIERARCHICAL), Smallest()
+    starts: dict[str, tuple[str, int]] = {}
+    for queue in "ab":
+        world.queue(queue)
+    for _ in range(15):
+        for name in rng.choices("uvwx", k=rng.randint(0, 8)):
+            if starts.pop(name, None):
+                for obj in [*world.of("Pod"), *world.of("PodGroup")]:
+                    if obj["metadata"]["name"].startswith(name):
+                        world.delete(obj)
+            else:
+                queue, cpu, least = rng.choice("ab"), rng.randint(1, 9), rng.randint(1, 2)
+                world.gang(name, pods=2, min_member=least, cpu=cpu, queue=queue)
+                starts[name] = queue, 1000 * cpu * least
+            world.sync()
+        ssn = world.open()
+        smallest.begin(ssn)
+        for queue in "ab":
+            expected = min((cpu for home, cpu in starts.values() if home == queue), default=math.inf)
+            assert smallest.of(ssn, CPU)[ssn.queues[queue].row] == expected
+        smallest.end(ssn)
+        ssn.close()

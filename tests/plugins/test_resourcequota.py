@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import astuple
 
 import pytest
 
@@ -93,7 +94,7 @@ def test_the_refusal_names_quota_and_numbers(world: SessionWorld) -> None:
     world.session()
 
     sentence = "quota team of namespace default full: cpu 1 of 2 used, 4 asked"
-    assert world.job("job").refusal[:2] == ("quota", sentence)
+    assert astuple(world.job("job").refusal)[:2] == ("quota", sentence)
     text = "resource quota insufficient, requested: cpu=4, used: cpu=1, limited: cpu=2"
     assert world.job("job").refusal.text == text
 
@@ -104,7 +105,7 @@ def test_a_quantity_that_cannot_be_read_limits_nothing(world: SessionWorld) -> N
 
     world.session()
 
-    assert world.job("job").refusal[:2] == (
+    assert astuple(world.job("job").refusal)[:2] == (
         "quota",
         "quota q of namespace default full: memory 0 of 1Gi used, 2Gi asked",
     )

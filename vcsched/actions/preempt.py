@@ -129,8 +129,7 @@ class Preempt:
 
     def _has_hope(self, ssn: Session, task: Task) -> bool:
         """Whether the task could get room from lower jobs, or a part of its queue's limit where room is free."""
-        assert task.job is not None
-        return self._victims(ssn, task.job).could_help(ssn, ssn.search.ask(task))
+        return task.job is not None and self._victims(ssn, task.job).could_help(ssn, ssn.search.ask(task))
 
     def _attempt(self, ssn: Session, task: Task, parent: Statement, wanted: TaskTest, victims: Freeable) -> bool:
         """Find a node for the task, with evictions if necessary; the operations are added to `parent`."""
@@ -138,8 +137,7 @@ class Preempt:
         if not self._eligible(ssn, ask) or not pre_filters_pass(ssn, task):
             return False
         if ssn.care.preempt_spares:
-            node = free_node(ssn, ask)
-            if node is not None:
+            if (node := free_node(ssn, ask)) is not None:
                 return not parent.pipeline(task, node)
             if not victims.tasks:
                 return False
@@ -166,8 +164,7 @@ class Preempt:
         statement = ssn.statement()
         lower_tasks = (task for tasks in victims.tasks.values() for task in tasks)
         if make_way(hunt, lower_tasks, under_limit(ssn, ask), statement):
-            node = free_node(ssn, ask)
-            if node is not None:
+            if (node := free_node(ssn, ask)) is not None:
                 found = not statement.pipeline(task, node, after_eviction=True)
             else:
                 found = self._on_some_node(hunt, rows, victims, statement)
@@ -215,8 +212,7 @@ class Preempt:
         queue = job.queue
         assert queue is not None
         key = (queue.name, job.priority if ssn.care.protects else 0)
-        victims = self._freeable.get(key)
-        if victims is None:
+        if (victims := self._freeable.get(key)) is None:
             jobs = self._preemptors.losers(queue, job.priority) if ssn.care.protects else list(queue.jobs.values())
             victims = self._freeable[key] = Freeable(ssn, jobs)
         return victims

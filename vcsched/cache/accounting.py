@@ -10,10 +10,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from vcsched.cache.contributions import CONTRIBUTIONS
-from vcsched.cache.deltas import Deltas
+from vcsched.cache.deltas import Deltas, add
 from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS
 from vcsched.model.status import PENDING, RELEASING, STATUSES
 
@@ -73,8 +71,7 @@ class Accounting:
     def _leave(self, task: Task, node: Node) -> None:
         del node.tasks[task.uid]
         picture, row = self.picture, node.row
-        sums = picture.nodes.rows[row]
-        np.subtract(sums, self._on_node[task.hidden][task.status][task.request], sums)
+        add(picture.nodes.rows[row], self._on_node[task.hidden][task.status][task.request], -1.0)
         picture.room_log.rows.append(row)
         if not self.tentative:
             picture.freed_log.rows.append(row)
@@ -86,8 +83,7 @@ class Accounting:
     def _enter(self, task: Task, node: Node) -> None:
         node.tasks[task.uid] = task
         picture, row = self.picture, node.row
-        sums = picture.nodes.rows[row]
-        np.add(sums, self._on_node[task.hidden][task.status][task.request], sums)
+        add(picture.nodes.rows[row], self._on_node[task.hidden][task.status][task.request], 1.0)
         picture.room_log.rows.append(row)
         if not task.hidden:
             picture.counters.placed(task, row)
@@ -106,7 +102,7 @@ class Accounting:
             job.pending[task.uid] = task
             self._pending(job, task, 1)
         if (move := self._moves[old][new]) is not None:
-            self._count(job, task, move, np.add)
+            self._count(job, task, move, 1.0)
         self.touch(job)
 
     def _pending(self, job: Job, task: Task, sign: int) -> None:
@@ -163,18 +159,16 @@ class Accounting:
         task.node = None
 
     def _job_sums(self, job: Job, task: Task, sign: int) -> None:
-        self._count(job, task, self._members[task.is_held][task.status], np.add if sign > 0 else np.subtract)
+        self._count(job, task, self._members[task.is_held][task.status], float(sign))
         if task.gated:
             job.gated_count += sign
 
-    def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], operation: np.ufunc) -> None:
+    def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], sign: float) -> None:
         """Add what a task counts to the sums of its job and of the job's queue, or subtract it."""
         of_job, of_queue = deltas
-        sums = self.picture.job_table.rows[job.row]
-        operation(sums, of_job[task.request], sums)
+        add(self.picture.job_table.rows[job.row], of_job[task.request], sign)
         if job.queue is not None:
-            sums = self.picture.queue_table.rows[job.queue.row]
-            operation(sums, of_queue[task.request], sums)
+            add(self.picture.queue_table.rows[job.queue.row], of_queue[task.request], sign)
 
     # ------------------------------------------------------------------ nodes
 
@@ -270,6 +264,7 @@ class Accounting:
             queues.charged[:, queue.row] += sign * jobs.charged[:, job.row]
             queues.requested[:, queue.row] += sign * jobs.requested[:, job.row]
         queues.jobs[queue.row] += int(sign)
+        self.picture.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
         """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names."""

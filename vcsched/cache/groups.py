@@ -42,7 +42,6 @@ class Groups:
         job = self._picture.jobs.get(key)
         if job is None:
             job = self._picture.jobs[key] = Job(key, self._picture.job_table.new_row())
-            self._count_priority(job, 1)
         return job
 
     def drop_if_empty(self, job: Job) -> None:
@@ -53,7 +52,6 @@ class Groups:
         self._forget_waiting(job)
         picture = self._picture
         picture.forget(job)
-        self._count_priority(job, -1)
         picture.job_table.free(job.row)
         self._gone.append(job)
 
@@ -73,7 +71,7 @@ class Groups:
         job.topology = spec.network_topology
         job.policies = spec.sub_group_policy
         job.priority_class = spec.priority_class_name
-        self._set_priority(job, self._picture.job_priority(job.priority_class))
+        self._picture.priorities.set(job, self._picture.job_priority(job.priority_class))
         job.preemptable = podflags.group_preemptable(meta)
         job.waiting_time = podflags.group_waiting_time_s(meta)
         self._set_minimum(job)
@@ -97,7 +95,7 @@ class Groups:
         job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
         job.torn, job.whole_with = False, 0
         job.uid, job.phase, job.priority_class = "", "", ""
-        self._set_priority(job, 0)
+        self._picture.priorities.set(job, 0)
         job.min_available, job.min_resources, job.waiting_time, job.preemptable = 0, None, None, False
         job.role_minimum, job.policies, job.topology = {}, (), None
         self._picture.job_table.minimum[:, job.row] = 0.0
@@ -118,7 +116,7 @@ class Groups:
             job.min_available = minimum
             job.created = task.created
             job.priority_class = priority_class
-            self._set_priority(job, self._picture.job_priority(priority_class))
+            self._picture.priorities.set(job, self._picture.job_priority(priority_class))
             self.rebuild_subjobs(job)
             self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self._default_queue)
         elif (minimum, priority_class) != (job.min_available, job.priority_class) and all(
@@ -126,7 +124,7 @@ class Groups:
         ):
             job.min_available = minimum
             job.priority_class = priority_class
-            self._set_priority(job, self._picture.job_priority(priority_class))
+            self._picture.priorities.set(job, self._picture.job_priority(priority_class))
             self.rebuild_subjobs(job)
             self._accounting.index(job)
             self._accounting.touch(job)
@@ -168,19 +166,8 @@ class Groups:
         for job in self._picture.jobs.values():
             priority = self._picture.job_priority(job.priority_class)
             if priority != job.priority and (job.obj is not None or job.bare):
-                self._set_priority(job, priority)
+                self._picture.priorities.set(job, priority)
                 self._accounting.touch(job)
-
-    def _set_priority(self, job: Job, priority: int) -> None:
-        self._count_priority(job, -1)
-        job.priority = priority
-        self._count_priority(job, 1)
-
-    def _count_priority(self, job: Job, sign: int) -> None:
-        counts = self._picture.priorities
-        counts[job.priority] = counts.get(job.priority, 0) + sign
-        if not counts[job.priority]:
-            del counts[job.priority]
 
     # -- sub-jobs and tasks
 

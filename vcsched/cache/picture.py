@@ -37,6 +37,24 @@ REVIEWED = 100
 Touched = tuple[dict[str, "Job"], dict[str, "Queue"]]
 
 
+class Priorities:
+    """`counts` has how many jobs with a queue have each priority."""
+
+    def __init__(self) -> None:
+        self.counts: dict[int, int] = {}
+
+    def set(self, job: Job, priority: int) -> None:
+        """Give a job its priority."""
+        self.count(job, -1)
+        job.priority = priority
+        self.count(job, 1)
+
+    def count(self, job: Job, sign: int) -> None:
+        """A job has come to its queue (1), or is about to leave it (-1)."""
+        if job.queue is not None and (jobs := self.counts.pop(job.priority, 0) + sign):
+            self.counts[job.priority] = jobs
+
+
 class Picture:
     """Everything the scheduler knows. `nodes` is the node table, `node_at[row]` the node of a row."""
 
@@ -53,7 +71,7 @@ class Picture:
         self.nodes_by_name: dict[str, Node] = {}
         self.tasks: dict[str, Task] = {}  # by pod uid
         self.jobs: dict[str, Job] = {}
-        self.priorities: dict[int, int] = {}  # how many jobs have each
+        self.priorities = Priorities()
         self.queues: dict[str, Queue] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
         self.namespaces: dict[str, Namespace] = {}

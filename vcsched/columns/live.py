@@ -30,30 +30,6 @@ class Waiting(Protocol[T]):
     def pop(self) -> T: ...
 
 
-class Joined(Generic[T]):
-    """The keys of several mappings, each once. Who only asks for a few of them does not pay for all."""
-
-    __slots__ = ("_parts",)
-
-    def __init__(self, parts: tuple[dict[T, Any], ...]) -> None:
-        self._parts = parts
-
-    def __contains__(self, item: object) -> bool:
-        return any(item in part for part in self._parts)
-
-    def __iter__(self) -> Iterator[T]:
-        return iter(self._all())
-
-    def __len__(self) -> int:
-        return len(self._all())
-
-    def _all(self) -> dict[T, Any]:
-        items: dict[T, Any] = {}
-        for part in self._parts:
-            items.update(part)
-        return items
-
-
 class LiveQueue(Generic[T]):
     """`less(a, b)` says whether a goes before b now."""
 

@@ -14,7 +14,6 @@ tables that are read row by row.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import SimpleNamespace
 from typing import Any, ClassVar, TypeVar
 
 import numpy as np
@@ -47,6 +46,8 @@ PAD = 8  # rows of a block do not start a power of two apart, or the cells of on
 
 class Sums:
     """A table as its readers know it; `Table` adds what changes it."""
+
+    __slots__ = ("capacity", "cells", "n", "space")  # read quicker than what is in a dict
 
     space: Space
     n: int  # rows that have been given out
@@ -82,7 +83,7 @@ class Table(Sums):
         self.capacity = capacity
         self.ordered = ordered
         self.n = 0
-        self.cells: Any = SimpleNamespace()
+        self.cells: Any = type("Cells", (), {"__slots__": (*self.AMOUNTS, *self.NUMBERS)})()
         self._free: list[int] = []
         self._floats = tuple(name for name, dtype in self.NUMBERS.items() if dtype is np.float64)
         self._others = tuple(name for name in self.NUMBERS if name not in self._floats)

@@ -81,7 +81,8 @@ class Bounds:
         largest, together = self._largest_cells, self._together_cells
         for column, amount in request.items:
             for each in range(kind, len(together)):
-                together[each][column][row] += count * amount
+                sums = together[each][column]
+                sums[row] = sums[row] + count * amount
             if level >= 0:
                 first = (row * self._width + column) * self.levels
                 for cell in range(first + level, first + self.levels):

@@ -73,13 +73,15 @@ class InVain:
         self._changed[queue] = None
 
     def note(self, ssn: Session, ask: Ask) -> None:
-        """The queue has looked at all nodes."""
+        """The queue has looked at all nodes that were worth it."""
         assert ask.queue is not None
         if ssn.cache.evictor.ledger.refusals or not ssn.reclaimable.judges_alike:
             return
         self._tell()
-        search = _Search(ssn.picture.freed_log.position, self._log.position, ssn.steady + AGAIN_S)
-        self._known.setdefault(ask.queue, {})[ask.shape, ask.task.priority] = search
+        known, like = self._known.setdefault(ask.queue, {}), (ask.shape, ask.task.priority)
+        before = known.get(like)  # while that counts, only some nodes are looked at
+        until = before.until if before is not None and before.until > ssn.steady else ssn.steady + AGAIN_S
+        known[like] = _Search(ssn.picture.freed_log.position, self._log.position, until)
 
     def left(self, ssn: Session, ask: Ask, rows: IntArray) -> IntArray:
         """Those of the rows that are worth a look."""

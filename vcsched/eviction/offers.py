@@ -111,7 +111,7 @@ class Offers:
 
     def _build(self, made_of: Any) -> None:
         self._made_of = made_of
-        self._bounds = Bounds(self._ssn.picture.priorities, KEPT, self._nodes, self._ssn.space.width)
+        self._bounds = Bounds(self._ssn.picture.priorities.counts, KEPT, self._nodes, self._ssn.space.width)
         kept = self._prices, self.kinds, self._alone, self._thinned, self._unknown, self._changed, self.in_vain
         for each in kept:
             each.clear()
@@ -232,6 +232,8 @@ class Offers:
     def cheapest_first(self, ask: Ask, rows: IntArray, in_turn: InTurn) -> Iterator[Place]:
         """Of these rows those where the task could fit, by what it takes at least, then by score. `in_turn` has, of
         pods that are equally dear, those that the action may take, in the order in which it would."""
+        if not len(rows):
+            return
         ssn, prices, steps = self._ssn, self.prices(ask), self._bounds.steps
         kinds = self.kinds.given_to(ask)
         several = kinds * len(steps)  # no level from here on counts

@@ -151,7 +151,9 @@ class Prices:
             largest = self._bounds.largest.take(some, axis=0)
             too_small = largest[:, PODS] <= 0
             for column, limit in self._limits:
-                too_small |= largest[:, column] <= (limit - future[column][some])[:, None]
+                lack = limit - future[column][some]
+                if np.count_nonzero(lack >= 0):  # most often one resource is lacking
+                    too_small |= largest[:, column] <= lack[:, None]
             of[places] = too_small.sum(axis=1, dtype=np.int8)  # what a level can do, those above it can
         return of
 

@@ -40,6 +40,13 @@ def weighs_queues(manner: Manner) -> bool:
     return manner.weighs_queues
 
 
+def limits_go_by_amounts(ssn: Session) -> bool:
+    """Whether only plugins that know shares say what a queue may hold. Others may go by a name, or by how long a pod
+    runs."""
+    entries = ssn.allocatable.registered + ssn.simulate_allocatable.registered
+    return all(knows_shares(ssn.reclaimable.manner(entry)) for entry in entries)
+
+
 def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
     """Whether all plugins that know shares, asked about this one victim now, let it go."""
     return all_go(ssn, knows_shares, reclaimer, [victim])
@@ -160,7 +167,10 @@ class Kinds:
         return CLAIMED if owes else KEPT
 
     def _most(self, queue: Queue, request: Request) -> float:
-        return min([most(queue, request) for most in self._bounds], default=inf) if self._bounds else inf
+        highest = inf
+        for most in self._bounds:
+            highest = min(highest, most(queue, request))
+        return highest
 
     def _judged(self, queue: Queue, request: Request) -> int:
         if not queue.reclaimable:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
 
@@ -38,8 +37,7 @@ class FaultLog(Protocol):
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str: ...
 
 
-@dataclass(slots=True)
-class Registered:
+class Registered(NamedTuple):
     """One function at one point."""
 
     plugin: str

@@ -10,7 +10,7 @@ from itertools import chain
 from numbers import Real
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from vcsched.columns.live import Joined, JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
+from vcsched.columns.live import JoinedQueue, KeyedQueue, Line, LiveQueue, Waiting
 from vcsched.framework.combining import Named, Point, Turn
 
 if TYPE_CHECKING:
@@ -134,7 +134,9 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
 def queue_of_queues(points: Points, *parts: dict[Queue, Any], all_move: bool = False) -> Waiting[Queue]:
     """The queues of all parts. Under most actions the place of a queue changes only when it is its turn; `all_move`:
     also while it waits."""
-    queues: Collection[Queue] = parts[0] if len(parts) == 1 else Joined(parts)
+    queues: dict[Queue, Any] = {}
+    for part in parts:
+        queues.update(part)
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None

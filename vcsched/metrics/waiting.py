@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import NamedTuple
+from dataclasses import dataclass
 
 from vcsched.metrics.series import PlainSeries
 
 
-class _Wait(NamedTuple):
+@dataclass(slots=True)
+class _Wait:
     queue: str
     reason: str
     since_s: float

@@ -9,7 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
 
 from vcsched.search.summary import EPSILON
 
@@ -65,7 +67,7 @@ class Openings:
                 if (few := log.few_since(self._room_at, ONE_BY_ONE)) is not None:
                     self._look_at(few)
                 elif (many := log.all_since(self._room_at)) is not None:
-                    self._look_at([*self._rows, *self._with_room(many)])
+                    self._look_at_many(many)
                 else:
                     self._room = inf  # the log does not go back so far
             self._room_at = end
@@ -83,7 +85,7 @@ class Openings:
         if self._freed_at != end:
             rows = log.all_since(self._freed_at)
             self._freed_at = end
-            if rows is None or self._with_room(rows):
+            if rows is None or self._take_each(rows):
                 self._freed += 1
         return self._freed
 
@@ -96,15 +98,23 @@ class Openings:
                 self._room += takes
                 self._rows[row] = takes
 
-    def _with_room(self, rows: IntArray) -> list[int]:
-        """Those of many rows that take a pod; in a full cluster they are few."""
+    def _look_at_many(self, changed: IntArray) -> None:
+        """The same as arrays."""
+        if self._rows:
+            changed = np.concatenate((changed, np.fromiter(self._rows, np.int64, len(self._rows))))
+        self._rows = self._take_each(changed)
+        self._room = float(sum(self._rows.values()))
+
+    def _take_each(self, rows: IntArray) -> dict[int, int]:
+        """Those of many rows that take a pod, and how many."""
         future, state = self._picture.nodes.future, self._states.get(self._shape)
         if state is not None and state.node.is_current and state.node.refuses:
             rows = rows[~state.node.refused.take(rows, mode="clip")]  # rows beyond the last have no room
+        most: Any = MANY
         for column, amount in self._shape.request.items:
-            rows = rows[future[column][rows] > amount - EPSILON]
-        found: list[int] = rows.tolist()
-        return found
+            most = np.minimum(most, (future[column][rows] + EPSILON) / max(amount, EPSILON))
+        some = most >= 1
+        return dict(zip(rows[some].tolist(), most[some].astype(np.int64).tolist(), strict=True))
 
     def _takes(self, row: int) -> int:
         """How many pods a row takes."""
@@ -115,7 +125,7 @@ class Openings:
             if free <= amount:
                 return 0
             if amount * most > free:
-                most = free // amount
+                most = free / amount
         state = self._states.get(self._shape)
         return 0 if state is not None and _refuses(state, row) else int(min(most, MANY))
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import astuple
+
 import pytest
 
 from tests.harness import SessionWorld
@@ -89,7 +91,7 @@ def test_only_an_open_queue_takes_work(world: SessionWorld, state: str | None, i
     assert ssn.allocatable(queue, task) == is_open
     assert ssn.simulate_allocatable(queue, task)
     if not is_open:
-        assert world.job("job").refusal[:2] == ("queue closed", f"queue q is {state}; open it")
+        assert astuple(world.job("job").refusal)[:2] == ("queue closed", f"queue q is {state}; open it")
         assert said(ssn.allocatable, queue, task) == f"queue q is {state}; open it"
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import astuple
+
 import pytest
 
 from tests.harness import SessionWorld
@@ -36,7 +38,7 @@ def test_a_gang_that_does_not_fit_below_its_queues_limit_is_not_admitted(world: 
     world.session()
 
     assert world.job("both").phase == "Pending"
-    assert world.job("both").refusal[0] == "queue limit"
+    assert world.job("both").refusal.stage == "queue limit"
     assert world.why("both") == (
         "queue q1 may use memory 1.9Gi (1.9Gi taken); this pod needs 953.7Mi: raise its capability by memory 953.7Mi"
     )
@@ -77,7 +79,7 @@ def test_only_an_open_queue_takes_work_and_one_without_a_state_counts_as_open(st
     assert ssn.simulate_allocatable(queue, task)
     assert world.events() == []
     if not is_open:
-        assert world.job("job").refusal[:2] == ("queue closed", f"queue q is {state}; open it")
+        assert astuple(world.job("job").refusal)[:2] == ("queue closed", f"queue q is {state}; open it")
         assert said(ssn.allocatable, queue, task) == f"queue q is {state}; open it"
 
 

@@ -28,7 +28,7 @@ def verify_jobs(picture: Picture, *, inside_session: bool) -> None:
     names = {job.row: key for key, job in picture.jobs.items()}
     same("job table", "rows in use", table.in_use, len(names))
     same("job table", "one row a job", len(names), len(picture.jobs))
-    same("jobs", "priorities", picture.priorities, dict(Counter(job.priority for job in picture.jobs.values())))
+    same("jobs", "priorities", picture.priorities.counts, Counter(job.priority for job in picture.attached.values()))
 
     members: dict[str, dict[str, Task]] = {key: {} for key in picture.jobs}
     for uid, task in picture.tasks.items():

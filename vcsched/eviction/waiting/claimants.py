@@ -153,9 +153,12 @@ class _Waiting:
         self.jobs: dict[Job, Kin | None] = {}  # None: not looked at since it changed
         self.departures = queue.departures  # as of when those who have left were last taken out
         self.twins: dict[Job, Twins] = {}  # by the first of them; empty when one of the jobs has changed
+        self._shapes = -1  # their version when twins were told apart
 
     def firsts(self, ssn: Session) -> Iterator[Job]:
         """One of each twins."""
+        if self._shapes != ssn.picture.counters.version:
+            self._shapes, self.jobs, self.twins = ssn.picture.counters.version, dict.fromkeys(self.jobs), {}
         if not self.twins:
             self.twins = {twins.jobs[0]: twins for twins in twins_among(ssn, self.jobs)}
         yield from self.twins
@@ -177,6 +180,7 @@ class Claimants:
         self.likeness = Likeness()
         self._seen: object = None  # queues that had changed when this was last asked, or later in that session
         self._upheavals = self._shapes = -1
+        self._among: object = None  # who could be placed; a trial puts fewer in their stead
         self._rested_on: list[object] = []
 
     def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Twins]:
@@ -189,9 +193,6 @@ class Claimants:
         if self._shapes != ssn.picture.counters.version:  # twins may differ now
             self._shapes = ssn.picture.counters.version
             changed = list(dict.fromkeys([*self._found, *changed]))
-            for each in self._waiting.values():
-                each.jobs = dict.fromkeys(each.jobs)
-                each.twins.clear()
         for queue in changed:
             self._found.pop(queue, None)
             waiting = self._waiting.get(queue)
@@ -213,8 +214,8 @@ class Claimants:
         """Take in which jobs have changed. Returns their queues; None: any may have."""
         picture = ssn.picture
         jobs, queues = picture.earlier
-        is_known = queues is self._seen and picture.upheavals == self._upheavals
-        self._seen, self._upheavals = picture.touched_queues, picture.upheavals
+        is_known = queues is self._seen and picture.upheavals == self._upheavals and picture.placeable is self._among
+        self._seen, self._upheavals, self._among = picture.touched_queues, picture.upheavals, picture.placeable
         touched = {**jobs, **picture.touched}.values() if is_known else None
         if self._hear is not None:
             self._hear(ssn, touched)

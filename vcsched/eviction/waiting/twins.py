@@ -10,6 +10,7 @@ from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from vcsched.eviction.shares import limits_go_by_amounts
 from vcsched.framework import orders
 from vcsched.framework.faults import FAULTS
 
@@ -118,7 +119,7 @@ def hopefuls_by_queue(
     has_hope: Callable[[Task], bool] | None,
 ) -> dict[Queue, Hopefuls]:
     """Of the queues with a job that `takes_part`. Twins are left aside unless a plugin may tell them apart."""
-    are_alike = has_hope is not None and ssn.job_order.sort_key() is not None and ssn.allocatable.all_say_lacks
+    are_alike = has_hope is not None and ssn.job_order.sort_key() is not None and limits_go_by_amounts(ssn)
     found: dict[Queue, Hopefuls] = {}
     for twins in claimants:
         is_aside = are_alike and twins.task is not None

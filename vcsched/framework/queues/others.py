@@ -16,5 +16,6 @@ def left_by_others(ssn: Session) -> FloatArray:
     if ssn.compat.others_hold_nothing:
         return ssn.total
     held = ssn.queue_table.alloc[:, : ssn.queue_table.n].sum(axis=1)
-    left: FloatArray = np.clip(ssn.picture.total("future") + held, 0.0, ssn.total)  # below 0 where nodes have shrunk
+    free = np.maximum(ssn.picture.total("future") + held, 0.0)  # below 0 where nodes have shrunk
+    left: FloatArray = np.minimum(free, ssn.total)
     return left

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT
@@ -23,7 +23,7 @@ class Surplus:
     def __init__(
         self,
         charged: Cells,
-        terms: Sequence[tuple[Any, Any, float]],
+        terms: list[tuple[memoryview[float], memoryview[float], float]],
         lasting: Cells,
         most: Sequence[Cells],
         is_open: Callable[[Queue], bool],
@@ -115,12 +115,13 @@ class Surplus:
                 return True
         return False
 
-    def _relieves(self, request: Request, held: Sequence[float], row: int) -> bool:
+    def _relieves(self, request: Request, held: list[float], row: int) -> bool:
         """Whether a queue that holds this much has more than it deserves of what such a task asks for, or of anything
         where that is not looked at."""
-        columns: Iterable[int] = range(len(held))
         if self._asked_for:
             columns = [column for column, amount in request.items if amount > 0 and column != PODS]
+        else:
+            columns = list(range(len(held)))
         for column in columns:
             _, deserved, least = self._terms[column]
             if held[column] - deserved[row] >= least:

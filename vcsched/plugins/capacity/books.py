@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import PODS
+from vcsched.columns.table import cells
 from vcsched.plugins.capacity.sums import Held, claims_of
 from vcsched.plugins.capacity.tree import Path, Tree
 
@@ -26,20 +27,21 @@ if TYPE_CHECKING:
 
 
 class LimitCells(NamedTuple):
-    """Limits once more, for quick access to single values; made when they change. A list is read in a tenth of the time
-    that an array takes."""
+    """Limits once more, for quick access to single values; made when they change. Those of a queue lie together, since
+    they are read together."""
 
-    most: list[list[float]]
-    deserved: list[list[float]]
-    guarantee: list[list[float]]
+    most: Cells
+    deserved: Cells
+    guarantee: Cells
     named: list[list[bool]]
     nothing: list[bool]
     dues: dict[int, list[tuple[int, float]]]  # what counts for the share of a queue, by row, once somebody has asked
 
     @classmethod
     def of(cls, limits: Limits) -> LimitCells:
-        amounts = limits.most.tolist(), limits.deserved.tolist(), limits.guarantee.tolist()
-        return cls(*amounts, limits.named.tolist(), limits.nothing.tolist(), {})
+        block = np.asfortranarray(np.stack((limits.most, limits.deserved, limits.guarantee)))
+        most, deserved, guarantee = [[cells(column) for column in amounts] for amounts in block]
+        return cls(most, deserved, guarantee, limits.named.tolist(), limits.nothing.tolist(), {})
 
 
 class Books:

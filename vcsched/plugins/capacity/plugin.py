@@ -130,7 +130,7 @@ class Capacity(Plugin):
         grown_for = (table.n, ssn.space.width, ssn.cluster.upheavals)
         seen = (ssn.total.tolist(), grown_for)
         if seen == self._seen:
-            if not np.array_equal(left, self._left):
+            if left.tolist() != self._left.tolist():
                 self._share_out(ssn, left)
             return
         self._seen = seen

@@ -28,7 +28,7 @@ class Held(Ledger):
     def __init__(self, ssn: Session, tree: Tree) -> None:
         self._paths = tree.paths
         self._sums = tree.sums(_charged_and_claims(ssn, np.arange(ssn.queue_table.n)))
-        amounts = self._amounts = np.array(self._sums.total.T, order="C")
+        amounts = self._amounts = np.array(self._sums.total.T, order="F")  # those of a queue lie together
         self.amounts: FloatArray = amounts[: len(amounts) // 2]
         self.cells: Cells = [memoryview(column) for column in self.amounts]
         self.claims: Cells = [memoryview(column) for column in amounts[len(amounts) // 2 :]]
@@ -69,7 +69,7 @@ class Held(Ledger):
             amount *= sign
             column_cells = cells[column]
             for row in path:
-                column_cells[row] += amount
+                column_cells[row] = column_cells[row] + amount  # in machine code += would make objects
 
 
 def _charged_and_claims(ssn: Session, rows: IntArray) -> FloatArray:

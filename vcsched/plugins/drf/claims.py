@@ -33,7 +33,7 @@ class Claims(Ledger):
         self._held_by_job = ssn.job_table.cells.charged
         held, due = ssn.queue_table.cells.charged, [cells(column) for column in parts.due]
         least = [tolerance(name) for name in ssn.space.names]
-        self._terms = list(zip(held, due, least, strict=True))
+        self._terms: list[tuple[memoryview[float], memoryview[float], float]] = list(zip(held, due, least, strict=True))
         stateless_is_closed = ssn.compat.stateless_queue_closed
         self._surplus = Surplus(
             held, self._terms, due, (), lambda queue: queue.is_open(stateless_is_closed), asked_for=True
@@ -61,7 +61,11 @@ class Claims(Ledger):
         highest = self._highest.get(queue.row)
         if highest is None:
             highest = self._highest[queue.row] = [self._beyond(queue, column) for column in range(len(self._terms))]
-        return max([highest[column] for column, amount in request.items if amount > 0], default=-inf)
+        most = -inf
+        for column, amount in request.items:
+            if amount > 0:
+                most = max(most, highest[column])
+        return most
 
     # ------------------------------------------------------------------ statements
 

@@ -41,13 +41,13 @@ class Parts:
         self._hierarchy: Hierarchy | None = None
         self._made_of: tuple[FloatArray, ...] = ()
         self._requests = Requests()
-        self._smallest = Smallest()
+        self.smallest = Smallest()
 
     def begin(self, ssn: Session, hierarchy: Hierarchy) -> None:
         """A session begins: divide the cluster, unless nothing has changed."""
         if hierarchy is not self._hierarchy:
             self._hierarchy, self._made_of = hierarchy, ()
-        self._smallest.begin(ssn)
+        self.smallest.begin(ssn)
         table, n = ssn.queue_table, ssn.queue_table.n
         asked = self._requests.highest(ssn.steady, table.requested[:, :n].copy())
         made_of = left_by_others(ssn), asked, table.charged[:, :n]
@@ -83,7 +83,7 @@ class Parts:
         for column in np.flatnonzero(~has_all.all(axis=1)).tolist():
             if column != PODS:
                 short = np.flatnonzero(~has_all[column, rows])
-                pod = self._smallest.of(ssn, column)[rows[short]]
+                pod = self.smallest.of(ssn, column)[rows[short]]
                 amounts = (part[column, rows[short]] for part in (due, asked, held))
                 due[column, rows[short]] = in_whole_pods(hierarchy, nodes[short], pod, *amounts)
         return due

@@ -63,6 +63,7 @@ class Drf(Plugin):
                 ssn.reclaimable.add(self, claims.victims, claims.manner)
 
     def close(self, ssn: Session) -> None:
+        self._parts.smallest.end(ssn)
         for job in ssn.touched.values():
             if job.attached:
                 ssn.metrics.jobs.set_share(job.namespace, job.name, self._shares.of(job))

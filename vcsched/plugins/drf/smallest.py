@@ -24,19 +24,22 @@ class Smallest:
     def __init__(self) -> None:
         self._starts: FloatArray = np.zeros((0, 0))  # [column, row of a job]; infinite where it asks for none
         self._queue_of: IntArray = np.zeros(0, dtype=np.int64)  # row of its queue; -1: it has none
-        self._seen: object = None  # the jobs that had changed when a session last began
+        self._changed: list[Job] = []  # in the last session
 
     def begin(self, ssn: Session) -> None:
         """A session begins."""
-        picture, shape = ssn.picture, (ssn.space.width, ssn.job_table.capacity)
-        is_known = picture.earlier[0] is self._seen and self._starts.shape == shape
-        self._seen = picture.touched
+        shape = ssn.space.width, ssn.job_table.capacity
+        is_known = self._starts.shape == shape
         if is_known:
-            self._note(ssn, [*picture.earlier[0].values(), *picture.departed.values(), *picture.touched.values()])
+            self._note(ssn, [*self._changed, *ssn.cluster.departed.values(), *ssn.touched.values()])
         # of jobs of the same name that have left between two sessions only the last is heard of
         if not is_known or np.count_nonzero(self._queue_of >= 0) != len(ssn.jobs):
             self._starts, self._queue_of = np.full(shape, np.inf), np.full(shape[1], -1)
             self._note(ssn, list(ssn.jobs.values()))
+
+    def end(self, ssn: Session) -> None:
+        """A session ends; jobs that have lost pods in it ask for less."""
+        self._changed = list(ssn.touched.values())
 
     def _note(self, ssn: Session, jobs: list[Job]) -> None:
         self._queue_of[[job.row for job in jobs]] = -1  # first, since a new job may have the row of one that is gone

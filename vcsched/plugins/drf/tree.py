@@ -221,7 +221,7 @@ class ShareTree(Ledger):
         alloc = self._held_by_queues(node)
         hungry = self._hungry(node)
         is_full = not hungry and not self._lacking.idle[node]
-        least = min([1.0, *[share for share, _ in hungry]])
+        least = min([1.0, *[share for share, _ in hungry]]) if hungry else 1.0
         below = self.hierarchy.children[node]
         for kid in below:
             if not self.saturated[kid]:
@@ -231,12 +231,14 @@ class ShareTree(Ledger):
         for _, held in hungry:
             for place, amount in enumerate(held):
                 alloc[place] -= amount
-        parts = [(least / share, held) for share, held in hungry]
-        holding = [kid for kid in below if self.share[kid] != 0]
-        parts += [(1.0 if self.saturated[kid] else least / self.share[kid], self._alloc[kid]) for kid in holding]
-        for factor, held in parts:
-            for place, amount in enumerate(held):
-                alloc[place] += amount * factor
+        for place in range(len(alloc)):
+            amount = alloc[place]
+            for share, held in hungry:
+                amount += held[place] * (least / share)
+            for kid in below:
+                if (share := self.share[kid]) != 0:
+                    amount += self._alloc[kid][place] * (1.0 if self.saturated[kid] else least / share)
+            alloc[place] = amount
         self._alloc[node] = alloc
         self.share[node] = self._dominant(alloc)
         self.saturated[node] = is_full

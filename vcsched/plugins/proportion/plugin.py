@@ -49,7 +49,7 @@ class Proportion(Plugin):
     """
 
     name = "proportion"
-    deserved: FloatArray
+    _due: FloatArray  # `deserved`, which in other plugins may be None
     allowance: FloatArray
     limit: FloatArray
     _ssn: Session
@@ -67,14 +67,15 @@ class Proportion(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
+        self.deserved = self._due
         table = ssn.queue_table
         self._column = ssn.space.index
         self._charged = table.cells.charged
         least = self._tolerance.tolist()
-        self._deserved, self._allowance = _cells(self.deserved), _cells(self.allowance)
+        self._deserved, self._allowance = _cells(self._due), _cells(self.allowance)
         self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else _cells(self.limit)
         self._lasting = self._deserved, self._allowance
-        lasting = self._look_ahead(ssn) if ssn.care.keeps_promises else self.deserved
+        lasting = self._look_ahead(ssn) if ssn.care.keeps_promises else self._due
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))
@@ -92,7 +93,7 @@ class Proportion(Plugin):
         ssn.limited.add(self, self.limited)
 
     def close(self, ssn: Session) -> None:
-        self._gauges.leave(ssn, numbers_of(ssn, self.deserved, self._tolerance, self._overused))
+        self._gauges.leave(ssn, numbers_of(ssn, self._due, self._tolerance, self._overused))
 
     # ------------------------------------------------------------------ what queues deserve
 
@@ -109,9 +110,9 @@ class Proportion(Plugin):
         self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
-        self.deserved = self.allowance
+        self._due = self.allowance
         if not np.array_equal(shared, total):
-            self.deserved, _ = divide(self._tolerance, shared, *others)
+            self._due, _ = divide(self._tolerance, shared, *others)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
         """Find out what queues may hold, and deserve, when those whose pods are being restarted have them back."""
@@ -119,11 +120,11 @@ class Proportion(Plugin):
         most = self._requests.highest(ssn.steady, others[3])
         if self._ahead is None or not np.array_equal(most, self._ahead[0]):
             deserved = allowance = without_gaps(self._tolerance, total, self.allowance, most, *others)
-            if self.deserved is not self.allowance:
-                deserved = without_gaps(self._tolerance, shared, self.deserved, most, *others)
+            if self._due is not self.allowance:
+                deserved = without_gaps(self._tolerance, shared, self._due, most, *others)
             self._ahead = most, deserved, allowance
         _, deserved, allowance = self._ahead  # the same objects tell reclaim that what it knows still holds
-        if deserved is not self.deserved or allowance is not self.allowance:
+        if deserved is not self._due or allowance is not self.allowance:
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
 

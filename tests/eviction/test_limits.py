@@ -8,6 +8,8 @@ from tests.actions.laws import Laws
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.columns.journal import EVICT
+from vcsched.eviction.limits import AT_ONCE
+from vcsched.eviction.victims import Hunt
 
 CONFS = {"capacity": CAPACITY, "proportion": SHIPPED, "topology-aware": TOPOLOGY_AWARE}
 
@@ -133,3 +135,19 @@ def test_who_holds_nothing_of_what_a_limit_lacks_is_in_nobodys_way() -> None:
 
     assert world.victims() == ["busy-0"]
     assert world.placed("starves") == 1
+
+
+@pytest.mark.inside
+def test_of_a_queue_at_its_limit_only_the_first_pods_are_looked_at(monkeypatch: pytest.MonkeyPatch) -> None:
+    may_look_at, asked = Hunt.may_look_at, []
+    monkeypatch.setattr(Hunt, "may_look_at", lambda hunt, task: asked.append(task) or may_look_at(hunt, task))
+    world = LiveWorld(SHIPPED)
+    world.priority_class("high", 1)
+    world.nodes(1, cpu=5 * AT_ONCE, pods=1000)
+    world.running("low", pods=5 * AT_ONCE, min_member=1, cpu=1, on="n-0")
+    for number in range(4):
+        world.gang(f"high{number}", cpu=1, priority_class="high", min_resources=None)
+    world.play()
+
+    assert len(world.rounds[0].evictions) == 4
+    assert len(asked) == 4 * AT_ONCE

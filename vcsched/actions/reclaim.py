@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
+from itertools import filterfalse
 from math import inf
 from typing import TYPE_CHECKING, ClassVar
 
@@ -17,7 +18,7 @@ import numpy as np
 from vcsched.columns.journal import UNDONE
 from vcsched.eviction import gangs
 from vcsched.eviction.in_vain import WorthATry
-from vcsched.eviction.limits import make_way
+from vcsched.eviction.limits import Counted, make_way, pods_under
 from vcsched.eviction.offers import Offers
 from vcsched.eviction.on_node import make_room
 from vcsched.eviction.outcome import Outcome
@@ -73,7 +74,7 @@ class Reclaim:
         self._rotates = ssn.compat.reclaim_node_order == "rotating"
         if not self._rotates or ssn.care.reclaim_spares:
             self._offers.begin(ssn)
-        self._rivals = Rivals(ssn)
+        self._rivals, self._counted = Rivals(ssn), Counted()
         self._is_foretold = ssn.care.reclaim_spares and self._rivals.are_foretold  # who would be claimed back
         # whether the same pods may go whichever queue asks; then a node is looked at in vain only once
         self._are_open_to_all = self._rivals.are_foretold or not ssn.reclaimable.weighs_queues
@@ -160,9 +161,9 @@ class Reclaim:
     def _beyond_limit(self, hunt: Hunt, rows: IntArray, limit: Limit, parent: Statement) -> bool:
         """A limit that queues share holds the task back: pods of these make way, then the task gets a node."""
         ssn, task = hunt.ssn, hunt.ask.task
-        theirs = [other for queue in limit.queues for job in queue.jobs.values() for other in job.tasks.values()]
+        theirs = self._counted.among(frozenset(limit.queues), pods_under(limit), limit)
         statement = ssn.statement()
-        while make_way(hunt, (each for each in theirs if not self._rivals.known(hunt.ask, each)), limit, statement):
+        while make_way(hunt, filterfalse(partial(self._rivals.known, hunt.ask), theirs), statement):
             gone = [op.task for op in statement.ops]
             node = free_node(ssn, hunt.ask)
             if node is not None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cmp_to_key
+from operator import attrgetter
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -79,6 +80,11 @@ class Hunt:
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
         """In the order of eviction as things stand."""
+        tasks = list(tasks)
+        if self.ssn.care.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
+            by_keys = losing.first_to_last(self.ssn, self.ask.task, tasks)
+            if by_keys is not None:
+                return sorted(by_keys, key=attrgetter("job.priority"))
         less = least_first(self.ssn, self.ask.task)
 
         def compare(a: Task, b: Task) -> int:

@@ -10,9 +10,9 @@ import numpy as np
 from vcsched.cache.picture import Picture
 from vcsched.columns.table import FloatArray
 from vcsched.framework.plugin import Ask, Nodes, OneNode
-from vcsched.kube.objects import PodSpec
+from vcsched.kube.objects import ObjectMeta, Pod, PodSpec
 from vcsched.model.form import Form, Shape
-from vcsched.model.task import Request
+from vcsched.model.task import Request, Task
 
 Row = dict[str, dict[str, float]]
 """Column of the node table -> resource name -> amount."""
@@ -40,7 +40,7 @@ def ask_for(asked: dict[str, float], nonzero: tuple[float, float] = (0.0, 0.0)) 
     """A pod that asks for these amounts."""
     request = Request(items=(), by_name=asked, best_effort=False, nonzero_cpu=nonzero[0], nonzero_memory=nonzero[1])
     form = Form("default", request, PodSpec(), ())
-    return Ask(Shape(form, frozenset()), None, None, None)  # type: ignore[arg-type]
+    return Ask(Shape(form, frozenset()), Task(Pod(metadata=ObjectMeta()), request, form), None, None)
 
 
 def on_arrays(picture: Picture, score: Callable[[Ask, Nodes], Any], ask: Ask) -> FloatArray:

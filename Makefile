@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lint compiled e2e page fuzz soak bench bench-full bench-e2e docs format clean
+.PHONY: help venv demo test lint native compiled e2e page fuzz soak bench bench-full bench-e2e docs format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -32,11 +32,13 @@ lint: $(READY) ## Check style, types, and the floors and sizes of the house
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports "python tests/house.py"; do \
 		echo "$$check"; $(BIN)/$$check || status=1; done; exit $$status
 
-compiled: $(READY) ## Run the tests of sessions on machine code, as it is in the image
+native: $(READY) ## Make machine code of the sessions, as it is in the image, in build/compiled
 	$(BIN)/python deploy/compiled.py build/compiled
 	cd build/compiled && ../../$(BIN)/python setup.py --quiet build_ext --inplace --parallel 2
 	ln -s ../../benchmarks ../../docs ../../deploy ../../examples build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
+
+compiled: native ## Run the tests of sessions on that machine code
 	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins search) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)

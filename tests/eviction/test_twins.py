@@ -81,5 +81,6 @@ def test_nobody_is_left_aside_where_a_plugin_may_tell_twins_apart() -> None:
 
     found = twins_among(ssn, dict.fromkeys(ssn.jobs.values()))
     [jobs] = hopefuls_by_queue(ssn, found, ssn.valid, lambda task: False).values()
+    jobs.review()
 
     assert len(jobs) == 2

@@ -19,17 +19,11 @@ from vcsched.eviction.shares import under_limit
 from vcsched.eviction.topology_aware import TopologyAware
 from vcsched.eviction.victims import Hunt, closed_for_good, rows_to_try
 from vcsched.eviction.waiting.attempts import Memory, claim, stage, task_likeness
-from vcsched.eviction.waiting.claimants import (
-    Claimants,
-    Preemptors,
-    is_starving,
-    pre_filters_have_seen,
-    pre_filters_pass,
-)
+from vcsched.eviction.waiting.claimants import Claimants, Preemptors, is_starving, pre_filters_pass
+from vcsched.eviction.waiting.rights import Right, has_lower_sibling, is_lower, is_rival, is_sibling, may_preempt
 from vcsched.eviction.waiting.twins import hopefuls_by_queue
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
-from vcsched.model import podflags
-from vcsched.model.status import EVICTABLE, PIPELINED, UNRESOLVABLE
+from vcsched.model.status import PIPELINED
 from vcsched.placement.fit import fit_test, has_room
 from vcsched.placement.promises import free_node
 from vcsched.placement.role_errors import RoleErrors
@@ -43,8 +37,6 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.search.rules import Ask
-
-NEVER = "Never"
 
 ENOUGH_NODES = 16
 """How many nodes are compared where it takes more than it might; more would take time and seldom be better."""
@@ -65,13 +57,14 @@ class Preempt:
         self._errors = RoleErrors() if RoleErrors.are_kept(ssn, self.name) else None
         self._freeable: dict[tuple[str, int], Freeable] = {}  # (queue, priority) -> what lower jobs hold
         self._nobody, self._counted = Nobody(ssn), Counted()
+        self._losing = None if ssn.care.protects else ssn.preemptable.losing_queues()
         self._outcome = Outcome(ssn, self.name)
         claimants = self._claimants.find(ssn) if ssn.care.protects else self._claimants.everybody(ssn)
         has_hope = partial(self._has_hope, ssn) if ssn.care.preempt_spares else None
         jobs_of = hopefuls_by_queue(ssn, claimants, partial(_takes_part, ssn), has_hope)
         queues = queue_of_queues(ssn, jobs_of)
         while queues:
-            jobs = jobs_of[queues.pop()]
+            jobs = jobs_of.pop(queues.pop())
             jobs.review()
             while jobs:
                 job = jobs.pop()
@@ -97,13 +90,15 @@ class Preempt:
         tasks = waiting_tasks(ssn, job)
         right = claim(ssn, job, ssn.preemptable) if remembers else None
         statement = ssn.statement()
-        while tasks and ssn.job_starving(job):
+        is_in_need = ssn.job_starving(job)
+        while tasks and is_in_need:
             task = tasks.popleft()
             key = (stage(right, job, statement), task_likeness(ssn, task)) if remembers else None
             if remembers and self._memory.has(ssn, key):
                 continue
-            found = self._attempt(ssn, task, statement, partial(_is_rival, task), victims)
-            if remembers and not found:
+            if self._attempt(ssn, task, statement, is_rival, victims):
+                is_in_need = ssn.job_starving(job)
+            elif remembers:
                 self._memory.add(ssn, key)
         if not self._outcome.settle(statement, job) and remembers:
             self._memory.add(ssn, like)
@@ -113,12 +108,11 @@ class Preempt:
             return  # it holds nothing, as most
         for task in waiting_tasks(ssn, job):
             statement = ssn.statement()
-            wanted = partial(_is_sibling, task)
-            if ssn.care.preempt_spares and not any(_is_lower(t, task) and wanted(t) for t in job.tasks.values()):
+            if ssn.care.preempt_spares and not has_lower_sibling(task, job):
                 return
             could_lose = len(job.pending) < len(job.tasks) and ssn.preemptable.who_could_lose([job])
             victims = Freeable(ssn, [job]) if could_lose else self._nobody
-            done = self._attempt(ssn, task, statement, wanted, victims)
+            done = self._attempt(ssn, task, statement, is_sibling, victims)
             if done and not ssn.care.preempt_spares:
                 self._outcome.commit(statement, job)
             elif not done or not self._outcome.settle(statement, job):
@@ -131,10 +125,10 @@ class Preempt:
         """Whether the task could get room from lower jobs, or a part of its queue's limit where room is free."""
         return task.job is not None and self._victims(ssn, task.job).could_help(ssn, ssn.search.ask(task))
 
-    def _attempt(self, ssn: Session, task: Task, parent: Statement, wanted: TaskTest, victims: Freeable) -> bool:
+    def _attempt(self, ssn: Session, task: Task, parent: Statement, may_take: Right, victims: Freeable) -> bool:
         """Find a node for the task, with evictions if necessary; the operations are added to `parent`."""
         ask = ssn.search.ask(task)
-        if not self._eligible(ssn, ask) or not pre_filters_pass(ssn, task):
+        if not may_preempt(ssn, ask) or not pre_filters_pass(ssn, task):
             return False
         if ssn.care.preempt_spares:
             if (node := free_node(ssn, ask)) is not None:
@@ -147,13 +141,13 @@ class Preempt:
             else:
                 ssn.search.pass_over(ask)
             return False
-        return self._with_evictions(ssn, ask, parent, wanted, victims)
+        return self._with_evictions(ssn, ask, parent, partial(may_take, task), victims)
 
     def _with_evictions(self, ssn: Session, ask: Ask, parent: Statement, wanted: TaskTest, victims: Freeable) -> bool:
         task = ask.task
 
         def lower(victim: Task) -> bool:
-            return _is_lower(victim, task) and wanted(victim)
+            return is_lower(victim, task) and wanted(victim)
 
         hunt = Hunt(ssn, ask, self.name, lower if ssn.care.protects else wanted, ssn.preemptable)
         rows = self._rows(ssn, ask)
@@ -211,6 +205,8 @@ class Preempt:
         """What the jobs hold that could be victims of this one."""
         queue = job.queue
         assert queue is not None
+        if self._losing is not None and queue not in self._losing:
+            return self._nobody
         key = (queue.name, job.priority if ssn.care.protects else 0)
         if (victims := self._freeable.get(key)) is None:
             jobs = self._preemptors.losers(queue, job.priority) if ssn.care.protects else list(queue.jobs.values())
@@ -238,61 +234,6 @@ class Preempt:
             return None
         enough = fit_test(ssn, ask, node, ask.queue)
         return make_room(hunt, node, allowed, parent, enough, keep_all=not ssn.care.preempt_spares)
-
-    def _eligible(self, ssn: Session, ask: Ask) -> bool:
-        """Whether a task may preempt. In the reference not while its nominated node would take it, whatever room
-        there is, nor while victims of an earlier preemption are leaving there (§6.4); here such a node is simply
-        found free. There no node takes a task that the pre-filters have not seen."""
-        pod = ask.task.pod
-        if pod.spec.preemption_policy == NEVER:
-            return False
-        nominated = pod.status.nominated_node_name
-        if not nominated or ssn.care.preempt_spares:
-            return True
-        node = ssn.nodes.get(nominated)
-        if node is None:
-            return False
-        reasons = ssn.search.reasons_at(ask, node.row, room=False)
-        if not reasons and (not ssn.pre_predicate or pre_filters_have_seen(ssn, ask.task)):
-            return False
-        if any(code == UNRESOLVABLE for code, _ in reasons):
-            return True
-        mine = pod.spec.priority or 0
-        return not any((t.pod.spec.priority or 0) < mine and _is_leaving(t) for t in node.tasks.values())
-
-
-def _may_go(preemptor: Task, victim: Task) -> bool:
-    return victim.status in EVICTABLE and victim.preemptable and (victim.best_effort or not preemptor.best_effort)
-
-
-def _is_rival(preemptor: Task, victim: Task) -> bool:
-    """Of another job in the same queue."""
-    job, other = preemptor.job, victim.job
-    if job is None or other is None or other is job or other.queue is not job.queue:
-        return False
-    return _may_go(preemptor, victim)
-
-
-def _is_sibling(preemptor: Task, victim: Task) -> bool:
-    """Of the same job."""
-    return victim.job is preemptor.job and _may_go(preemptor, victim)
-
-
-def _is_leaving(task: Task) -> bool:
-    """Being deleted after a preemption."""
-    return task.pod.metadata.deletion_timestamp is not None and podflags.makes_way(task.pod)
-
-
-def _is_lower(victim: Task, preemptor: Task) -> bool:
-    """Whether a preemptor may ever take this one, whatever the tiers say: of its own job a lower task, of others
-    tasks of lower jobs, unless the pod itself is of a higher class than its job."""
-    job, other = preemptor.job, victim.job
-    if job is None or other is None:
-        return False
-    if other is job:
-        return victim.priority < preemptor.priority
-    mine = max(job.priority, preemptor.pod.spec.priority or job.priority)
-    return other.priority < job.priority and (victim.pod.spec.priority or other.priority) < mine
 
 
 def _takes_part(ssn: Session, job: Job) -> bool:

@@ -35,6 +35,7 @@ from vcsched.eviction.waiting.claimants import (
     pre_filters_pass,
     reclaimers,
     reclaimers_in_turn,
+    wants_room,
 )
 from vcsched.eviction.waiting.twins import hopefuls_by_queue
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
@@ -87,14 +88,15 @@ class Reclaim:
         queues = queue_of_queues(ssn, jobs_of, all_move=not spares)  # as others take from them
         while queues:
             queue = queues.pop()
-            if ssn.overused(queue):
+            if ssn.overused(queue) or not wants_room(ssn, queue):
                 continue
-            jobs_of[queue].review()
-            for job in reclaimers_in_turn(ssn, queue, jobs_of[queue]):
+            jobs = jobs_of.pop(queue)
+            jobs.review()
+            for job in reclaimers_in_turn(ssn, queue, jobs):
                 with ssn.guard(job):
                     self._for_job(ssn, job)
                 if job.counts[PIPELINED]:
-                    jobs_of[queue].review()
+                    jobs.review()
         self._outcome.close()
 
     def _for_job(self, ssn: Session, job: Job) -> None:

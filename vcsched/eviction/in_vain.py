@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from vcsched.model.form import Shape
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Request
+    from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
 
 AGAIN_S = 60.0
@@ -175,10 +175,11 @@ class WorthATry:
         self._could = [spares.could for spares in ssn.reclaimable.spares]
         self._remembers = is_alike and ssn.reclaimable.judges_alike and not ssn.cache.evictor.ledger.refusals
         self._changes: IntArray = np.zeros(ssn.node_table.n, dtype=np.int64)  # of who may go from each node
-        self._change_cells = cells(self._changes)
+        self._change_cells: memoryview[int] = cells(self._changes)
         self._closed: dict[Hashable, IntArray] = {}  # by who asked: the change of each node at which it was in vain
         self._large: dict[Request, BoolArray] = {}  # nodes that would have room if they were empty
-        self._pods: dict[Queue, dict[Request, IntArray]] = {}  # rows with pods of a queue, by what they ask
+        self._noted: set[int] = set()  # rows that were closed to somebody
+        self._pods: dict[Queue, dict[Request, list[int]]] = {}  # those of them with pods of a queue, by what these ask
 
     def among(self, ask: Ask, rows: IntArray) -> Iterator[int]:
         """Those of the rows that are worth a try for the task; most often the first is all."""
@@ -215,6 +216,8 @@ class WorthATry:
             if like not in self._closed:
                 self._closed[like] = np.full(len(self._changes), -1)
             self._closed[like][row] = self._changes[row]
+            if row not in self._noted:
+                self._note(row, node.tasks.values())
 
     def changed(self, ops: Iterable[Op]) -> None:
         """These operations have been made, or taken back."""
@@ -230,21 +233,16 @@ class WorthATry:
             if job.queue is not None and (op.kind == EVICT) == (op.state == UNDONE):
                 gained[job.queue] = None
         for queue in gained:
-            for request, rows in self._pods_of(queue).items():
+            for request, rows in self._pods.get(queue, {}).items():
                 if any(could(queue, request) for could in self._could):
-                    self._changes[rows] += 1
+                    for row in rows:
+                        self._change_cells[row] += 1
 
-    def _pods_of(self, queue: Queue) -> dict[Request, IntArray]:
-        pods = self._pods.get(queue)
-        if pods is None:
-            rows: dict[Request, set[int]] = {}
-            holding = [job for job in queue.jobs.values() if len(job.pending) < len(job.tasks)]  # few where many wait
-            for job in holding:
-                for task in job.tasks.values():
-                    if task.node is not None:
-                        rows.setdefault(task.request, set()).add(task.node.row)
-            pods = self._pods[queue] = {request: np.array(list(some)) for request, some in rows.items()}
-        return pods
+    def _note(self, row: int, tasks: Iterable[Task]) -> None:
+        self._noted.add(row)
+        for task in tasks:
+            if task.job is not None and task.job.queue is not None:
+                self._pods.setdefault(task.job.queue, {}).setdefault(task.request, []).append(row)
 
 
 def _likes(ask: Ask, queue: Queue | None) -> tuple[Hashable, Hashable]:

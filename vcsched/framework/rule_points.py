@@ -167,7 +167,7 @@ class Victims(Point[VictimFunction]):
         for entry, each in zip(self.registered, manners, strict=True):
             if each.could_lose is not None:
                 tiers[entry.tier].append(each.could_lose)
-            if each.losers is not None and not self._restart:
+            if each.losers is not None:
                 listed[entry.tier] = each.losers
         self._objectors, self._listed = list(tiers.values()), list(listed.values())
 
@@ -194,9 +194,15 @@ class Victims(Point[VictimFunction]):
 
     def losers(self, jobs: Iterable[Job]) -> Iterable[Job]:
         """Those of all jobs that could lose a pod, and perhaps some more."""
-        if len(self._listed) < len(self._objectors):
+        if self._restart or len(self._listed) < len(self._objectors):
             return jobs
         return [job for listed in self._listed for job in listed()]
+
+    def losing_queues(self) -> set[Queue | None] | None:
+        """Of the jobs of any other queue nobody could lose a pod; None: that is not known of any."""
+        if len(self._listed) < len(self._objectors):
+            return None
+        return {job.queue for listed in self._listed for job in listed()}
 
     @property
     def spares(self) -> list[Spares]:

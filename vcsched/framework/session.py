@@ -108,7 +108,7 @@ class Session(Points):
         self.journal: list[Op] = []
         self.conditions: dict[str, list[dict[str, Any]]] = {}
         self.placed: dict[str, Job] = {}
-        self.pre_filtered: set[str] = set()  # uids of pods that want others to go
+        self.pre_filtered: set[str] = set()  # uids of nominated pods that want others to go
         self.assumed: dict[float, int] = {}  # when pods were created that are bound now
         self.domain_decisions: dict[str, tuple[str, dict[str, str]]] = {}
         self.wake: float | None = None

@@ -7,6 +7,7 @@ one, so that all nodes are used.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from dataclasses import dataclass
 
 import numpy as np
@@ -93,8 +94,12 @@ class Sampling:
         if feasible <= wanted:
             self._places = None
             return 0, feasible
-        first = self._next if places is self._places else int(places.searchsorted(self._cursor))
+        if places is self._places:
+            first = self._next
+        else:
+            self._cells: memoryview[int] = places.data
+            first = bisect_left(self._cells, self._cursor)
         last = (first + wanted) % feasible
-        self._cursor = (int(places.item(last)) + 1) % count
+        self._cursor = (self._cells[last] + 1) % count
         self._places, self._next = places, last + 1 if self._cursor else 0
         return first, first + wanted

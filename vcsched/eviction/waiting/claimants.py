@@ -19,6 +19,7 @@ from vcsched.model.status import BOUND, RUNNING, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.columns.live import Waiting
+    from vcsched.framework.rule_points import Spares
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -38,12 +39,21 @@ def is_starving(ssn: Session, job: Job) -> bool:
     return ssn.valid(job) and ssn.job_starving(job)
 
 
+def wants_room(ssn: Session, queue: Queue) -> bool:
+    """False if the queue may take nothing from others, whatever it asks: of thousands of jobs none is looked at."""
+    return all(spares is None or spares.wants(queue) for spares in _of_claims(ssn))
+
+
+def _of_claims(ssn: Session) -> list[Spares | None]:
+    """What the plugins that grant claims say of queues; None of one that has to be asked about each task."""
+    return [ssn.reclaimable.manner(entry).spares for entry in ssn.preemptive.registered]
+
+
 def reclaimers(ssn: Session, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
     """Those of them with a pod for which their queue may take room from others as things stand."""
-    asked = [ssn.reclaimable.manner(entry).spares for entry in ssn.preemptive.registered]
-    if not all(spares is None or spares.wants(queue) for spares in asked):
-        return  # whatever they ask for: of thousands none need be looked at
-    if None in asked:
+    if not wants_room(ssn, queue):
+        return
+    if None in _of_claims(ssn):
         yield from jobs
         return
     may_claim: dict[Request, bool] = {}  # found out with the first who asks for it
@@ -85,13 +95,14 @@ def claims_rest_on(ssn: Session) -> list[object]:
 
 def pre_filters_pass(ssn: Session, task: Task) -> bool:
     """Whether nothing but a node is missing for the task to be placed."""
-    ssn.pre_filtered.add(task.uid)
+    if task.pod.status.nominated_node_name:
+        ssn.pre_filtered.add(task.uid)
     return ssn.pre_predicate(task) is None
 
 
 def pre_filters_have_seen(ssn: Session, task: Task) -> bool:
-    """Whether an action has asked them about the task in this session, or would have, had its job not been passed
-    over."""
+    """Whether an action has asked them about this nominated task in this session, or would have, had its job not been
+    passed over."""
     fit = task.job.fit_errors.get(task.uid) if task.job is not None else None
     return task.uid in ssn.pre_filtered or task.attempt is not None or (fit is not None and not fit.base)
 

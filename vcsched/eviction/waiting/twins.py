@@ -75,14 +75,20 @@ class Hopefuls:
         self._key = ssn.job_order.sort_key()
         self._last: tuple[Any, ...] = ()  # the place of the job that was popped last
         self.listed: list[Job] = []
+        self._unseen: list[Job] = []  # those of them that are looked at when the queue's turn begins
         self.aside: list[Twins] = []
 
     def __len__(self) -> int:
         return len(self._waiting)
 
     def push(self, job: Job) -> None:
-        self._waiting.push(job)
-        self.listed.append(job)
+        """One that may take part. Nothing changes for a job that holds nothing until its queue's turn, if it comes."""
+        if self._key is not None and len(job.pending) == len(job.tasks):
+            self._unseen.append(job)
+            self.listed.append(job)
+        elif self._takes_part(job):
+            self._waiting.push(job)
+            self.listed.append(job)
 
     def pop(self) -> Job:
         job = self._waiting.pop()
@@ -92,6 +98,8 @@ class Hopefuls:
 
     def review(self) -> None:
         """The queue's turn begins, or room has changed hands: who has hope now takes part, unless his turn is over."""
+        if self._unseen:
+            self._look_at_unseen()
         aside, self.aside = self.aside, []
         for twins in aside:
             if self._is_hopeless(twins):
@@ -100,6 +108,16 @@ class Hopefuls:
             for job in twins.jobs:
                 if (not self._last or self._place(job) > self._last) and self._takes_part(job):
                     self._waiting.push(job)
+
+    def _look_at_unseen(self) -> None:
+        out: set[Job] = set()
+        for job in self._unseen:
+            if self._takes_part(job):
+                self._waiting.push(job)
+            else:
+                out.add(job)
+        self._unseen = []
+        self.listed = [job for job in self.listed if job not in out]
 
     def _is_hopeless(self, twins: Twins) -> bool:
         try:
@@ -126,9 +144,9 @@ def hopefuls_by_queue(
         for job in twins.jobs:
             assert job.queue is not None
             hopefuls = found.get(job.queue)
-            if (hopefuls is None or not is_aside) and not takes_part(job):
-                continue
             if hopefuls is None:
+                if not takes_part(job):
+                    continue
                 hopefuls = found[job.queue] = Hopefuls(ssn, takes_part, has_hope)
             if is_aside:
                 hopefuls.aside.append(twins)

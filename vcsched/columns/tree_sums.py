@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from vcsched.columns.table import FloatArray, IntArray
+from vcsched.columns.table import FloatArray, IntArray, cells
 
 
 class TreeSums:
@@ -17,23 +17,26 @@ class TreeSums:
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
         self._ways = ways
-        self._own = np.zeros_like(own)
         self.total: FloatArray = np.zeros(own.shape[::-1])
+        self._total: memoryview[float] = cells(self.total.reshape(-1))
+        self._own: memoryview[float] = cells(np.zeros(own.size))
         self.update(np.arange(own.shape[1]), own)
 
     def update(self, rows: IntArray, own: FloatArray) -> list[int]:
         """Take in what some rows have themselves now, float64[C, k]; returns the rows whose sums are others."""
-        change = own - self._own[:, rows]
-        changed = np.flatnonzero(change.any(axis=0))
+        listed: list[int] = rows.tolist()
+        now: memoryview[float] = cells(own.T.ravel())
+        width, before, total = len(own), self._own, self._total
         above: list[int] = []
-        parts: list[int] = []
-        for part, row in zip(changed.tolist(), rows[changed].tolist(), strict=True):
-            way = self._ways.get(row, ())
-            above += way
-            parts += [part] * len(way)
-        if above:
-            width = len(own)
-            cells = np.array(above)[:, None] * width + np.arange(width)  # in one dimension it takes a third of the time
-            np.add.at(self.total.reshape(-1), cells.ravel(), change.T.take(parts, axis=0).ravel())
-            self._own[:, rows] = own
+        for place, row in enumerate(listed):
+            way: tuple[int, ...] = ()
+            for column in range(width):  # few cells of few rows change: arrays would take longer
+                amount = now[place * width + column]
+                change = amount - before[row * width + column]
+                if change != 0.0:
+                    before[row * width + column] = amount
+                    way = way or tuple(self._ways.get(row, ()))
+                    for each in way:
+                        total[each * width + column] = total[each * width + column] + change
+            above.extend(way)
         return list(dict.fromkeys(above))

@@ -12,6 +12,7 @@ from tests.generators.effort import examples
 from tests.plugins.capacity.worlds import world_of
 from vcsched.columns.live import LiveQueue
 from vcsched.framework.orders import queue_less, queue_of_queues
+from vcsched.plugins.capacity.tree_queue import FEW
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -47,6 +48,9 @@ def test_each_turn_is_found_from_the_root_down(shape: list[Any] | None, data: st
     for lost in ("lost-0", "lost-1"):
         world.queue(lost, parent="nowhere")
     left = {name: data.draw(st.integers(0, 3)) for name in ["lost-0", "lost-1", *_leaves(shape, "root")]}
+    for more in range(data.draw(st.sampled_from([0, FEW + 1]))):  # among many they are found in another way
+        world.queue(f"more-{more}", parent="nowhere")
+        left[f"more-{more}"] = 1
     for name, turns in left.items():
         for turn in range(turns):
             world.gang(f"{name}-{turn}", pods=1, cpu=turn, queue=name, phase="Inqueue")

@@ -46,16 +46,12 @@ def _said_by(task: Task) -> Mark:
     return Mark(condition.reason, condition.message, None, status.nominated_node_name)
 
 
-def has_all(shown: tuple[PodGroupCondition, ...], wanted: list[dict[str, Any]]) -> bool:
-    """Whether a PodGroup has all these conditions, whenever they came. Of several of a type the last one counts."""
-    return all(_has(shown, condition) for condition in wanted)
-
-
-def _has(shown: tuple[PodGroupCondition, ...], wanted: dict[str, Any]) -> bool:
+def news_shown(shown: tuple[PodGroupCondition, ...], kind: str) -> tuple[str, ...]:
+    """Status, reason and message of the last condition of this type; () if there is none."""
     for each in reversed(shown):
-        if each.type == wanted["type"]:
-            return bool((each.status, each.reason, each.message) == news_sent(wanted))
-    return False
+        if each.type == kind:
+            return each.status, each.reason, each.message
+    return ()
 
 
 def _is_shown(job: Job) -> bool:
@@ -63,8 +59,9 @@ def _is_shown(job: Job) -> bool:
     if job.obj is None or job.status_sent is None:
         return False
     shown, sent = job.obj.status, job.status_sent
-    is_plain_shown = job.phase == shown.phase and plain_shown(shown) == plain_sent(sent)
-    return is_plain_shown and has_all(shown.conditions, sent["conditions"])
+    if job.phase != shown.phase or plain_shown(shown) != plain_sent(sent):
+        return False
+    return all(news_shown(shown.conditions, each["type"]) == news_sent(each) for each in sent["conditions"])
 
 
 class StatusWriter:

@@ -12,10 +12,9 @@ from datetime import UTC, datetime
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.writes.status_writer import has_all, news_sent, plain_sent, plain_shown
+from vcsched.cache.writes.status_writer import news_sent, news_shown, plain_sent, plain_shown
 from vcsched.framework.notices import joined
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
-from vcsched.kube.write.overlay import merged_conditions
 from vcsched.model.status import FAILED, PENDING, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
 
@@ -39,25 +38,19 @@ def write_status(ssn: Session, job: Job, phase: str, found: Iterable[dict[str, A
     if told:
         news.append(_unschedulable(ssn, job, found, why))
     said = dict(job.conditions_sent)
-    if not (changed or said) and has_all(shown.conditions, news):
-        return False
-    conditions = [_plain(condition) for condition in shown.conditions]
-    if said:
-        conditions = merged_conditions(conditions, list(said.values()))
-    by_type = {condition["type"]: condition for condition in conditions}
     for condition in news:
-        if not _is_news(by_type.get(condition["type"]), condition):
+        if _standing(job, condition["type"]) == news_sent(condition):
             continue
         if condition["type"] == REASON_SCHEDULED:
             job.verdict = None  # also where pods beyond the minimum still wait
-        for fresh in (*_turned(by_type, condition), condition):
+        for fresh in (*_turned(job, condition), condition):
             said.pop(fresh["type"], None)
             said[fresh["type"]] = {**fresh, "transitionID": ssn.uid, "lastTransitionTime": _stamp(int(ssn.now))}
         changed = True
     if not changed:
         return False
     status: dict[str, Any] = {"phase": phase, "running": now[1], "succeeded": now[2], "failed": now[3]}
-    status["conditions"] = merged_conditions(conditions, list(said.values()))
+    status["conditions"] = [_plain(each) for each in shown.conditions if each.type not in said] + list(said.values())
     ssn.cache.status_writer.job_status(job, status, said)
     return True
 
@@ -73,16 +66,19 @@ def _unschedulable(ssn: Session, job: Job, found: Iterable[dict[str, Any]], why:
     return {"type": REASON_UNSCHEDULABLE, "status": "True", "reason": reason, "message": joined(text, why.sentence)}
 
 
-def _turned(by_type: dict[str, dict[str, Any]], condition: dict[str, Any]) -> list[dict[str, Any]]:
+def _turned(job: Job, condition: dict[str, Any]) -> list[dict[str, Any]]:
     """The condition that says the opposite, if it was True until now."""
-    other = by_type.get(_OTHER.get(condition["type"], ""))
-    if other is None or other["status"] != "True" or condition["status"] != "True":
+    other = _OTHER.get(condition["type"])
+    if other is None or condition["status"] != "True" or _standing(job, other)[:1] != ("True",):
         return []
-    return [{"type": other["type"], "status": "False", "reason": condition["type"], "message": ""}]
+    return [{"type": other, "status": "False", "reason": condition["type"], "message": ""}]
 
 
-def _is_news(old: dict[str, Any] | None, new: dict[str, Any]) -> bool:
-    return old is None or news_sent(old) != news_sent(new)
+def _standing(job: Job, kind: str) -> tuple[str, ...]:
+    """What the condition of this type says, or will say when the write on its way has arrived."""
+    assert job.obj is not None
+    sent = job.conditions_sent.get(kind)
+    return news_shown(job.obj.status.conditions, kind) if sent is None else news_sent(sent)
 
 
 @lru_cache(maxsize=1024)

@@ -18,6 +18,9 @@ if TYPE_CHECKING:
 Entry = tuple[int, int, float, bool, float, str, "Queue", bool]
 """A queue, and what it is sorted by; at the end whether it stands for the queues below it."""
 
+FEW = 64
+"""So many queues are sooner followed up to the root than searched for from there."""
+
 
 class TreeQueue:
     """Only the queue that was popped last may be pushed. Queues that may have no jobs, since they are faulty or have
@@ -27,6 +30,9 @@ class TreeQueue:
         self._books = books
         self._tree = books.tree
         self._waiting = set(waiting)
+        self._on_ways: set[int] | None = None  # their rows and those above them, if they are few
+        if len(waiting) <= FEW:
+            self._on_ways = {row for queue in waiting for row in self._tree.ways.get(queue.name, ())}
         self._branches: dict[int, list[Entry]] = {}  # heaps of children, by row
         top = [self._entry(queue) for queue in self._tree.jobless & self._waiting]
         if root is not None and self._has_jobs(root):
@@ -83,6 +89,8 @@ class TreeQueue:
 
     def _has_jobs(self, queue: Queue) -> bool:
         """Whether somebody waits there or below."""
+        if self._on_ways is not None:
+            return queue.row in self._on_ways
         children = self._tree.below.get(queue.row)
         if children is None:
             return queue in self._waiting

@@ -49,6 +49,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     },
     "campus": {
         "capacity": campus.capacity,
+        "short-backlog": campus.short_backlog,
         "proportion": campus.proportion,
         "drf": campus.hierarchical_drf,
         "reference": campus.reference,

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import random
 from collections.abc import Iterable
+from dataclasses import replace
 
 from benchmarks.campus.cluster import Campus
 from benchmarks.figures import Figure, Watch, duration, rate
 from benchmarks.stage import Stage, binds, evictions, wire
 from vcsched.conf.reader import parse
 from vcsched.kube.link import Deleted, Outbound
-from vcsched.kube.objects import Pod
+from vcsched.kube.objects import Pod, PodGroup
 from vcsched.simulator.fragments import Obj
 from vcsched.simulator.minting import running_status
 
@@ -49,6 +51,15 @@ def capacity() -> list[Figure]:
     return _figures(1.0, fill_at_least=15_000, at_most_ms=5.0)
 
 
+def short_backlog() -> list[Figure]:
+    """The same where only 1,000 jobs go on waiting once it is full; judged by the median."""
+    life = Life(1.0)
+    life.settle()
+    life.withdraw(but=1_000)
+    life.settle()
+    return [replace(_coming_and_going(life, at_most_ms=5.0), by_median=True)]
+
+
 def proportion() -> list[Figure]:
     """The same with proportion."""
     return _figures(1.0, "{name: proportion}", at_most_ms=15.0, times=3)
@@ -81,30 +92,30 @@ def _figures(
     """Fill the cluster; then sessions in which nothing has come, in which a few pods come and go, and in which many
     evict. With evictions a session may take so many `times` what it may with capacity."""
     life = Life(scale, sharing, profile)
-    filling, quiet, busy = Watch(), Watch(), Watch()
+    filling, quiet = Watch(), Watch()
     bound, _ = life.session(filling)
     life.settle()
     for _ in range(SESSIONS):
         life.session(quiet)
         life.stage.pause()
-    started = 0
+    return [
+        rate("fill", "placements/s", bound, filling.laps, at_least=fill_at_least, note=f"{bound:,} pods"),
+        duration("nothing has come", quiet.laps, at_most_ms=at_most_ms),
+        _coming_and_going(life, at_most_ms=at_most_ms),
+        *_evicting(life, times),
+    ]
+
+
+def _coming_and_going(life: Life, *, at_most_ms: float) -> Figure:
+    """Sessions before each of which a few pods end and as many come."""
+    busy, started = Watch(), 0
     for _ in range(SESSIONS):
         life.end(COMING)
         life.come(life.campus.newcomers(0, COMING))
         started += life.session(busy)[0]
         life.stage.pause()
-    waiting = len(life.stage.cache.picture.placeable) + len(life.stage.cache.picture.waiting_admission)
-    return [
-        rate("fill", "placements/s", bound, filling.laps, at_least=fill_at_least, note=f"{bound:,} pods"),
-        duration("nothing has come", quiet.laps, at_most_ms=at_most_ms),
-        duration(
-            f"{COMING} pods come and go",
-            busy.laps,
-            at_most_ms=at_most_ms,
-            note=f"{started} started, {waiting:,} jobs wait",
-        ),
-        *_evicting(life, times),
-    ]
+    note = f"{started} started, {len(life.stage.cache.picture.who_waits()):,} jobs wait"
+    return duration(f"{COMING} pods come and go", busy.laps, at_most_ms=at_most_ms, note=note)
 
 
 def _evicting(life: Life, times: int) -> list[Figure]:
@@ -167,6 +178,15 @@ class Life:
         """So many pods without GPUs have done their work."""
         ended, self._small = self._small[:count], self._small[count:]
         self.stage.put(wire({**pod, "status": {"phase": "Succeeded"}} for pod in ended))
+
+    def withdraw(self, *, but: int) -> None:
+        """Jobs that wait and hold nothing are deleted by chance, until so many wait."""
+        waiting = self.stage.cache.picture.who_waits().values()
+        unstarted = [job for job in waiting if len(job.pending) == len(job.tasks)]
+        for job in random.Random(1).sample(unstarted, len(waiting) - but):
+            for task in job.tasks.values():
+                self.stage.link.put(Deleted(Pod, task.key, task.uid))
+            self.stage.link.put(Deleted(PodGroup, job.key, job.uid))
 
     def _know(self, objects: list[Obj]) -> None:
         self._pods |= {obj["metadata"]["uid"]: obj for obj in objects if obj["kind"] == "Pod"}

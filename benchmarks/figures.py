@@ -92,7 +92,8 @@ class Figure:
             return ""
         if self.gate.is_met(self.median if self.by_median else self.best):
             return "met"
-        if self.best_cpu is not None and self.gate.is_met(self.best_cpu):
+        by_cpu = statistics.median(self.cpu) if self.by_median and self.cpu else self.best_cpu
+        if by_cpu is not None and self.gate.is_met(by_cpu):
             return "met by CPU time"
         return "missed"
 

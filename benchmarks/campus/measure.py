@@ -182,7 +182,7 @@ class Life:
     def withdraw(self, *, but: int) -> None:
         """Jobs that wait and hold nothing are deleted by chance, until so many wait."""
         waiting = self.stage.cache.picture.who_waits().values()
-        unstarted = [job for job in waiting if len(job.pending) == len(job.tasks)]
+        unstarted = [job for job in waiting if job.is_all_pending()]
         for job in random.Random(1).sample(unstarted, len(waiting) - but):
             for task in job.tasks.values():
                 self.stage.link.put(Deleted(Pod, task.key, task.uid))

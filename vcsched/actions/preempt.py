@@ -104,13 +104,13 @@ class Preempt:
             self._memory.add(ssn, like)
 
     def _inside(self, ssn: Session, job: Job) -> None:
-        if ssn.care.preempt_spares and len(job.pending) == len(job.tasks):
+        if ssn.care.preempt_spares and job.is_all_pending():
             return  # it holds nothing, as most
         for task in waiting_tasks(ssn, job):
             statement = ssn.statement()
             if ssn.care.preempt_spares and not has_lower_sibling(task, job):
                 return
-            could_lose = len(job.pending) < len(job.tasks) and ssn.preemptable.who_could_lose([job])
+            could_lose = not job.is_all_pending() and ssn.preemptable.who_could_lose([job])
             victims = Freeable(ssn, [job]) if could_lose else self._nobody
             done = self._attempt(ssn, task, statement, is_sibling, victims)
             if done and not ssn.care.preempt_spares:

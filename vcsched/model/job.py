@@ -153,6 +153,10 @@ class Job:
         gang's turn, and wrong for those who ask whether their pods run."""
         return readiness.ready(self.counts) >= self.min_available
 
+    def is_all_pending(self) -> bool:
+        """Whether all its pods are pending, so that it holds nothing."""
+        return len(self.pending) == len(self.tasks)
+
     def is_waiting(self) -> bool:
         """Whether it has pods without a node, or lacks pods, and has not ended."""
         return (bool(self.pending) or not self.is_ready()) and self.phase != "Completed"

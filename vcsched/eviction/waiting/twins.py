@@ -50,7 +50,7 @@ def twins_among(ssn: Session, jobs: dict[Job, Kin | None]) -> list[Twins]:
 
 def _sample(ssn: Session, job: Job) -> Task | None:
     """One of its pods, if all of them wait and are alike."""
-    if job.torn or job.gated_count or len(job.pending) < len(job.tasks):
+    if job.torn or job.gated_count or not job.is_all_pending():
         return None
     first: Task | None = None
     for task in job.pending.values():
@@ -83,7 +83,7 @@ class Hopefuls:
 
     def push(self, job: Job) -> None:
         """One that may take part. Nothing changes for a job that holds nothing until its queue's turn, if it comes."""
-        if self._key is not None and len(job.pending) == len(job.tasks):
+        if self._key is not None and job.is_all_pending():
             self._unseen.append(job)
             self.listed.append(job)
         elif self._takes_part(job):

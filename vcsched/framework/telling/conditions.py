@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.cache.writes.status_writer import news_sent, news_shown, plain_sent, plain_shown
 from vcsched.framework.notices import joined
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.kube.write.overlay import merged_conditions
 from vcsched.model.status import FAILED, PENDING, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
 
@@ -50,7 +51,7 @@ def write_status(ssn: Session, job: Job, phase: str, found: Iterable[dict[str, A
     if not changed:
         return False
     status: dict[str, Any] = {"phase": phase, "running": now[1], "succeeded": now[2], "failed": now[3]}
-    status["conditions"] = [_plain(each) for each in shown.conditions if each.type not in said] + list(said.values())
+    status["conditions"] = merged_conditions([_plain(each) for each in shown.conditions], list(said.values()))
     ssn.cache.status_writer.job_status(job, status, said)
     return True
 

@@ -48,7 +48,7 @@ def podgroup(raw: Raw, write: PodGroupStatus) -> bool:
         wanted = value
         if name == "conditions":
             news = [each for each in value if each.get("type") in write.said]
-            wanted = _merged_conditions(_list(status, name), news)
+            wanted = merged_conditions(_list(status, name), news)
         if status.get(name) != wanted:
             status[name] = wanted
             changed = True
@@ -69,7 +69,7 @@ def queue(raw: Raw, allocated: dict[str, str]) -> bool:
     return True
 
 
-def _merged_conditions(found: list[Raw], ours: list[Raw]) -> list[Raw]:
+def merged_conditions(found: list[Raw], ours: list[Raw]) -> list[Raw]:
     """Ours at the end, where the newest belong, instead of those of the same types."""
     types = {condition.get("type") for condition in ours}
     return [condition for condition in found if condition.get("type") not in types] + ours

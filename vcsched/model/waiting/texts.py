@@ -82,7 +82,7 @@ def job_message(job: Job, *, whole: bool) -> str:
     if job.counts[PENDING]:
         reasons: dict[str, int] = {}
         for task in job.pending.values():
-            reason = REASON_UNSCHEDULABLE if task.attempt is None else task_reason(task, job).reason
+            reason = task_reason(task, job).reason
             reasons[reason] = reasons.get(reason, 0) + 1
         text += f"; Pending: {histogram(reasons)}"
     if (first := first_unfit(job)) is not None:

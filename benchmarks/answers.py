@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from vcsched.cache.picture import Picture
 from vcsched.kube import link, objects
 from vcsched.kube.link import Outbound, Wrote
+from vcsched.kube.write.bodies import podgroup_status
 
 
 def answer(picture: Picture, write: Outbound) -> Wrote | None:
@@ -23,7 +24,8 @@ def _written(picture: Picture, write: Outbound) -> Any:
     """The object as it is now. A bind and an eviction answer without one; what comes of them the watch shows."""
     if isinstance(write, link.PodGroupStatus):
         job = picture.jobs.get(f"{write.namespace}/{write.name}")
-        return job and job.obj and replace(job.obj, status=msgspec.convert(write.status, type(job.obj.status)))
+        status = msgspec.convert(podgroup_status(write), objects.PodGroupStatus)
+        return job and job.obj and replace(job.obj, status=status)
     if isinstance(write, link.QueueStatus):
         queue = picture.queues.get(write.name)
         return queue and replace(queue.obj, status=replace(queue.obj.status, allocated=write.allocated))

@@ -21,7 +21,7 @@ from pathlib import Path
 ROOMS = (
     "actions", "cache", "cache/affinity", "cache/handlers", "cache/writes", "columns", "conf/care.py", "eviction",
     "eviction/waiting", "framework", "framework/queues", "framework/telling", "kube/printable.py",
-    "kube/write/overlay.py", "metrics", "model", "model/amounts", "model/waiting", "placement", "plugins",
+    "metrics", "model", "model/amounts", "model/waiting", "placement", "plugins",
     "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "plugins/proportion", "search",
 )  # fmt: skip
 """Folders and files where sessions spend their time."""

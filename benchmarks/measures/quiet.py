@@ -6,13 +6,13 @@ short jobs are started and end, and what is written on a PodGroup is shown.
 
 from __future__ import annotations
 
-import json
 from collections import deque
 
 from benchmarks import clusters
 from benchmarks.figures import Figure, amount
 from benchmarks.stage import KIND_OF, Obj, Stage, wire
 from vcsched.kube.link import Bind, Deleted, Event, Outbound, PodGroupStatus, PodStatus
+from vcsched.kube.write.bodies import podgroup_status
 
 GANGS, PODS, BINDS_A_S = 300, 10, 10
 RUNS_S, SECONDS = 30, 600
@@ -72,6 +72,6 @@ def _show(stage: Stage, groups: dict[str, Obj], written: list[Outbound]) -> None
     for message in written:
         if isinstance(message, PodGroupStatus) and message.name in groups:
             group = groups[message.name]
-            group["status"] = json.loads(json.dumps(message.status))
+            group["status"] = podgroup_status(message)
             group["metadata"]["resourceVersion"] = str(int(group["metadata"].get("resourceVersion", "1")) + 1)
             stage.put(wire([group]))

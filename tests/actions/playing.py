@@ -24,6 +24,7 @@ from vcsched.cache.writes.evictions import Evicted
 from vcsched.framework.scheduler import Report
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, Evict, Outbound, PodGroupStatus, PodStatus, QueueStatus, Wrote
+from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
 
@@ -257,7 +258,7 @@ class LiveWorld(SessionWorld):
             if write.nominated is not None:
                 status["nominatedNodeName"] = write.nominated
         elif isinstance(write, PodGroupStatus):
-            obj["status"] = write.status
+            obj["status"] = podgroup_status(write)
         else:
             obj["status"] = {**status, "allocated": write.allocated}
         self.show(obj)

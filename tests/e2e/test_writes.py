@@ -11,6 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 
 from tests.controlplane.launch import ControlPlane
@@ -32,6 +33,7 @@ from vcsched.kube.link import (
     Reference,
     Wrote,
 )
+from vcsched.kube.objects import scheduling
 from vcsched.kube.settings import Patience
 from vcsched.kube.write.apply import Applier
 from vcsched.kube.write.events import Recorder
@@ -177,13 +179,16 @@ def test_a_podgroups_status_is_written_and_the_rest_left(cluster: Cluster, write
     group = submitted(cluster, "PodGroup")
     version = group["metadata"]["resourceVersion"]
     condition = {"type": "Unschedulable", "status": "True", "reason": "NotEnoughResources", "message": "no"}
-    status = {"phase": "Inqueue", "conditions": [condition], "running": 1}
+    condition |= {"transitionID": "1", "lastTransitionTime": "2026-01-02T03:04:05Z"}
+    plain = {"phase": "Inqueue", "conditions": [condition], "running": 1, "succeeded": 0, "failed": 0}
+    status = msgspec.convert(plain, scheduling.PodGroupStatus)
 
     [done] = write(PodGroupStatus(1, *identity(group), version, status, {"volcano.sh/ours": "new"}, ("Unschedulable",)))
 
     kept = cluster.group("g")
     assert done.ok
-    assert kept["status"] == status
+    assert kept["status"] == plain
+    assert done.obj.status == status, "else each write would have its job looked at once more"
     assert kept["spec"] == group["spec"]
     assert kept["metadata"]["annotations"] == {"theirs": "kept", "volcano.sh/ours": "new"}
 
@@ -195,7 +200,7 @@ def test_a_status_decided_on_an_old_podgroup_keeps_what_was_changed_since(cluste
     cluster.api.merge("PodGroup", "g", {"spec": {"minMember": 7}}, cluster.default_namespace)
     condition = {"type": "Scheduled", "status": "True", "message": "tasks in gang are ready to be scheduled"}
 
-    status = {"phase": "Running", "conditions": [condition]}
+    status = msgspec.convert({"phase": "Running", "conditions": [condition]}, scheduling.PodGroupStatus)
     [done] = write(PodGroupStatus(1, *identity(group), old, status, said=("Scheduled",)))
 
     kept = cluster.group("g")

@@ -10,6 +10,7 @@ from tests.harness import SessionWorld
 from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.notices import INCOMPLETE_S
+from vcsched.kube.write.bodies import podgroup_status
 from vcsched.simulator.world import World
 
 GPU = {"nvidia.com/gpu": 2}
@@ -104,7 +105,7 @@ def test_the_references_first_clause_stands_before_our_sentence() -> None:
     world = full_of_gpus(BUILT_IN)
     text = "4/4 tasks in gang unschedulable — no GPU is free: ddp uses 8 of 8; this gang needs 8"
     assert [event.message for event in world.events("Unschedulable")] == [text]
-    (condition,) = world.statuses()["default/next"].status["conditions"]
+    (condition,) = podgroup_status(world.statuses()["default/next"])["conditions"]
     assert condition["message"] == text
 
 
@@ -134,6 +135,6 @@ def test_what_an_earlier_scheduler_wrote_gives_way_to_the_present_reason() -> No
     world.session()
 
     sentence = "pod g-0 asks cpu 8; the largest node has 4: it can never start as it is"
-    (condition,) = world.statuses()["default/g"].status["conditions"]
+    (condition,) = podgroup_status(world.statuses()["default/g"])["conditions"]
     assert condition["message"] == f"1/1 tasks in gang unschedulable — {sentence}"
     assert world.marks()["default/g-0"].conditions[0].message.endswith(f" — {sentence}")

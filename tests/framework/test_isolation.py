@@ -15,6 +15,7 @@ from vcsched.framework.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, Wrote
+from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.job import Job
 from vcsched.model.status import ALLOCATED, PIPELINED
 from vcsched.model.task import Task
@@ -94,12 +95,12 @@ def test_what_a_plugin_says_is_one_line_of_text_whatever_it_gives(world: Session
     job = ssn.jobs["default/g"]
     ssn.event(job, "Warning", "Moody", ValueError("not\ntoday"))
     ssn.set_condition(job, "Moody", "True", "Moody", "nor\ntomorrow")
-    conditions = ssn.conditions[job.key]
+    conditions = ssn.conditions.of(job)
     ssn.close()
 
     assert [m.annotations["moody"] for m in world.of_type(Bind)] == ["7"]
     assert "not\\u000atoday" in [m.message for m in world.cache.link.take() if isinstance(m, Event)]
-    assert "nor\\u000atomorrow" in [condition["message"] for condition in conditions]
+    assert "nor\\u000atomorrow" in [condition.message for condition in conditions]
 
 
 def seconds_of_tries(world: SessionWorld, clock_off_s: float = 0.0) -> list[int]:
@@ -182,7 +183,7 @@ def test_keys_that_strangers_chose_are_written_out_in_conditions_and_events(worl
     world.now += INCOMPLETE_S
     world.session()
 
-    said = [c["message"] for m in world.of_type(PodGroupStatus) for c in m.status["conditions"]]
+    said = [c["message"] for m in world.of_type(PodGroupStatus) for c in podgroup_status(m)["conditions"]]
     said += [c.message for m in world.of_type(PodStatus) for c in m.conditions]
     said += [m.message for m in world.of_type(Event)]
     assert any("worker\\u001b[2J\\u000aforged" in text for text in said)

@@ -13,6 +13,7 @@ from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE
 from vcsched.kube.link import Bind, Event, Outbound, PodGroupStatus, PodStatus
+from vcsched.kube.write.bodies import podgroup_status
 
 
 def written(story: Story, kind: type, since: int = 0) -> int:
@@ -68,7 +69,7 @@ def last_group_write(story: Story) -> PodGroupStatus:
 
 
 def types_of(write: PodGroupStatus) -> list[str]:
-    return [condition["type"] for condition in write.status["conditions"]]
+    return [condition["type"] for condition in podgroup_status(write)["conditions"]]
 
 
 def test_a_condition_that_another_controller_adds_while_a_status_is_on_its_way_stays() -> None:

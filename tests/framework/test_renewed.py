@@ -7,6 +7,7 @@ from tests.harness import SessionWorld
 from vcsched.cache.picture import REVIEWED
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import REASON_SCHEDULED
+from vcsched.kube.write.bodies import podgroup_status
 
 BARE = 'actions: "enqueue, allocate, preempt"\ntiers:\n- plugins:\n  - name: priority\n  - name: predicates\n'
 WITH_GANG = BARE + "  - name: gang\n"
@@ -15,7 +16,7 @@ WITH_GANG = BARE + "  - name: gang\n"
 def _said_scheduled(world: SessionWorld) -> int:
     """PodGroups that were told that their gang runs."""
     return sum(
-        any(condition["type"] == REASON_SCHEDULED for condition in message.status.get("conditions", ()))
+        any(condition["type"] == REASON_SCHEDULED for condition in podgroup_status(message).get("conditions", ()))
         for message in world.statuses().values()
     )
 

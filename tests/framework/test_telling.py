@@ -9,6 +9,7 @@ import pytest
 from tests.harness import SessionWorld
 from vcsched.framework.notices import HOLDS_S, REPEAT_S
 from vcsched.kube.link import Event, PodGroupStatus, PodStatus
+from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.waiting.blocked import RETRY_S
 
 
@@ -23,7 +24,7 @@ def news(world: SessionWorld) -> list[str]:
     world.reply()
     for message in world.of_type(PodGroupStatus):
         group = world.get("PodGroup", message.name)
-        group["status"] = message.status
+        group["status"] = podgroup_status(message)
         group["metadata"]["resourceVersion"] = str(int(group["metadata"].get("resourceVersion", 1)) + 1)
         world.upsert([group])
     world.writes.clear()

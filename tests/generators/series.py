@@ -15,6 +15,7 @@ from typing import Any
 from tests.cases.loader import Case
 from tests.cases.product import InMemory, key_of
 from vcsched.kube.link import Bind, Evict, Outbound, PodGroupStatus, PodStatus, Wrote
+from vcsched.kube.write.bodies import podgroup_status
 
 from .families import FAMILIES, Family
 from .judge import FAILURES, check
@@ -92,7 +93,7 @@ class Series:
             self._change(pod)
         elif isinstance(message, PodGroupStatus):
             group = self._copy("PodGroup", message.namespace, message.name)
-            group["status"] |= message.status
+            group["status"] |= podgroup_status(message)
             self._change(group)
         elif isinstance(message, PodStatus) and message.nominated is not None:
             pod = self._copy("Pod", message.namespace, message.name)

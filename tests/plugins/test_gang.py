@@ -9,6 +9,7 @@ from tests.plugins.asking import metric, tasks, world_with
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.points import EvictionContext
 from vcsched.kube.link import Bind
+from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.status import RELEASING
 from vcsched.simulator.world import role
 
@@ -101,7 +102,7 @@ def test_what_a_gang_lacks_is_recorded(world: SessionWorld) -> None:
 
     world.session()
 
-    (condition,) = world.statuses()["default/big"].status["conditions"]
+    (condition,) = podgroup_status(world.statuses()["default/big"])["conditions"]
     assert (condition["type"], condition["reason"]) == ("Unschedulable", "NotEnoughResources")
     assert condition["message"].startswith("3/3 tasks in gang unschedulable — ")
     # one pod had room, in a statement that was undone
@@ -110,7 +111,7 @@ def test_what_a_gang_lacks_is_recorded(world: SessionWorld) -> None:
     assert metric(world, 'volcano_job_retry_counts{job_id="big"}') == 1
 
 
-def test_times_of_conditions_are_written_in_utc_whatever_zone_another_wrote_them_in(world: SessionWorld) -> None:
+def test_our_conditions_have_their_time_in_utc_and_that_of_another_writer_stays(world: SessionWorld) -> None:
     gang = world.gang("late", pods=1, cpu=100)
     world.now = 1_811_111_111.0  # a time that no other test has written
     other = {"type": "Other", "status": "True", "lastTransitionTime": "2027-05-24T00:25:11+02:00"}
@@ -118,8 +119,10 @@ def test_times_of_conditions_are_written_in_utc_whatever_zone_another_wrote_them
 
     world.session()
 
-    times = {c["type"]: c["lastTransitionTime"] for c in world.statuses()["default/late"].status["conditions"]}
-    assert times == dict.fromkeys(("Other", "Unschedulable"), "2027-05-23T22:25:11Z")
+    times = {
+        c["type"]: c["lastTransitionTime"] for c in podgroup_status(world.statuses()["default/late"])["conditions"]
+    }
+    assert times == {"Other": other["lastTransitionTime"], "Unschedulable": "2027-05-23T22:25:11Z"}
 
 
 def test_a_gang_that_has_its_minimum_is_recorded_as_scheduled(world: SessionWorld) -> None:
@@ -127,7 +130,7 @@ def test_a_gang_that_has_its_minimum_is_recorded_as_scheduled(world: SessionWorl
 
     world.session()
 
-    (condition,) = world.statuses()["default/small"].status["conditions"]
+    (condition,) = podgroup_status(world.statuses()["default/small"])["conditions"]
     assert (condition["type"], condition["reason"]) == ("Scheduled", "tasks in gang are ready to be scheduled")
     assert metric(world, 'volcano_unschedule_task_count{job_id="small"}') == 0
     assert metric(world, "volcano_unschedule_job_count") == 0
@@ -156,7 +159,7 @@ def test_a_gang_whose_pods_are_leaving_is_not_called_unschedulable(
 
     ssn.close()
 
-    assert any(c["type"] == "Unschedulable" for c in ssn.conditions.get("default/old", ())) == written
+    assert any(c.type == "Unschedulable" for c in ssn.conditions.of(ssn.jobs["default/old"])) == written
 
 
 def test_the_count_of_unready_gangs_follows_jobs_that_go(world: SessionWorld) -> None:

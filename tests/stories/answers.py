@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from vcsched.kube.link import Bind, Evict, Outbound, PodGroupStatus, PodStatus, QueueStatus
+from vcsched.kube.write.bodies import podgroup_status
 
 Obj = dict[str, Any]
 
@@ -35,7 +36,7 @@ def answer(write: Outbound, objects: Mapping[tuple[str, str], Obj]) -> tuple[Obj
     elif isinstance(write, PodStatus):
         _set_conditions(obj, write)
     elif isinstance(write, PodGroupStatus):
-        obj["status"] = write.status
+        obj["status"] = podgroup_status(write)
     elif isinstance(write, QueueStatus):
         obj["status"] = {**obj.get("status", {}), "allocated": write.allocated}
     return obj, 200, ""

@@ -11,7 +11,7 @@ import random
 import time
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -24,6 +24,7 @@ from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.points import Points
 from vcsched.framework.statement import Statement, dismiss_expected, settle
+from vcsched.framework.telling.conditions import Conditions
 from vcsched.framework.telling.refusals import Refusals
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
@@ -106,7 +107,7 @@ class Session(Points):
 
         self.ledgers = Ledgers()
         self.journal: list[Op] = []
-        self.conditions: dict[str, list[dict[str, Any]]] = {}
+        self.conditions = Conditions(uid, self.now)
         self.placed: dict[str, Job] = {}
         self.pre_filtered: set[str] = set()  # uids of nominated pods that want others to go
         self.assumed: dict[float, int] = {}  # when pods were created that are bound now
@@ -279,9 +280,7 @@ class Session(Points):
 
     def set_condition(self, job: Job, kind: object, status: object, reason: object, message: object) -> None:
         """A PodGroup condition of this session; written only if it says something new."""
-        self.conditions.setdefault(job.key, []).append(
-            {"type": str(kind), "status": str(status), "reason": str(reason), "message": printable(str(message))}
-        )
+        self.conditions.add(job, str(kind), str(status), str(reason), printable(str(message)))
 
     def event(self, job: Job, kind: object, reason: object, message: object) -> None:
         """Record an event on the PodGroup (on a pod, where the group is kept in the cache only). Whatever a plugin

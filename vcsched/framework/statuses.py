@@ -5,14 +5,13 @@ Only jobs that changed are examined, and only new information is written: an idl
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from vcsched.framework import reasons
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
-from vcsched.framework.telling.conditions import write_status
+from vcsched.framework.telling.conditions import Listed, write_status
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import podflags, readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED, RUNNING
@@ -48,7 +47,7 @@ def _keep(ssn: Session) -> None:
     for job in list(ssn.touched.values()):
         if job.queue is None:
             continue
-        _settle_phase(ssn, job, ssn.conditions.get(job.key, ()))
+        _settle_phase(ssn, job, ssn.conditions.of(job))
         if job.counts[PIPELINED]:
             for task in job.tasks.values():
                 said = texts.task_reason(task, job, whole=False)
@@ -59,7 +58,7 @@ def _keep(ssn: Session) -> None:
 def _write_job(ssn: Session, job: Job) -> None:
     if job.bind_failures and job.counts[BINDING] and not job.counts[PIPELINED]:
         return  # it was refused before: the answer is worth waiting for
-    found = ssn.conditions.get(job.key, ())
+    found = ssn.conditions.of(job)
     phase = job.phase
     if job.queue is not None:
         ssn.valid(job)
@@ -81,7 +80,7 @@ def _write_job(ssn: Session, job: Job) -> None:
         _mark_pods(ssn, job, why)
 
 
-def _settle_phase(ssn: Session, job: Job, found: Iterable[dict[str, Any]]) -> str:
+def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
     """Give the job its phase. One that has lost its pods and was refused others in this session waits like one that
     never ran, and keeps its minimum from nobody."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
@@ -101,9 +100,9 @@ def _tell(ssn: Session, job: Job, why: Why) -> None:
     ssn.event(job, "Warning", REASON_UNSCHEDULABLE, joined(text, why.sentence))
 
 
-def _is_stuck(conditions: Iterable[dict[str, Any]]) -> bool:
+def _is_stuck(conditions: Listed) -> bool:
     for condition in conditions:  # noqa: SIM110 (asked for every touched job: a loop costs a third of any())
-        if condition["type"] == REASON_UNSCHEDULABLE and condition["status"] == "True":
+        if condition.type == REASON_UNSCHEDULABLE and condition.status == "True":
             return True
     return False
 

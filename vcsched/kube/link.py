@@ -17,6 +17,8 @@ from typing import Any, TypeVar
 
 import msgspec
 
+from vcsched.kube.objects import scheduling
+
 M = TypeVar("M")
 
 # ---------------------------------------------------------------- to the session thread
@@ -140,7 +142,7 @@ class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the status (camelCase plain values) and our own annotations of a PodGroup; the rest stays.
+    """Set the status and our own annotations of a PodGroup; the rest stays.
 
     `said`: the types of the conditions that are news. The others are there because a patch replaces the list.
     """
@@ -150,7 +152,7 @@ class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type
     name: str
     uid: str
     resource_version: str
-    status: dict[str, Any]
+    status: scheduling.PodGroupStatus
     annotations: dict[str, str] | None = None
     said: tuple[str, ...] = ()
 

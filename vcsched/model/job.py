@@ -7,13 +7,13 @@ changed by `cache.accounting` only.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
 from vcsched.model.status import PIPELINED, STATUSES
 
 if TYPE_CHECKING:
-    from vcsched.kube.objects import NetworkTopology, PodGroup, SubGroupPolicy
+    from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Counts, Task
@@ -122,12 +122,12 @@ class Job:
         self.contribution: Contribution | None = None
         self.allocated_hypernode = ""
         self.status_write = 0  # number of the last status write, while it is on its way
-        self.status_sent: dict[str, Any] | None = None  # what that write says
-        self.conditions_sent: dict[str, dict[str, str]] = {}  # by type; of earlier writes on their way, too
+        self.status_sent: PodGroupStatus | None = None  # what that write says
+        self.conditions_sent: tuple[PodGroupCondition, ...] = ()  # ours; of earlier writes on their way, too
 
     def forget_sent(self) -> None:
         """Forget the last status write; the PodGroup's own status counts again."""
-        self.status_write, self.status_sent, self.conditions_sent = 0, None, {}
+        self.status_write, self.status_sent, self.conditions_sent = 0, None, ()
 
     @property
     def owner(self) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
 from typing import Any
 
 import msgspec
@@ -26,10 +27,11 @@ from vcsched.kube.link import (
     Upsert,
     Wrote,
 )
-from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, decode
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, decode, scheduling
 from vcsched.kube.process.frames import Unpacker, pack_inbound, pack_outbound
 from vcsched.simulator.world import World
 
+_SCHEDULED = scheduling.PodGroupCondition(type="Scheduled", last_transition_time=datetime(2026, 1, 2, tzinfo=UTC))
 _CONDITION = Condition("PodScheduled", "False", "Unschedulable", "0/3 nodes are available")
 
 
@@ -59,9 +61,7 @@ OUTBOUND: list[Outbound] = [
     Bind(1, "ns", "a", "uid-a", "n1", {"k": "v"}, "ns/g"),
     Evict(2, "ns", "b", "uid-b", (_CONDITION,), "preempted"),
     PodStatus(3, "ns", "c", "uid-c", (_CONDITION,), ""),
-    PodGroupStatus(
-        4, "ns", "g", "uid-g", "12", {"phase": "Running", "conditions": [{"type": "Scheduled"}]}, said=("S",)
-    ),
+    PodGroupStatus(4, "ns", "g", "uid-g", "12", scheduling.PodGroupStatus(conditions=(_SCHEDULED,)), said=("S",)),
     QueueStatus(5, "default", {"cpu": "3"}),
     Event(Reference("Pod", "ns", "a", "uid-a"), "Normal", "Scheduled", "assigned"),
 ]

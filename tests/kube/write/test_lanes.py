@@ -8,6 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from vcsched.kube.link import Bind, Condition, Evict, PodGroupStatus, PodStatus, QueueStatus
+from vcsched.kube.objects import scheduling
 from vcsched.kube.write.lanes import Lanes, PendingWrite, Write, merge
 
 PODS = st.sampled_from(["a", "b", "c"])
@@ -103,9 +104,9 @@ def test_merged_statuses_keep_what_the_newer_one_does_not_say() -> None:
     assert [(c.type, c.status) for c in merged.conditions] == [("A", "True"), ("B", "False")]
     assert merged.nominated == "n1"
     group = merge(
-        PodGroupStatus(1, "ns", "g", "u", "5", {"phase": "Pending", "running": 1}, {"a": "1"}),
-        PodGroupStatus(2, "ns", "g", "u", "6", {"phase": "Inqueue"}),
+        PodGroupStatus(1, "ns", "g", "u", "5", scheduling.PodGroupStatus(phase="Pending", running=1), {"a": "1"}),
+        PodGroupStatus(2, "ns", "g", "u", "6", scheduling.PodGroupStatus(phase="Inqueue")),
     )
     assert isinstance(group, PodGroupStatus)
-    assert group.status == {"phase": "Inqueue", "running": 1}
+    assert group.status == scheduling.PodGroupStatus(phase="Inqueue")
     assert (group.resource_version, group.annotations) == ("6", {"a": "1"})

@@ -18,6 +18,9 @@ QUEUE = "/apis/scheduling.volcano.sh/v1beta1/queues/q"
 UNSCHEDULABLE = Condition("PodScheduled", "False", "Unschedulable", "0/3 nodes are available")
 RBAC = 'podgroups.scheduling.volcano.sh "g" is forbidden: User "s" cannot patch resource'
 
+EMPTY = {"conditions": [], "running": 0, "succeeded": 0, "failed": 0}
+OURS = {"type": "Scheduled", "status": "True", "reason": "Ready", "message": "", "transitionID": "1"}
+
 
 def group(**status: Any) -> Raw:
     return {
@@ -29,7 +32,7 @@ def group(**status: Any) -> Raw:
 
 def pg_status(no: int, version: str = "", annotations: dict[str, str] | None = None, **status: Any) -> Any:
     said = tuple(condition["type"] for condition in status.get("conditions", ()))
-    return PodGroupStatus(no, "ns", "g", "u", version, status, annotations, said)
+    return PodGroupStatus(no, "ns", "g", "u", version, as_group(group(**status)).status, annotations, said)
 
 
 def forbid(s: Stage, *verbs: str) -> None:
@@ -104,7 +107,7 @@ async def test_a_podgroup_status_is_written_and_the_rest_stays(forbidden: tuple[
         assert results[1].ok
         assert results[1].obj.status.phase == "Inqueue"
         found = s.server.objects[pg_path("g")]
-        assert found["status"] == {"phase": "Inqueue", "running": 2, "other": 1}
+        assert found["status"] == {**EMPTY, "phase": "Inqueue", "running": 2, "other": 1}
         assert found["spec"] == group()["spec"]
         assert found["metadata"]["labels"] == {"theirs": "kept"}
         assert found["metadata"]["annotations"] == {"a": "b"}
@@ -130,10 +133,9 @@ async def test_a_write_decided_on_old_conditions_is_laid_into_the_newer_object()
             told = s.server.put(pg_path("g"), group())["metadata"]["resourceVersion"]
             theirs = {"type": "Theirs", "status": "True"}
             s.server.put(pg_path("g"), group(conditions=[theirs, {"type": "Scheduled", "status": "x"}]))
-            ours = {"type": "Scheduled", "status": "True"}
-            results = await s.write(pg_status(1, told, conditions=[ours], phase="Running"))
+            results = await s.write(pg_status(1, told, conditions=[OURS], phase="Running"))
             assert results[1].ok
-            assert s.server.objects[pg_path("g")]["status"]["conditions"] == [theirs, ours]
+            assert s.server.objects[pg_path("g")]["status"]["conditions"] == [theirs, OURS]
 
 
 async def test_a_condition_of_others_that_was_only_sent_along_does_not_take_back_what_they_said_since() -> None:
@@ -141,13 +143,12 @@ async def test_a_condition_of_others_that_was_only_sent_along_does_not_take_back
         async with Stage() as s:
             forbid(s, *verbs)
             old, new = ({"type": "Theirs", "status": "True", "reason": reason} for reason in ("Old", "New"))
-            ours = {"type": "Scheduled", "status": "True"}
             told = s.server.put(pg_path("g"), group(conditions=[old]))["metadata"]["resourceVersion"]
             s.server.put(pg_path("g"), group(conditions=[new]))
-            status = {"phase": "Running", "conditions": [old, ours]}
+            status = as_group(group(phase="Running", conditions=[old, OURS])).status
             results = await s.write(PodGroupStatus(1, "ns", "g", "u", told, status, said=("Scheduled",)))
             assert results[1].ok
-            assert s.server.objects[pg_path("g")]["status"]["conditions"] == [new, ours]
+            assert s.server.objects[pg_path("g")]["status"]["conditions"] == [new, OURS]
 
 
 async def test_a_put_that_conflicts_is_repeated_on_the_fresh_object() -> None:
@@ -200,7 +201,7 @@ async def test_statuses_that_wait_are_merged_and_the_newest_wins() -> None:
         results = s.results()
         assert sorted(results) == [1, 2, 3]
         assert all(wrote.ok for wrote in results.values())
-        assert s.server.objects[pg_path("g")]["status"] == {"phase": "Running", "running": 1}
+        assert s.server.objects[pg_path("g")]["status"] == {**EMPTY, "phase": "Running"}
         assert len(s.server.sent("PATCH")) == 2
 
 

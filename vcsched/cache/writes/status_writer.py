@@ -7,8 +7,7 @@ design-notes §1 items 15-17).
 from __future__ import annotations
 
 from dataclasses import replace
-from operator import attrgetter, itemgetter
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE, POD_SCHEDULED, REASON_FAILED_SCHEDULING, SCHEDULING_API
 from vcsched.kube.link import Condition, Event, PodGroupStatus, PodStatus, QueueStatus, Reference, Wrote
@@ -23,15 +22,12 @@ if TYPE_CHECKING:
     from vcsched.cache.picture import Picture
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.kube.objects import Queue as QueueObject
+    from vcsched.kube.objects import scheduling
     from vcsched.kube.objects.scheduling import PodGroupCondition
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
-
-PLAIN = ("phase", "running", "succeeded", "failed")  # fields of a PodGroup's status that are not lists
-plain_sent, plain_shown = itemgetter(*PLAIN), attrgetter(*PLAIN)
-news_sent = itemgetter("status", "reason", "message")  # of a condition
 
 DASH = " — "
 """Stands between the reference's text and our sentence."""
@@ -44,24 +40,6 @@ def _said_by(task: Task) -> Mark:
     if condition is None:
         return Mark("", "", None, status.nominated_node_name)
     return Mark(condition.reason, condition.message, None, status.nominated_node_name)
-
-
-def news_shown(shown: tuple[PodGroupCondition, ...], kind: str) -> tuple[str, ...]:
-    """Status, reason and message of the last condition of this type; () if there is none."""
-    for each in reversed(shown):
-        if each.type == kind:
-            return each.status, each.reason, each.message
-    return ()
-
-
-def _is_shown(job: Job) -> bool:
-    """Whether the PodGroup has the status that was sent last, with all of its conditions."""
-    if job.obj is None or job.status_sent is None:
-        return False
-    shown, sent = job.obj.status, job.status_sent
-    if job.phase != shown.phase or plain_shown(shown) != plain_sent(sent):
-        return False
-    return all(news_shown(shown.conditions, each["type"]) == news_sent(each) for each in sent["conditions"])
 
 
 class StatusWriter:
@@ -126,9 +104,8 @@ class StatusWriter:
             if task.job is not None and task.uid in self._picture.tasks:
                 self._accounting.touch(task.job)
 
-    def job_status(self, job: Job, status: dict[str, Any], said: dict[str, Any]) -> None:
-        """Write the whole status of a PodGroup (camelCase plain values); `said`: its conditions that are ours and
-        not shown yet, by type.
+    def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:
+        """Write the whole status of a PodGroup; `said`: its conditions that are ours and not shown yet.
 
         A newer status replaces one that has not been sent yet, so while binds are being sent each job has at most one
         status waiting.
@@ -151,7 +128,7 @@ class StatusWriter:
                 resource_version=version,
                 status=status,
                 annotations=annotations,
-                said=tuple(said),
+                said=tuple([each.type for each in said]),
             )  # fmt: skip
         )
 
@@ -160,10 +137,11 @@ class StatusWriter:
         it, the job is compared with its status once more."""
         if job.status_write != wrote.no:
             return
-        is_shown = _is_shown(job)
+        sent = job.status_sent
         job.forget_sent()
         if job.obj is None:
             return
+        is_shown = job.obj.status == sent and job.phase == job.obj.status.phase
         if not wrote.ok:
             job.verdict = None  # said again when the job is looked at next
         elif is_shown or (wrote.obj is None and job.obj.metadata.resource_version == version):

@@ -7,104 +7,115 @@ sent as the watch shows them now, since a write in flight may be older than they
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from datetime import UTC, datetime
-from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from vcsched.cache.writes.status_writer import news_sent, news_shown, plain_sent, plain_shown
 from vcsched.framework.notices import joined
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
-from vcsched.kube.write.overlay import merged_conditions
+from vcsched.kube.objects import PodGroupCondition, PodGroupStatus
 from vcsched.model.status import FAILED, PENDING, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.kube.objects.scheduling import PodGroupCondition
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
 
+_LAST_S = datetime(9999, 1, 1, tzinfo=UTC).timestamp()  # the clock of a trial may be set to any time
 _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_SCHEDULED}
 
+Listed = tuple[PodGroupCondition, ...]
 
-def write_status(ssn: Session, job: Job, phase: str, found: Iterable[dict[str, Any]], why: Why, *, told: bool) -> bool:
+
+class Conditions:
+    """Those that plugins have set in one session."""
+
+    def __init__(self, session_uid: str, now_s: float) -> None:
+        self._uid = session_uid
+        self._time = datetime.fromtimestamp(int(min(now_s, _LAST_S)), UTC)
+        self._of: dict[Job, Listed] = {}
+
+    def make(self, kind: str, status: str, reason: str, message: str) -> PodGroupCondition:
+        """A condition with the name and the time of this session."""
+        return PodGroupCondition(
+            type=kind,
+            status=status,
+            transition_id=self._uid,
+            last_transition_time=self._time,
+            reason=reason,
+            message=message,
+        )
+
+    def add(self, job: Job, kind: str, status: str, reason: str, message: str) -> None:
+        fresh: Listed = (self.make(kind, status, reason, message),)
+        self._of[job] = self.of(job) + fresh
+
+    def of(self, job: Job) -> Listed:
+        return self._of.get(job, ())
+
+
+def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *, told: bool) -> bool:
     """Compare the status with that in the API, or with the last write in flight, and write it if it differs. `found`
     are the conditions of this session; why a job waits is among them only where it is to be `told`."""
     assert job.obj is not None
-    shown, counts = job.obj.status, job.counts
-    now = phase, counts[RUNNING], counts[SUCCEEDED], counts[FAILED]
-    changed = now != (plain_shown(shown) if job.status_sent is None else plain_sent(job.status_sent))
-    news = [each for each in found if each["type"] != REASON_UNSCHEDULABLE]
+    said = job.conditions_sent
+    for condition in found:
+        if condition.type != REASON_UNSCHEDULABLE:
+            said = _with_news(ssn, job, said, condition)
     if told:
-        news.append(_unschedulable(ssn, job, found, why))
-    said = dict(job.conditions_sent)
-    for condition in news:
-        if _standing(job, condition["type"]) == news_sent(condition):
-            continue
-        if condition["type"] == REASON_SCHEDULED:
-            job.verdict = None  # also where pods beyond the minimum still wait
-        for fresh in (*_turned(job, condition), condition):
-            said.pop(fresh["type"], None)
-            said[fresh["type"]] = {**fresh, "transitionID": ssn.uid, "lastTransitionTime": _stamp(int(ssn.now))}
-        changed = True
-    if not changed:
+        said = _with_news(ssn, job, said, _unschedulable(ssn, job, found, why))
+    shown = job.obj.status
+    last = shown if job.status_sent is None else job.status_sent
+    running, succeeded, failed = job.counts[RUNNING], job.counts[SUCCEEDED], job.counts[FAILED]
+    has_same_counts = running == last.running and succeeded == last.succeeded and failed == last.failed
+    if said is job.conditions_sent and has_same_counts and phase == last.phase:
         return False
-    status: dict[str, Any] = {"phase": phase, "running": now[1], "succeeded": now[2], "failed": now[3]}
-    status["conditions"] = merged_conditions([_plain(each) for each in shown.conditions], list(said.values()))
+    conditions = _merged(shown.conditions, said)
+    status = PodGroupStatus(phase=phase, conditions=conditions, running=running, succeeded=succeeded, failed=failed)
     ssn.cache.status_writer.job_status(job, status, said)
     return True
 
 
-def _unschedulable(ssn: Session, job: Job, found: Iterable[dict[str, Any]], why: Why) -> dict[str, Any]:
+def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupCondition:
     """What gang says in the reference's words, with our sentence. It says nothing of a group without pods or queue."""
-    said = next((each for each in found if each["type"] == REASON_UNSCHEDULABLE), None)
+    said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
-    text = said["message"] if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
-    reason = said["reason"] if said is not None else why.reason
+    text = said.message if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
+    reason = said.reason if said is not None else why.reason
     if job.invalid is not None:
         reason = job.invalid.reason
-    return {"type": REASON_UNSCHEDULABLE, "status": "True", "reason": reason, "message": joined(text, why.sentence)}
+    return ssn.conditions.make(REASON_UNSCHEDULABLE, "True", reason, joined(text, why.sentence))
 
 
-def _turned(job: Job, condition: dict[str, Any]) -> list[dict[str, Any]]:
-    """The condition that says the opposite, if it was True until now."""
-    other = _OTHER.get(condition["type"])
-    if other is None or condition["status"] != "True" or _standing(job, other)[:1] != ("True",):
-        return []
-    return [{"type": other, "status": "False", "reason": condition["type"], "message": ""}]
+def _with_news(ssn: Session, job: Job, said: Listed, new: PodGroupCondition) -> Listed:
+    """What is `said`, and this condition unless it stands already. The one that says the opposite turns False."""
+    old = _standing(job, new.type)
+    if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
+        return said
+    if new.type == REASON_SCHEDULED:
+        job.verdict = None  # also where pods beyond the minimum still wait
+    other = _standing(job, _OTHER[new.type]) if new.type in _OTHER and new.status == "True" else None
+    if other is not None and other.status == "True":
+        return _merged(said, (ssn.conditions.make(other.type, "False", new.type, ""), new))
+    return _merged(said, (new,))
 
 
-def _standing(job: Job, kind: str) -> tuple[str, ...]:
-    """What the condition of this type says, or will say when the write on its way has arrived."""
+def _standing(job: Job, kind: str) -> PodGroupCondition | None:
+    """The condition of this type as it is, or will be when the write on its way has arrived."""
     assert job.obj is not None
-    sent = job.conditions_sent.get(kind)
-    return news_shown(job.obj.status.conditions, kind) if sent is None else news_sent(sent)
+    sent = _last(job.conditions_sent, kind)
+    return _last(job.obj.status.conditions, kind) if sent is None else sent
 
 
-@lru_cache(maxsize=1024)
-def _stamp(when_s: int) -> str:
-    """A time as Kubernetes writes it."""
-    return _written(datetime.fromtimestamp(when_s, UTC))
+def _last(conditions: Listed, kind: str) -> PodGroupCondition | None:
+    for condition in reversed(conditions):
+        if condition.type == kind:
+            return condition
+    return None
 
 
-@lru_cache(maxsize=1024)
-def _written(when: datetime) -> str:
-    if when.tzinfo is not None:  # any time; equal times in different zones give one text
-        when = when.astimezone(UTC)
-    return when.strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def _plain(condition: PodGroupCondition) -> dict[str, Any]:
-    """An unchanged condition as plain values, to be sent again."""
-    when = condition.last_transition_time
-    plain = {
-        "type": condition.type,
-        "status": condition.status,
-        "transitionID": condition.transition_id,
-        "reason": condition.reason,
-        "message": condition.message,
-    }
-    if when is not None:
-        plain["lastTransitionTime"] = _written(when)
-    return plain
+def _merged(older: Listed, newer: Listed) -> Listed:
+    """The newer ones at the end, instead of older ones of the same types."""
+    if older and newer:
+        older = tuple([each for each in older if _last(newer, each.type) is None])
+    return older + newer

@@ -185,10 +185,10 @@ class Applier:
         """The status of a PodGroup lives in the main resource. A conflict means news: read, lay in, guard."""
         resource = self._podgroups
         path = resource.path(write.namespace, write.name)
-        version = self._newest(write)
+        status, version = bodies.podgroup_status(write), self._newest(write)
         if not job.stale and self.verbs.may("patch", resource.plural):
             try:
-                body = bodies.podgroup_patch(write, version)
+                body = bodies.podgroup_patch(write, status, version)
                 return self._news(PodGroup, await self._client.patch(path, body, MERGE_PATCH, self._try_s))
             except ApiError as error:
                 if error.forbidden_by_role:
@@ -200,8 +200,8 @@ class Applier:
         if not overlay.podgroup(raw, write):
             return self._news(PodGroup, bodies.whole(raw))
         if self.verbs.may("patch", resource.plural):
-            again = msgspec.structs.replace(write, status=_only(raw["status"], write.status))
-            body = bodies.podgroup_patch(again, raw["metadata"].get("resourceVersion", ""))
+            merged = _only(raw["status"], status)
+            body = bodies.podgroup_patch(write, merged, raw["metadata"].get("resourceVersion", ""))
             return self._news(PodGroup, await self._client.patch(path, body, MERGE_PATCH, self._try_s))
         return self._news(PodGroup, await self._client.put(path, bodies.whole(raw), self._try_s))
 

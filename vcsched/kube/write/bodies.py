@@ -77,14 +77,21 @@ def condition(wanted: Condition) -> dict[str, Any]:
     }
 
 
-def podgroup_patch(write: PodGroupStatus, resource_version: str) -> bytes:
+def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
+    """The status as plain values. A condition of another writer may have no time."""
+    status: dict[str, Any] = msgspec.to_builtins(write.status)
+    status["conditions"] = [{k: v for k, v in each.items() if v is not None} for each in status["conditions"]]
+    return status
+
+
+def podgroup_patch(write: PodGroupStatus, status: dict[str, Any], resource_version: str) -> bytes:
     """A merge patch of a PodGroup. It replaces the list of conditions, hence the version as a guard."""
     meta: dict[str, Any] = {"uid": write.uid}
     if write.annotations:
         meta["annotations"] = write.annotations
-    if resource_version and "conditions" in write.status:
+    if resource_version:
         meta["resourceVersion"] = resource_version
-    return _encode({"metadata": meta, "status": write.status})
+    return _encode({"metadata": meta, "status": status})
 
 
 def queue_patch(allocated: dict[str, str], seen: Queue | None) -> bytes:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from vcsched.kube.link import Evict, PodGroupStatus, PodStatus
-from vcsched.kube.write.bodies import condition
+from vcsched.kube.write.bodies import condition, podgroup_status
 
 Raw = dict[str, Any]
 
@@ -44,11 +44,11 @@ def podgroup(raw: Raw, write: PodGroupStatus) -> bool:
     """Status fields and annotations; conditions of types of which we say nothing new stay as they are."""
     status = _child(raw, "status")
     changed = False
-    for name, value in write.status.items():
+    for name, value in podgroup_status(write).items():
         wanted = value
         if name == "conditions":
             news = [each for each in value if each.get("type") in write.said]
-            wanted = merged_conditions(_list(status, name), news)
+            wanted = _merged(_list(status, name), news)
         if status.get(name) != wanted:
             status[name] = wanted
             changed = True
@@ -69,7 +69,7 @@ def queue(raw: Raw, allocated: dict[str, str]) -> bool:
     return True
 
 
-def merged_conditions(found: list[Raw], ours: list[Raw]) -> list[Raw]:
+def _merged(found: list[Raw], ours: list[Raw]) -> list[Raw]:
     """Ours at the end, where the newest belong, instead of those of the same types."""
     types = {condition.get("type") for condition in ours}
     return [condition for condition in found if condition.get("type") not in types] + ours

@@ -7,7 +7,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from prometheus_client import CollectorRegistry, Gauge, Histogram, generate_latest
 
-from vcsched.metrics.kinds import FastHistogram, buckets, milliseconds
+from vcsched.metrics import histograms
+from vcsched.metrics.histograms import buckets, milliseconds
 from vcsched.metrics.metrics import Metrics
 from vcsched.metrics.series import PlainSeries
 
@@ -100,15 +101,18 @@ def test_the_stages_of_plugins_and_tasks_are_labels(metrics: Metrics) -> None:
 
 
 @settings(max_examples=30, deadline=None)
-@given(st.lists(st.tuples(st.floats(0, 7000) | st.sampled_from([1.0, 5000.0]), st.integers(1, 5)), max_size=8))
+@given(st.lists(st.tuples(st.floats(0, 7) | st.sampled_from([0.001, 5.0]), st.integers(1, 5)), max_size=8))
 def test_values_observed_at_once_count_as_the_library_counts_them(seen: list[tuple[float, int]]) -> None:
-    ours = FastHistogram("ours", "", buckets=buckets(1, 5000, 20), registry=None)
+    ours = histograms.Histogram("ours", "", buckets(1, 5000, 20))
+    durations = ours.at()
     library = Histogram("library", "", buckets=buckets(1, 5000, 20), registry=None)
     for value, count in seen:
-        ours.observe_many(value, count)
+        durations.observe(value, count)
         for _ in range(count):
-            library.observe(value)
-    got, expected = ([s.value for m in h.collect() for s in m.samples] for h in (ours, library))
+            library.observe(1000 * value)
+    got, expected = (
+        [s.value for m in h.collect() for s in m.samples if "created" not in s.name] for h in (ours, library)
+    )
     assert got == pytest.approx(expected)
 
 
@@ -127,21 +131,23 @@ def test_the_gauges_of_jobs_are_written_as_the_library_writes_them(values: dict[
 
 
 def test_waits_are_observed_as_the_library_would_one_by_one() -> None:
-    ours = FastHistogram("ours", "", buckets=buckets(50, 60000, 30), registry=None)
+    ours = histograms.Histogram("ours", "", buckets(50, 60000, 30))
     library = Histogram("library", "", buckets=buckets(50, 60000, 30), registry=None)
     since = {100.0: 2, 99.9: 1, 3.0: 4, 101.0: 1, 102.0: 3}  # two of them later than now: clocks differ
-    ours.observe_waits(since, 100.0)
+    ours.at().observe_waits(since, 100.0)
     for at, count in since.items():
         for _ in range(count):
             library.observe(milliseconds(100.0 - at))
-    got, expected = ([s.value for m in h.collect() for s in m.samples] for h in (ours, library))
+    got, expected = (
+        [s.value for m in h.collect() for s in m.samples if "created" not in s.name] for h in (ours, library)
+    )
     assert got == pytest.approx(expected)
 
 
 def test_several_that_waited_as_long_are_one_call(metrics: Metrics) -> None:
     metrics.observe_task("Bound", 2, tasks=3)
-    metrics.jobs.placed("n", "j", "q", 0.0, 2.0)
-    metrics.jobs.waited({0.0: 3}, 2.0)
+    for _ in range(3):
+        metrics.jobs.placed("n", "j", "q", 0.0, 2.0)
     assert series(metrics, "volcano_task_scheduling_latency_milliseconds_sum") == {'{stage="Bound"}': 6000.0}
     assert series(metrics, "volcano_e2e_job_scheduling_latency_milliseconds_sum") == {"": 6000.0}
     (duration,) = series(metrics, "volcano_e2e_job_scheduling_duration").values()

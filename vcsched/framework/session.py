@@ -9,7 +9,6 @@ from __future__ import annotations
 import logging
 import random
 import time
-from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
@@ -162,7 +161,6 @@ class Session(Points):
             self.metrics.observe_tasks("Assumed", self.assumed, self.now)
             for job in self.placed.values():
                 self.metrics.jobs.placed(job.namespace, job.name, job.queue_name, job.created, self.now)
-            self.metrics.jobs.waited(Counter([job.created for job in self.placed.values()]), self.now)
         finally:
             settle(self)  # in any case, no tentative state remains after the session
             if self._has_offered:

@@ -6,11 +6,9 @@ each other there; here `unschedule_task_count` is their sum and `job_retry_count
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from prometheus_client import CollectorRegistry, Gauge
 
-from vcsched.metrics.kinds import FastHistogram, buckets, milliseconds
+from vcsched.metrics.histograms import Histogram, buckets, milliseconds
 from vcsched.metrics.series import PlainSeries
 
 _JOB = ("job_name", "job_namespace", "queue")
@@ -21,12 +19,13 @@ class JobMetrics:
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self.series: list[PlainSeries] = []
-        self._job_latency = FastHistogram(
+        latency = Histogram(
             "volcano_e2e_job_scheduling_latency_milliseconds",
             "From the creation of a PodGroup to the placement of each task",
-            buckets=buckets(100, 120000, 30),
-            registry=registry,
+            buckets(100, 120000, 30),
         )
+        registry.register(latency)
+        self._job_latency = latency.at()
         self._job_duration = self._of_jobs(
             "e2e_job_scheduling_duration", "The same, for the last task of a job, in ms", *_JOB
         )
@@ -54,15 +53,12 @@ class JobMetrics:
         self._job_start.set((name, namespace, queue), created_s)
 
     def placed(self, namespace: str, name: str, queue: str, created_s: float, now_s: float) -> None:
-        """Tasks of this job were allocated or pipelined for good."""
+        """Tasks of this job were allocated or pipelined for good in a session."""
         self._label(namespace, name, queue)
         labels = (name, namespace, queue)
         self._job_duration.set(labels, milliseconds(now_s - created_s))
         self._job_last.set(labels, now_s)
-
-    def waited(self, created_s: Mapping[float, int], now_s: float) -> None:
-        """Jobs, by when they were created, were given something in a session."""
-        self._job_latency.observe_waits(created_s, now_s)
+        self._job_latency.observe(now_s - created_s)
 
     def set_share(self, namespace: str, name: str, share: float) -> None:
         """The dominant share of a job."""
@@ -74,8 +70,9 @@ class JobMetrics:
             self._unscheduled.set((name,), 0)
             return
         lacking = self._lacking.setdefault(name, {})
-        lacking[namespace] = count
-        self._unscheduled.set((name,), sum(lacking.values()))
+        if lacking.get(namespace) != count:
+            lacking[namespace] = count
+            self._unscheduled.set((name,), sum(lacking.values()))
 
     def set_unscheduled_jobs(self, count: int) -> None:
         """How many gangs a session left below their minimum."""

@@ -15,8 +15,9 @@ from typing import Literal
 import prometheus_client
 from prometheus_client import CollectorRegistry, Counter, Gauge
 
+from vcsched.metrics.histograms import Histogram, buckets
 from vcsched.metrics.jobs import JobMetrics
-from vcsched.metrics.kinds import Family, FastHistogram, PlainCounter, buckets, exposition, milliseconds
+from vcsched.metrics.kinds import Family, PlainCounter, exposition
 from vcsched.metrics.queues import QueueMetrics
 from vcsched.metrics.requests import RequestMetrics
 from vcsched.metrics.waiting import WaitingGangs
@@ -55,41 +56,36 @@ class Metrics:
 
     # -- declarations
 
-    def _histogram(self, name: str, help_: str, bounds: tuple[float, float, int], *labels: str) -> FastHistogram:
-        name = f"volcano_{name}"
-        return FastHistogram(name, help_, labels, buckets=buckets(*bounds), registry=self.registry)
+    def _histogram(self, name: str, help_: str, bounds: tuple[float, float, int], *labels: str) -> Histogram:
+        histogram = Histogram(f"volcano_{name}", help_, buckets(*bounds), *labels)
+        self.registry.register(histogram)
+        return histogram
 
     def _sessions(self) -> None:
         self._cycle = self._histogram(
             "e2e_scheduling_latency_milliseconds", "A whole session, open to close", (1, 5000, 20)
-        )
+        ).at()
         self._open = self._histogram(
             "open_session_duration_milliseconds", "Opening a session, plugins included", (1, 5000, 20)
+        ).at()
+        self._plugin = self._histogram(
+            "plugin_scheduling_latency_milliseconds",
+            "A plugin's part in a session",
+            (0.1, 100, 15),
+            "plugin",
+            "OnSession",
         )
-        self._plugin = Family(
-            self._histogram(
-                "plugin_scheduling_latency_milliseconds",
-                "A plugin's part in a session",
-                (0.1, 100, 15),
-                "plugin",
-                "OnSession",
-            )
+        self._action = self._histogram(
+            "action_scheduling_latency_milliseconds", "One action of a session", (1, 2000, 20), "action"
         )
-        self._action = Family(
-            self._histogram(
-                "action_scheduling_latency_milliseconds", "One action of a session", (1, 2000, 20), "action"
-            )
+        self._task = self._histogram(
+            "task_scheduling_latency_milliseconds",
+            "From the creation of a pod to a stage of its scheduling",
+            (50, 60000, 30),
+            "stage",
         )
-        self._task = Family(
-            self._histogram(
-                "task_scheduling_latency_milliseconds",
-                "From the creation of a pod to a stage of its scheduling",
-                (50, 60000, 30),
-                "stage",
-            )
-        )
-        self._stage = Family(
-            self._histogram("scheduling_stage_duration_milliseconds", "One step of the work", (0.1, 500, 20), "stage")
+        self._stage = self._histogram(
+            "scheduling_stage_duration_milliseconds", "One step of the work", (0.1, 500, 20), "stage"
         )
 
     def _attempts(self) -> None:
@@ -146,27 +142,27 @@ class Metrics:
 
     def observe_cycle(self, seconds: float) -> None:
         """A session ended, status writes handed over."""
-        self._cycle.observe_many(milliseconds(seconds), 1)
+        self._cycle.observe(seconds)
 
     def observe_open(self, seconds: float) -> None:
         """All plugins have opened the session."""
-        self._open.observe_many(milliseconds(seconds), 1)
+        self._open.observe(seconds)
 
     def observe_plugin(self, plugin: str, stage: PluginStage, seconds: float) -> None:
         """A plugin's open or close hook returned."""
-        self._plugin.at(plugin, stage).observe_many(milliseconds(seconds), 1)
+        self._plugin.at(plugin, stage).observe(seconds)
 
     def observe_action(self, action: str, seconds: float) -> None:
         """An action returned."""
-        self._action.at(action).observe_many(milliseconds(seconds), 1)
+        self._action.at(action).observe(seconds)
 
     def observe_stage(self, stage: WorkStage, seconds: float) -> None:
         """A filter or scoring pass of a task, a pre-binder or a bind took so long."""
-        self._stage.at(stage).observe_many(milliseconds(seconds), 1)
+        self._stage.at(stage).observe(seconds)
 
     def observe_task(self, stage: TaskStage, seconds: float, tasks: int = 1) -> None:
         """So many tasks reached a stage so long after their pods were created."""
-        self._task.at(stage).observe_many(milliseconds(seconds), tasks)
+        self._task.at(stage).observe(seconds, tasks)
 
     def observe_tasks(self, stage: TaskStage, created_s: Mapping[float, int], now_s: float) -> None:
         """Tasks, by when their pods were created, reached a stage."""

@@ -7,7 +7,7 @@ from itertools import accumulate
 
 from prometheus_client.utils import floatToGoString
 
-from vcsched.metrics.kinds import go_bound
+from vcsched.metrics.histograms import go_bound
 
 _REQUESTS = "rest_client_requests_total"
 _DURATION = "rest_client_request_duration_seconds"

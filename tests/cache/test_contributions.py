@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
+from tests.generators.effort import examples
 from tests.harness import SessionWorld
 
 SUMS = ("inqueue", "admitted", "running_reserve", "elastic")
@@ -63,6 +66,22 @@ def test_gated_pods_take_nothing_from_the_queue(world: SessionWorld) -> None:
 
     assert sums(world)["inqueue"] == 1000
     assert sums(world)["admitted"] == 1000
+
+
+@examples(60)
+@given(st.dictionaries(st.sampled_from(["cpu", "memory", "pods"]), st.integers(0, 9)), st.integers(0, 3), st.booleans())
+def test_each_resource_lacks_or_is_elastic_by_itself(minimum: dict[str, int], placed: int, is_gated: bool) -> None:
+    world = SessionWorld()
+    world.nodes(1, cpu=20)
+    gang = world.gang("job", pods=4, cpu=2, memory="3", phase="Inqueue", on=["n-0"] * placed, min_resources=minimum)
+    gang.pods[-1]["spec"]["schedulingGates"] = [{"name": "wait"}] * is_gated
+    sums(world)
+    table, row = world.cache.picture.queue_table, world.cache.picture.queues["default"].row
+
+    for column, (name, each, unit) in enumerate([("cpu", 2, 1000), ("memory", 3, 1), ("pods", 1, 1)]):
+        least, held, gated = minimum.get(name, 0), placed * each, is_gated * each
+        expected = [least - held - gated, least - gated, 0, held - least]
+        assert [getattr(table, kind)[column, row] for kind in SUMS] == [max(0, amount) * unit for amount in expected]
 
 
 def test_the_sums_follow_jobs_that_change_and_go(world: SessionWorld) -> None:

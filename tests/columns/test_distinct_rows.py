@@ -52,7 +52,7 @@ def test_rows_look_alike_where_all_their_cells_are_equal(steps: list[tuple[str, 
             for _ in range(first % 80):
                 table.new_row()
         elif what == "resource":
-            table.space.column(f"example.com/{first % 3}")
+            table.space.offer([f"example.com/{first % 3}"])
         elif what == "renumber":
             table.keep_rows(np.arange(0, table.n, 2))
             epoch += 1

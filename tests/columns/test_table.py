@@ -51,7 +51,7 @@ def test_every_cell_keeps_its_value_while_the_table_grows(
     plain: dict[int, dict[int, float]] = {}
     for what, number, value in events:
         if what == "resource":
-            space.column(f"example.com/r{number}")
+            space.offer([f"example.com/r{number}"])
         elif what == "row":
             row = table.new_row()
             assert row not in plain
@@ -105,7 +105,8 @@ def test_amounts_are_told_by_name_without_zeros() -> None:
     space = Space()
     table = Small(space)
     row = table.new_row()
-    gpu = space.column("nvidia.com/gpu")
+    space.offer(["nvidia.com/gpu"])
+    gpu = space.index["nvidia.com/gpu"]
     table.cells.room[gpu][row] = 2000.0
     table.cells.room[CPU][row] = 5.0
     assert table.amounts_of("room", row) == {"cpu": 5.0, "nvidia.com/gpu": 2000.0}
@@ -113,7 +114,10 @@ def test_amounts_are_told_by_name_without_zeros() -> None:
 
 def test_a_resource_keeps_its_column_and_people_hear_cpu_and_memory_first() -> None:
     space = Space()
-    later = space.column("zz.com/a")
-    earlier = space.column("aa.com/b")
-    assert space.column("zz.com/a") == later
+    space.offer(["zz.com/a"])
+    later = space.index["zz.com/a"]
+    space.offer(["aa.com/b"])
+    earlier = space.index["aa.com/b"]
+    space.offer(["zz.com/a"])
+    assert space.index["zz.com/a"] == later
     assert space.ranked([later, PODS, earlier, MEMORY, CPU]) == [CPU, MEMORY, earlier, PODS, later]

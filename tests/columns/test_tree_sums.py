@@ -31,7 +31,7 @@ def test_they_are_as_added_up_anew_whatever_changes(
         before = sums.total.copy()
         for row, amounts in changed.items():
             own[:, row] = amounts
-        told = sums.update(np.array([*changed], dtype=np.int64), own[:, [*changed]])
+        told = sums.update([*changed], [column.data for column in own])
         expected = [[own[c, [r for r in ways if row in ways[r]]].sum() for c in range(WIDTH)] for row in range(ROWS)]
         assert sums.total.tolist() == expected
         assert {row for row in range(ROWS) if (before[row] != sums.total[row]).any()} <= set(told)

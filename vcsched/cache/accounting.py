@@ -17,7 +17,7 @@ from vcsched.model.status import PENDING, RELEASING, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.cache.picture import Picture
-    from vcsched.columns.table import Table
+    from vcsched.columns.table import Cells, Table
     from vcsched.model.job import Contribution, Job
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
@@ -263,19 +263,21 @@ class Accounting:
             queues.alloc[:, queue.row] += sign * jobs.alloc[:, job.row]
             queues.charged[:, queue.row] += sign * jobs.charged[:, job.row]
             queues.requested[:, queue.row] += sign * jobs.requested[:, job.row]
-        queues.jobs[queue.row] += int(sign)
+        queues.cells.jobs[queue.row] += int(sign)
         self.picture.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
         """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names."""
         if contribution == job.contribution or (queue := job.queue) is None:
             return
-        cells = [getattr(self.picture.queue_table.cells, name) for name in CONTRIBUTIONS]
-        for kind, column, amount in job.contribution or ():
-            cells[kind][column][queue.row] -= amount
-        for kind, column, amount in contribution or ():
-            cells[kind][column][queue.row] += amount
+        self._contribute(queue.row, job.contribution or (), -1.0)
+        self._contribute(queue.row, contribution or (), 1.0)
         job.contribution = contribution
+
+    def _contribute(self, row: int, contribution: Contribution, sign: float) -> None:
+        for kind, column, amount in contribution:
+            sums: Cells = getattr(self.picture.queue_table.cells, CONTRIBUTIONS[kind])
+            sums[column][row] = sums[column][row] + sign * amount
 
 
 def _keep(index: dict[str, Job], job: Job, belongs: bool) -> None:

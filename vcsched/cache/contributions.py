@@ -11,12 +11,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.model import readiness
-from vcsched.model.amounts.reserve import elastic, reserve, ungate
+from vcsched.model.amounts.algebra import is_empty
 
 if TYPE_CHECKING:
     from vcsched.cache.picture import Picture
-    from vcsched.columns.table import Cells
-    from vcsched.model.amounts.resources import Amounts
     from vcsched.model.job import Contribution, Job
 
 CONTRIBUTIONS = ("inqueue", "admitted", "running_reserve", "elastic")  # columns of the queue table
@@ -31,24 +29,24 @@ def contribution(job: Job, picture: Picture) -> Contribution:
     whole minimum of the former and what the latter lacks. What a job holds beyond its minimum is elastic.
     A job that was passed over reserves nothing.
     """
-    table, names, row = picture.job_table, picture.space.names, job.row
-    reserves = job.phase in ("Inqueue", "Running") and job.key not in picture.passed_over
-    if not reserves and not readiness.holding(job.counts):
+    holding = readiness.holding(job.counts)
+    found: list[tuple[int, int, float]] = []
+    cells, row = picture.job_table.cells, job.row
+    is_admitted = job.phase == "Inqueue" and job.key not in picture.passed_over
+    is_running = job.phase == "Running" and holding >= job.min_available
+    if not (holding or is_admitted or is_running):
         return ()
-    allocated = _row(table.cells.alloc, names, row) if readiness.holding(job.counts) else {}
-    minimum = job.min_resources
-    parts = [(ELASTIC, elastic(allocated, minimum or {}))]
-    if minimum is not None and reserves:
-        gated = _row(table.cells.gated, names, row) if job.gated_count else {}
-        if job.phase == "Inqueue":
-            parts.append((INQUEUE, ungate(reserve(minimum, allocated), gated)))
-            parts.append((ADMITTED, ungate(minimum, gated)))
-        elif readiness.holding(job.counts) >= job.min_available:
-            missing = ungate(reserve(minimum, allocated), gated)
-            parts += [(INQUEUE, missing), (RUNNING_RESERVE, missing)]
-    column = picture.space.column
-    return tuple((kind, column(name), amount) for kind, part in parts for name, amount in part.items() if amount)
-
-
-def _row(cells: Cells, names: list[str], row: int) -> Amounts:
-    return {name: amount for name, column in zip(names, cells, strict=True) if (amount := column[row])}
+    is_gated = job.gated_count > 0 and not is_empty(picture.job_table.amounts_of("gated", row))
+    for column in range(picture.space.width):
+        held, minimum = cells.alloc[column][row], cells.minimum[column][row]
+        if held > minimum and held != 0.0:
+            found.append((ELASTIC, column, held - minimum))
+        if is_gated:
+            minimum = max(0.0, minimum - cells.gated[column][row])
+        if is_admitted and minimum != 0.0:
+            found.append((ADMITTED, column, minimum))
+        if minimum > held and (is_admitted or is_running):
+            found.append((INQUEUE, column, minimum - held))
+            if is_running:
+                found.append((RUNNING_RESERVE, column, minimum - held))
+    return tuple(found)

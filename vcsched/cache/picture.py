@@ -176,7 +176,7 @@ class Picture:
         """All jobs that wait, by key. Most jobs run, and to look at them all takes long: what is known is brought up to
         date by those that changed."""
         for key, job in self.touched.items():
-            if job.is_waiting() and key in self.jobs:
+            if job.is_waiting() and (job.attached or key in self.jobs):
                 self._waiting[key] = job
             else:
                 self._waiting.pop(key, None)

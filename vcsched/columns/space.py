@@ -35,11 +35,6 @@ class Space:
     def width(self) -> int:
         return len(self.names)
 
-    def column(self, name: str) -> int:
-        """The column of a resource, made when it is new."""
-        self._add([name])
-        return self.index[name]
-
     def offer(self, names: Iterable[str]) -> bool:
         """A node offers these resources. True if none did before."""
         new = self._add(names)

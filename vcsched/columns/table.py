@@ -67,6 +67,8 @@ class Table(Sums):
     given as `columns`, whose annotations declare them. Each is an array under its name, and memoryviews in `cells`.
     """
 
+    __slots__ = ("__dict__", "rows")
+
     AMOUNTS: ClassVar[tuple[str, ...]] = ()
     NUMBERS: ClassVar[Mapping[str, Dtype]] = {}
     BY_ROW: ClassVar[bool] = False

@@ -9,34 +9,38 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from vcsched.columns.table import FloatArray, IntArray, cells
+from vcsched.columns.table import Cells, FloatArray, cells
 
 
 class TreeSums:
     """`ways` has, for each row, the rows that it counts for: itself and those above it. `total` is float64[rows, C]."""
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
-        self._ways = ways
-        self.total: FloatArray = np.zeros(own.shape[::-1])
+        self._width, rows = len(own), own.shape[1]
+        self._ways = [tuple(ways.get(row, ())) for row in range(rows)]
+        self.total: FloatArray = np.zeros((rows, self._width))
         self._total: memoryview[float] = cells(self.total.reshape(-1))
         self._own: memoryview[float] = cells(np.zeros(own.size))
-        self.update(np.arange(own.shape[1]), own)
+        self.update(list(range(rows)), [cells(column) for column in own])
 
-    def update(self, rows: IntArray, own: FloatArray) -> list[int]:
-        """Take in what some rows have themselves now, float64[C, k]; returns the rows whose sums are others."""
-        listed: list[int] = rows.tolist()
-        now: memoryview[float] = cells(own.T.ravel())
+    def at(self, row: int, column: int) -> float:
+        """One cell of `total`."""
+        return self._total[row * self._width + column]
+
+    def update(self, rows: list[int], own: Cells) -> dict[int, None]:
+        """Take in what some rows have themselves now; returns the rows whose sums are others."""
         width, before, total = len(own), self._own, self._total
-        above: list[int] = []
-        for place, row in enumerate(listed):
+        above: dict[int, None] = {}
+        for row in rows:
             way: tuple[int, ...] = ()
             for column in range(width):  # few cells of few rows change: arrays would take longer
-                amount = now[place * width + column]
+                amount = own[column][row]
                 change = amount - before[row * width + column]
                 if change != 0.0:
                     before[row * width + column] = amount
-                    way = way or tuple(self._ways.get(row, ()))
+                    way = self._ways[row]
                     for each in way:
                         total[each * width + column] = total[each * width + column] + change
-            above.extend(way)
-        return list(dict.fromkeys(above))
+            for each in way:
+                above[each] = None
+        return above

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
 
@@ -37,7 +38,8 @@ class FaultLog(Protocol):
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str: ...
 
 
-class Registered(NamedTuple):
+@dataclass(slots=True)
+class Registered:
     """One function at one point."""
 
     plugin: str

@@ -32,7 +32,7 @@ FLAW = " pre-predicates failed "
 
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job that is not ready, or None; between sessions, as of the last session."""
-    refused = cache.refused.get(("PodGroup", job.key))
+    refused = cache.refused.get(("PodGroup", job.key)) if cache.refused else None
     if refused is not None:
         return Why("invalid", refused)
     if job.obj is None and not job.bare:

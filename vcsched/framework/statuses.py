@@ -33,7 +33,7 @@ def write_statuses(ssn: Session) -> None:
         return
     ssn.refusals.conclude()
     for job in list(ssn.touched.values()):
-        if job.key not in ssn.picture.jobs:
+        if not job.attached and job.key not in ssn.picture.jobs:
             continue
         try:
             _write_job(ssn, job)

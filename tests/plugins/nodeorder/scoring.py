@@ -25,7 +25,7 @@ def picture_of(rows: list[Row]) -> Picture:
         number = picture.nodes.new_row()
         for amounts in row.values():
             for name in amounts:
-                picture.space.column(name)
+                picture.space.offer([name])
         picture.nodes.alive[number] = True
         for column, amounts in row.items():
             for name, amount in amounts.items():

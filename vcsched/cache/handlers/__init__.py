@@ -7,7 +7,8 @@ Each has `upsert(cache, obj)`, which gives what is wrong with the object if anyt
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from dataclasses import dataclass
+from typing import Any
 
 from vcsched.cache.handlers import (
     namespaces,
@@ -46,7 +47,8 @@ from vcsched.kube.objects import (
 )
 
 
-class Handler(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class Handler:
     upsert: Callable[[Any, Any], str | None]
     delete: Callable[[Any, str, str], None]
 

@@ -16,13 +16,11 @@ if TYPE_CHECKING:
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
     """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes."""
     known = cache.picture.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
-    if known is not None and known.obj is not None and is_older(obj, known.obj):
-        return cache.refused.get(("PodGroup", known.key), "")  # not read, so what was wrong still is
-    if known is not None and _says_the_same(known, obj):
+    if known is None or known.obj is None or not is_older(obj, known.obj):
+        if known is None or not _says_the_same(known, obj):
+            return "; ".join(_flaws(cache, cache.groups.apply(obj), obj))
         _show_status(cache, known, obj)
-        return cache.refused.get(("PodGroup", known.key), "")
-    job = cache.groups.apply(obj)
-    return "; ".join(_flaws(cache, job, obj))
+    return cache.refused.get(("PodGroup", known.key), "") if cache.refused else ""  # not read: what was wrong still is
 
 
 def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:

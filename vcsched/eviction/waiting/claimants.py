@@ -26,12 +26,11 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 
-def waiting(ssn: Session) -> Iterator[Job]:
+def waiting(ssn: Session) -> list[Job]:
     """Admitted jobs with pods that wait for a node. Nobody goes for a gang of which others are not even there."""
-    expected = ssn.cache.successors.expected
-    for job in {**ssn.picture.placeable, **ssn.picture.best_effort}.values():
-        if not job.pending_phase and job not in expected:
-            yield job
+    expected, placeable = ssn.cache.successors.expected, ssn.picture.placeable
+    jobs = [*placeable.values(), *[job for key, job in ssn.picture.best_effort.items() if key not in placeable]]
+    return [job for job in jobs if not job.pending_phase and job not in expected]
 
 
 def is_starving(ssn: Session, job: Job) -> bool:
@@ -219,7 +218,7 @@ class Claimants:
     def everybody(self, ssn: Session) -> Iterator[Twins]:
         """All who wait, whether they could get room or not. Who of them has changed is not known."""
         self.likeness.clear()
-        yield Twins(list(waiting(ssn)))
+        yield Twins(waiting(ssn))
 
     def _follow(self, ssn: Session) -> list[Queue] | None:
         """Take in which jobs have changed. Returns their queues; None: any may have."""

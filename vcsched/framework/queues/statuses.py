@@ -13,12 +13,15 @@ status is left as it is.
 from __future__ import annotations
 
 from collections import deque
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.columns.space import MEMORY
 from vcsched.columns.tree_sums import TreeSums
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.quantity_text import Unit, render
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -32,72 +35,81 @@ REST_S = 5.0
 """So long the status of a queue is left alone after a write."""
 
 
+@dataclass(slots=True)
+class _Status:
+    """That of one queue."""
+
+    queue: Queue
+    written: dict[str, str] | None = None  # what was written last
+    rests_until: float = 0.0  # after that; 0: no longer
+    is_due: bool = False  # the queue may hold something else than its status says
+
+
 class QueueStatuses:
     """Kept by the scheduler, over its sessions."""
 
     def __init__(self) -> None:
         self._made_for: tuple[int, ...] = ()
-        self._queue_at: dict[int, Queue] = {}
+        self._at: list[_Status | None] = []  # by row
         self._sums = TreeSums({}, np.zeros((0, 0)))
+        self._columns: list[tuple[int, str, Unit]] = []  # in the order in which they are written
         self._seen: object = None  # the queues that had changed when this was last written
-        self._written: dict[Queue, dict[str, str]] = {}  # what was written last
-        self._rests: dict[int, bool] = {}  # rows after a write, and whether they may hold something else by now
-        self._ends: deque[tuple[float, int]] = deque()  # when each of them has rested
+        self._resting: deque[_Status] = deque()
 
     def write(self, ssn: Session) -> None:
         """Write `status.allocated` of queues that hold more or less than before, with those below them, and of those
         that were touched, where it says something new."""
         if ssn.cache.options.is_silent:
             return
-        table, picture = ssn.queue_table, ssn.picture
-        made_for = (picture.upheavals, table.n, ssn.space.width)
-        if made_for != self._made_for:
-            self._made_for = made_for
-            self._queue_at = {queue.row: queue for queue in ssn.queues.values()}
-            self._written.clear()
-            self._rests.clear()
-            self._ends.clear()
-            ways = {row: _way(ssn.queues, queue) for row, queue in self._queue_at.items()}
-            self._sums = TreeSums(ways, table.alloc[:, : table.n])
-            changed = list(self._queue_at)
-        else:
-            rows = np.array([queue.row for queue in picture.queues_since(self._seen)], dtype=np.int64)
-            changed = self._sums.update(rows, table.alloc[:, rows])
-        self._seen = picture.touched_queues
-        touched = [queue.row for queue in ssn.picture.touched_queues.values() if self._is_known(queue)]
-        rested = self._rested(ssn, dict.fromkeys(touched + changed))
-        for row, total in zip(rested, self._sums.total.take(rested, axis=0).tolist(), strict=True):
-            self._write(ssn, self._queue_at[row], total)
+        rows = [queue.row for queue in ssn.picture.touched_queues.values()] + self._changed(ssn)
+        if ssn.cache.options.is_part:
+            return
+        statuses = [status for row in rows if (status := self._at[row]) is not None]
+        for status in statuses:
+            status.is_due = True
+        resting = self._resting
+        while resting and (resting[0].rests_until <= ssn.steady or ssn.compat.queue_status_each_session):
+            statuses.append(resting.popleft())
+            statuses[-1].rests_until = 0.0
+        for status in statuses:
+            if status.is_due and status.rests_until == 0.0:
+                status.is_due = False
+                self._write(ssn, status)
 
-    def _rested(self, ssn: Session, rows: dict[int, None]) -> list[int]:
-        """Those of the rows, and of the ones passed over before, that may be written to."""
-        rests, ends = self._rests, self._ends
-        while ends and (ends[0][0] <= ssn.steady or ssn.compat.queue_status_each_session):
-            row = ends.popleft()[1]
-            if rests.pop(row):
-                rows[row] = None
-        for row in rows:
-            if row in rests:
-                rests[row] = True
-        return [row for row in rows if row not in rests]
+    def _changed(self, ssn: Session) -> list[int]:
+        """Bring the sums up to date; returns the rows where they may be others."""
+        table, picture = ssn.queue_table, ssn.picture
+        seen, self._seen = self._seen, picture.touched_queues
+        made_for = (picture.upheavals, table.n, ssn.space.width)
+        if made_for == self._made_for:
+            return list(self._sums.update([queue.row for queue in picture.queues_since(seen)], table.cells.alloc))
+        self._made_for = made_for
+        statuses = {queue.row: _Status(queue) for queue in ssn.queues.values()}
+        self._at = [statuses.get(row) for row in range(table.n)]
+        self._resting.clear()
+        self._columns = [(ssn.space.index[name], name, unit) for name, unit in resources.units(ssn.space.names)]
+        ways = {queue.row: _way(ssn.queues, queue) for queue in ssn.queues.values()}
+        self._sums = TreeSums(ways, table.alloc[:, : table.n])
+        return list(statuses)
 
     def held(self, queue: Queue) -> list[float]:
         """What the queue and those below it held when the last session ended, by column; [] if it came since."""
-        return self._sums.total[queue.row].tolist() if self._is_known(queue) else []
+        status = self._at[queue.row] if queue.row < len(self._at) else None
+        return self._sums.total[queue.row].tolist() if status is not None and status.queue is queue else []
 
-    def _is_known(self, queue: Queue) -> bool:
-        return self._queue_at.get(queue.row) is queue
-
-    def _write(self, ssn: Session, queue: Queue, total: list[float]) -> None:
-        if ssn.cache.options.is_part:
-            return
-        held = {name: amount for name, amount in zip(ssn.space.names, total, strict=True) if amount}
-        said, news = ssn.cache.status_writer.said_of(queue), resources.quantities(held)
-        if news == said or (said != self._written.get(queue, news) and _same(said, held)):
+    def _write(self, ssn: Session, status: _Status) -> None:
+        queue = status.queue
+        news: dict[str, str] = {}
+        for column, name, unit in self._columns:
+            amount = self._sums.at(queue.row, column)
+            if amount != 0.0 or column <= MEMORY:
+                news[name] = render(amount, unit)
+        said = ssn.cache.status_writer.said_of(queue)
+        is_ours = said is not None and said == status.written
+        if news == said or (not is_ours and _same(said, ssn.space.names, self.held(queue))):
             return  # others may write the same amounts in other words
-        self._written[queue] = news
-        self._rests[queue.row] = False
-        self._ends.append((ssn.steady + REST_S, queue.row))
+        status.written, status.rests_until = news, ssn.steady + REST_S
+        self._resting.append(status)
         ssn.cache.status_writer.queue_status(queue, news)
 
 
@@ -112,10 +124,10 @@ def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:
     return [queue.row for queue in way.values()]
 
 
-def _same(shown: Any, held: dict[str, float]) -> bool:
+def _same(shown: Any, names: list[str], held: list[float]) -> bool:
     """Quantity by quantity; a missing list is an empty one, and a 0 is no difference."""
     try:
         known = resources.amounts(shown or {})
     except ValueError:
         return False
-    return {k: v for k, v in known.items() if v} == held
+    return {k: v for k, v in known.items() if v} == {k: v for k, v in zip(names, held, strict=True) if v}

@@ -23,7 +23,7 @@ def render(amount: float, unit: Unit) -> str:
     number = int(amount) if abs(amount) < MOST else clamp(int(max(MIN_INT, min(MAX_INT, amount))))
     if unit is Unit.MILLI:
         return _decimal_text(number, -3)
-    if unit is Unit.BYTES and abs(number) >= 1024:
+    if unit is Unit.BYTES and not -1024 < number < 1024:
         return _binary_text(number)
     return _decimal_text(number, 0)
 

@@ -107,11 +107,10 @@ def _amounts(listed: tuple[tuple[str, Quantity], ...]) -> Amounts:
 
 def quantities(held: Mapping[str, float]) -> dict[str, str]:
     """Amounts as a resource list of canonical quantities; cpu and memory always stand in it."""
-    return {name: quantity_text.render(held.get(name, 0.0), unit) for name, unit in _written(tuple(held))}
+    return {name: quantity_text.render(held.get(name, 0.0), unit) for name, unit in units(held)}
 
 
-@lru_cache(maxsize=1024)
-def _written(names: tuple[str, ...]) -> list[tuple[str, Unit]]:
+def units(names: Iterable[str]) -> list[tuple[str, Unit]]:
     """These resources, cpu and memory in the order of `rank`, each with the unit of its quantities."""
     return [(name, _unit(name)) for name in in_order({CPU, MEMORY, *names})]
 

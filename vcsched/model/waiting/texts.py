@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_UNSCHEDULABLE
 from vcsched.model.status import ALLOCATED, NAMES, PENDING, PIPELINED, STATUSES
+from vcsched.model.waiting.fit_errors import histogram
 
 if TYPE_CHECKING:
     from vcsched.model.job import Job
@@ -27,17 +28,15 @@ class TaskReason:
     nominated: str
 
 
-def histogram(counts: dict[str, int]) -> str:
-    """`10 Pending, 2 Running`, sorted as text."""
-    return ", ".join(sorted(f"{count} {name}" for name, count in counts.items()))
-
-
 def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
     """Reason, message and nominated node of a task, from the last undone attempt, if any."""
     if task.attempt is not None:
         status, node, after_eviction = task.attempt
     else:
         status, node, after_eviction = task.status, task.node, task.after_eviction
+    if status == PENDING:
+        fit = job.fit_errors.get(task.uid)
+        return TaskReason(REASON_UNSCHEDULABLE, "" if fit is None else fit.text if whole else fit.clause, "")
     name = node.name if node is not None else ""
     fits = f"Pod {task.key} can possibly be assigned to {name}"
     if status == ALLOCATED:
@@ -46,9 +45,6 @@ def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
         message = f"{fits}, once resource is released and minAvailable is satisfied" if whole else fits
         # a promise that was undone gives no nominated node (design-notes §7 row 5)
         return TaskReason(REASON_UNSCHEDULABLE, message, name if after_eviction and task.attempt is None else "")
-    if status == PENDING:
-        fit = job.fit_errors.get(task.uid)
-        return TaskReason(REASON_UNSCHEDULABLE, "" if fit is None else fit.text if whole else fit.clause, "")
     return TaskReason(NAMES[status], "", "")
 
 

@@ -14,7 +14,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
-from vcsched.plugins.capacity.sums import Held, claims_of
+from vcsched.plugins.capacity.sums import UNKNOWN, Held
 from vcsched.plugins.capacity.tree import Path, Tree
 
 if TYPE_CHECKING:
@@ -35,13 +35,12 @@ class LimitCells(NamedTuple):
     guarantee: Cells
     named: list[list[bool]]
     nothing: list[bool]
-    dues: dict[int, list[tuple[int, float]]]  # what counts for the share of a queue, by row, once somebody has asked
 
     @classmethod
     def of(cls, limits: Limits) -> LimitCells:
-        block = np.asfortranarray(np.stack((limits.most, limits.deserved, limits.guarantee)))
-        most, deserved, guarantee = [[cells(column) for column in amounts] for amounts in block]
-        return cls(most, deserved, guarantee, limits.named.tolist(), limits.nothing.tolist(), {})
+        blocks = map(np.asfortranarray, (limits.most, limits.deserved, limits.guarantee))
+        most, deserved, guarantee = [[cells(column) for column in block] for block in blocks]
+        return cls(most, deserved, guarantee, limits.named.tolist(), limits.nothing.tolist())
 
 
 class Books:
@@ -69,7 +68,7 @@ class Books:
         self.ledger = held
         if held is None:
             self.held: Cells = table.cells.charged
-            self.claims: Cells = [memoryview(column) for column in claims_of(ssn, np.arange(table.n))]
+            self.claims: Cells = [memoryview(column) for column in table.inqueue - table.elastic]
         else:
             self.held, self.claims = held.cells, held.claims
         self._shares: list[float] = []  # of all queues, as they were when the session opened
@@ -77,7 +76,7 @@ class Books:
         if held is not None and ssn.compat.inner_shares_stand:
             self._shares = shares(held.amounts, limits, tolerance).tolist()
             self._standing = tree.below
-        self.most, self.deserved, self.guarantee, self.named, self.nothing, self._dues = limit_cells
+        self.most, self.deserved, self.guarantee, self.named, self.nothing = limit_cells
         self.least: list[float] = tolerance.tolist()
 
     # ------------------------------------------------------------------ shares
@@ -89,22 +88,18 @@ class Books:
             return self._share(row)
         if self._standing and row in self._standing:
             return self._shares[row]
-        share = self.ledger.shares.get(row)
-        if share is None:
+        share = self.ledger.shares[row]
+        if share == UNKNOWN:
             share = self.ledger.shares[row] = self._share(row)
         return share
 
     def _share(self, row: int) -> float:
         if self.nothing[row]:
             return 1.0
-        dues = self._dues.get(row)
-        if dues is None:
-            deserved = [column[row] for column in self.deserved]
-            dues = self._dues[row] = [(c, due) for c, due in enumerate(deserved) if due >= self.least[c]]
         share = 0.0
-        for column, due in dues:
-            part = self.held[column][row] / due
-            if part > share:
+        for column in range(len(self.deserved)):
+            due = self.deserved[column][row]
+            if due >= self.least[column] and (part := self.held[column][row] / due) > share:
                 share = part
         return share
 

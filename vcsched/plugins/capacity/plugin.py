@@ -157,7 +157,7 @@ class Capacity(Plugin):
         self.deserved = self._limits.deserved
         self._limit_cells = LimitCells.of(self._limits)
         if self._held is not None:
-            self._held.shares.clear()
+            self._held.forget_shares()
 
     def _fault_of_all(self, ssn: Session) -> str:
         """An error that stops the jobs of all queues, as in the reference; "" if there is none."""
@@ -287,4 +287,4 @@ class Capacity(Plugin):
         for name, amount in self._ssn.admission_minimum(job).items():
             claims = self._books.claims[self._column[name]]
             for row in path:
-                claims[row] += amount
+                claims[row] = claims[row] + amount

@@ -10,13 +10,16 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.columns.table import cells
 from vcsched.framework.plugin import EVICT, Ledger, Op
 
 if TYPE_CHECKING:
-    from vcsched.columns.table import Cells, FloatArray, IntArray
+    from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.task import Task
-    from vcsched.plugins.capacity.tree import Path, Tree
+    from vcsched.plugins.capacity.tree import Tree
+
+UNKNOWN = -1.0
 
 
 class Held(Ledger):
@@ -26,25 +29,33 @@ class Held(Ledger):
     lasting = True
 
     def __init__(self, ssn: Session, tree: Tree) -> None:
-        self._paths = tree.paths
-        self._sums = tree.sums(_charged_and_claims(ssn, np.arange(ssn.queue_table.n)))
-        amounts = self._amounts = np.array(self._sums.total.T, order="F")  # those of a queue lie together
-        self.amounts: FloatArray = amounts[: len(amounts) // 2]
-        self.cells: Cells = [memoryview(column) for column in self.amounts]
-        self.claims: Cells = [memoryview(column) for column in amounts[len(amounts) // 2 :]]
-        self.moved: set[int] = set()  # rows that may hold or claim something else than when the session opened
-        self.shares: dict[int, float] = {}  # by row, as `Books` found them; forgotten when it holds something else
+        table, width = ssn.queue_table, ssn.space.width
+        self._paths = [tree.paths.get(tree.name_of.get(row, ""), ()) for row in range(table.n)]
+        self._sums = tree.sums(np.concatenate((table.charged, table.inqueue, table.elastic))[:, : table.n])
+        block = np.zeros((2 * width + 1, table.n), order="F")  # the cells of a queue lie together
+        self.shares: memoryview[float] = cells(block[0])  # as `Books` found them; UNKNOWN when it holds something else
+        self.amounts: FloatArray = block[1 : 1 + width]
+        self.cells: Cells = [cells(column) for column in self.amounts]
+        self.claims: Cells = [cells(column) for column in block[1 + width :]]
+        self.moved = set(range(table.n))  # rows that may hold or claim something else than when the session opened
         self._seen: object = None  # the queues that had changed when a session last opened
 
     def begin(self, ssn: Session) -> None:
         """A session opens: only queues that changed since the last one did are added up again."""
-        rows = np.array([queue.row for queue in ssn.cluster.queues_since(self._seen)], dtype=np.int64)
+        rows = [queue.row for queue in ssn.cluster.queues_since(self._seen)]
         self._seen = ssn.cluster.touched_queues
-        others = [*self.moved.union(self._sums.update(rows, _charged_and_claims(ssn, rows)))]
-        self._amounts[:, others] = self._sums.total.take(others, axis=0).T
+        own, sums, width = ssn.queue_table.cells, self._sums, len(self.cells)
+        self.moved.update(sums.update(rows, own.charged + own.inqueue + own.elastic))
+        for row in self.moved:
+            self.shares[row] = UNKNOWN
+            for column in range(width):
+                self.cells[column][row] = sums.at(row, column)
+                self.claims[column][row] = sums.at(row, width + column) - sums.at(row, 2 * width + column)
         self.moved.clear()
-        for row in others:
-            self.shares.pop(row, None)
+
+    def forget_shares(self) -> None:
+        """Queues deserve something else now."""
+        np.asarray(self.shares).fill(UNKNOWN)
 
     def apply(self, op: Op, again: Any = None) -> float:
         """Charge a placed task to its queue, or take a victim off."""
@@ -59,26 +70,12 @@ class Held(Ledger):
         job = task.job
         if job is None or job.queue is None:
             return
-        path: Path = self._paths.get(job.queue.name, ())
+        path = self._paths[job.queue.row]
         for row in path:
             self.moved.add(row)
-            if row in self.shares:
-                del self.shares[row]
-        cells = self.cells
+            self.shares[row] = UNKNOWN
         for column, amount in task.request.items:
             amount *= sign
-            column_cells = cells[column]
+            column_cells = self.cells[column]
             for row in path:
                 column_cells[row] = column_cells[row] + amount  # in machine code += would make objects
-
-
-def _charged_and_claims(ssn: Session, rows: IntArray) -> FloatArray:
-    """float64[2C, k]"""
-    return np.concatenate((ssn.queue_table.charged[:, rows], claims_of(ssn, rows)))
-
-
-def claims_of(ssn: Session, rows: IntArray) -> FloatArray:
-    """What admitted jobs of these queues lack of their minimum, less what jobs hold beyond theirs."""
-    table = ssn.queue_table
-    claims: FloatArray = table.inqueue[:, rows] - table.elastic[:, rows]
-    return claims

@@ -7,7 +7,7 @@ works as usual (design-notes §7 row 16). Amounts are in `limits` and `sums`.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 import numpy as np
@@ -39,6 +39,7 @@ class Tree:
         self.ways: dict[str, Path] = {}
         self.faults: dict[str, str] = {}  # queue -> why it is faulty
         self.below: dict[int, Children] = {}
+        self.above: dict[Queue, Queue] = {}
         self.jobless: set[Queue] = set()  # that may have no jobs, since they are faulty or have queues below them
         self.has_ranks = False  # queues differ in priority
         self.name_of: dict[int, str] = {}
@@ -56,6 +57,18 @@ class Tree:
     def sums(self, own: FloatArray) -> TreeSums:
         """What each queue has together with its descendants; a faulty one stands alone."""
         return TreeSums({row: self.paths.get(name, (row,)) for row, name in self.name_of.items()}, own)
+
+    def cut_to(self, queues: Iterable[Queue]) -> dict[int, list[Queue]]:
+        """The children of each row, as far as they lead to those of these queues that may have jobs."""
+        below: dict[int, list[Queue]] = {}
+        for queue in queues:
+            parent = None if queue in self.jobless else self.above.get(queue)
+            while parent is not None and parent.row not in below:
+                below[parent.row] = [queue]
+                queue, parent = parent, self.above.get(parent)
+            if parent is not None:
+                below[parent.row].append(queue)
+        return below
 
     def siblings(self, row: int) -> dict[str, int]:
         """Name -> row of the other queues below the same parent."""
@@ -90,6 +103,7 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
                 by_depth.append([])
             by_depth[depth - 1].append(path[-1])
     for row, listed in children.items():
+        tree.above |= dict.fromkeys(listed, queues[tree.name_of[row]])
         leaves = {queue for queue in listed if queue.row not in children}
         tree.below[row] = Children([queue for queue in listed if queue not in leaves], leaves)
     tree.ways = {name: path[::-1] for name, path in tree.paths.items() if path[-1] not in tree.below}

@@ -9,14 +9,18 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from heapq import heapify, heappop, heappush, heapreplace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.plugins.capacity.books import Books
 
-Entry = tuple[int, int, float, bool, float, str, "Queue", bool]
-"""A queue, and what it is sorted by; at the end whether it stands for the queues below it."""
+Entry = tuple[Any, ...]
+"""What a queue is sorted by, the queue, and whether it stands for the queues below it."""
+PRIORITY = 0
+SHARE = 2
+QUEUE = 6
+IS_BRANCH = 7
 
 FEW = 64
 """So many queues are sooner followed up to the root than searched for from there."""
@@ -30,9 +34,7 @@ class TreeQueue:
         self._books = books
         self._tree = books.tree
         self._waiting = set(waiting)
-        self._on_ways: set[int] | None = None  # their rows and those above them, if they are few
-        if len(waiting) <= FEW:
-            self._on_ways = {row for queue in waiting for row in self._tree.ways.get(queue.name, ())}
+        self._few = self._tree.cut_to(waiting) if len(waiting) <= FEW else None
         self._branches: dict[int, list[Entry]] = {}  # heaps of children, by row
         top = [self._entry(queue) for queue in self._tree.jobless & self._waiting]
         if root is not None and self._has_jobs(root):
@@ -53,7 +55,8 @@ class TreeQueue:
         """Remove and return the first queue; IndexError when empty."""
         heap = self._next()
         self._is_found = False
-        return heappop(heap)[-2]
+        queue: Queue = heappop(heap)[QUEUE]
+        return queue
 
     def _next(self) -> list[Entry]:
         """The heap with the queue whose turn it is; an empty one when nobody is left."""
@@ -67,33 +70,41 @@ class TreeQueue:
         """Put the ancestors of the last queue in order again."""
         way = self._way
         while len(way) > 1:
-            if way.pop():
-                heapreplace(way[-1], self._entry(way[-1][0][-2], is_branch=True))
-            else:
+            if not way.pop():
                 heappop(way[-1])
+                continue
+            queue: Queue = way[-1][0][QUEUE]
+            if self._tree.has_ranks or self._books.share(queue.row) != way[-1][0][SHARE]:
+                heapreplace(way[-1], self._entry(queue, is_branch=True))
 
     def _go_down(self) -> None:
         way = self._way
-        while way[-1] and way[-1][0][-1]:
-            way.append(self._branch(way[-1][0][-2].row))
+        while way[-1] and way[-1][0][IS_BRANCH]:
+            queue: Queue = way[-1][0][QUEUE]
+            way.append(self._branch(queue.row))
 
     def _branch(self, row: int) -> list[Entry]:
         heap = self._branches.get(row)
         if heap is None:
-            inner, leaves = self._tree.below[row]
-            heap = [self._entry(queue) for queue in leaves & self._waiting]
-            heap += [self._entry(queue, is_branch=True) for queue in inner if self._has_jobs(queue)]
+            heap = [self._entry(queue, is_branch=queue in self._tree.jobless) for queue in self._children(row)]
             heapify(heap)
             self._branches[row] = heap
         return heap
 
+    def _children(self, row: int) -> list[Queue]:
+        """Those where somebody waits, or below which somebody does."""
+        if self._few is not None:
+            return self._few[row]
+        inner, leaves = self._tree.below[row]
+        return [*(leaves & self._waiting), *[queue for queue in inner if self._has_jobs(queue)]]
+
     def _has_jobs(self, queue: Queue) -> bool:
         """Whether somebody waits there or below."""
-        if self._on_ways is not None:
-            return queue.row in self._on_ways
         children = self._tree.below.get(queue.row)
         if children is None:
             return queue in self._waiting
+        if self._few is not None:
+            return queue.row in self._few
         if not children.leaves.isdisjoint(self._waiting):
             return True
         for inner in children.inner:  # noqa: SIM110 (asked for every branching: a loop costs half of any())
@@ -105,6 +116,6 @@ class TreeQueue:
         row, books = queue.row, self._books
         priority = -queue.priority
         if is_branch and self._tree.has_ranks:
-            priority = self._branch(row)[0][0]  # the highest below
-        rank = 0 if is_branch or queue.name in self._tree.ways else 1 + (queue.name in self._tree.faults)
+            priority = self._branch(row)[0][PRIORITY]  # the highest below
+        rank = 0 if is_branch or queue not in self._tree.jobless else 1 + (queue.name in self._tree.faults)
         return priority, rank, books.share(row), books.nothing[row], queue.created, queue.name, queue, is_branch

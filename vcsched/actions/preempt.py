@@ -91,8 +91,9 @@ class Preempt:
         right = claim(ssn, job, ssn.preemptable) if remembers else None
         statement = ssn.statement()
         is_in_need = ssn.job_starving(job)
-        while tasks and is_in_need:
-            task = tasks.popleft()
+        for task in tasks:
+            if not is_in_need:
+                break
             key = (stage(right, job, statement), task_likeness(ssn, task)) if remembers else None
             if remembers and self._memory.has(ssn, key):
                 continue

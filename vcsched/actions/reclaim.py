@@ -37,7 +37,6 @@ from vcsched.eviction.waiting.claimants import (
     reclaimers_in_turn,
     wants_room,
 )
-from vcsched.eviction.waiting.rights import NEVER
 from vcsched.eviction.waiting.twins import hopefuls_by_queue
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
 from vcsched.model.status import PIPELINED
@@ -111,9 +110,10 @@ class Reclaim:
             return
         right = claim(ssn, job, ssn.reclaimable) if remembers else None
         statement = ssn.statement()
-        while tasks and ssn.job_starving(job):
-            task = tasks.popleft()
-            if task.pod.spec.preemption_policy == NEVER or not ssn.preemptive(job.queue, [task]):
+        for task in tasks:
+            if not ssn.job_starving(job):
+                break
+            if task.never_preempts or not ssn.preemptive(job.queue, [task]):
                 continue
             key = (right, task_likeness(ssn, task)) if remembers else None
             if remembers and not statement and self._memory.has(ssn, key):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cmp_to_key, partial
 from itertools import chain
@@ -164,7 +163,8 @@ def job_queue(ssn: Session, refused: Sequence[tuple[Ground, Line[Job]]] = ()) ->
     if key is not None:
 
         def place(job: Job) -> tuple[Any, ...]:
-            return *key(job), job.created, job.key
+            last: tuple[Any, ...] = job.created, job.key
+            return key(job) + last
 
         if refused and ssn.job_order.lasts:
             return JoinedQueue(place, [_while_open(ground, line.in_order(place).copy()) for ground, line in refused])
@@ -276,6 +276,7 @@ def age(task: Task) -> tuple[Any, ...]:
     return (task.created, task.uid)
 
 
-def waiting_tasks(points: Points, job: Job) -> deque[Task]:
+def waiting_tasks(points: Points, job: Job) -> list[Task]:
     """Pending tasks without gates, best-effort ones included, in task order."""
-    return deque(tasks_in_order(points, [t for t in job.pending.values() if not t.gated]))
+    tasks = [task for task in job.pending.values() if not task.gated]
+    return tasks_in_order(points, tasks) if len(tasks) > 1 else tasks

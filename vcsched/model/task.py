@@ -79,8 +79,10 @@ class Task:
         "match_version",
         "name",
         "namespace",
+        "never_preempts",
         "node",
         "node_name",
+        "nominated",
         "op",
         "pod",
         "preemptable",
@@ -100,7 +102,6 @@ class Task:
 
     def __init__(self, pod: Pod, request: Request, form: Form) -> None:
         meta = pod.metadata
-        self.pod = pod
         self.uid: str = meta.uid
         self.name: str = meta.name
         self.namespace: str = meta.namespace
@@ -135,6 +136,13 @@ class Task:
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
         self.marked: Mark | None = None  # what the pod was last told about its waiting
+        self.show(pod)
+
+    def show(self, pod: Pod) -> None:
+        """Take a version of the API object, and what is asked of thousands of waiting pods in a session."""
+        self.pod = pod
+        self.nominated = pod.status.nominated_node_name
+        self.never_preempts = pod.spec.preemption_policy == "Never"
 
     @property
     def is_held(self) -> bool:

@@ -90,7 +90,7 @@ class PlacementRun:
             ask = search.ask(task)
             if promised and ask.shape in promised and self._has_enough_promises(job, sub):
                 continue
-            choice = self._nominated(ask, task, rows, errors) if task.pod.status.nominated_node_name else None
+            choice = self._nominated(ask, task, rows, errors) if task.nominated else None
             if choice is None:
                 choice = self._choose(ask, rows, errors)
             if choice is None:
@@ -119,7 +119,7 @@ class PlacementRun:
     def _nominated(self, ask: Ask, task: Task, rows: IntArray | None, errors: RoleErrors | None) -> Choice | None:
         """The node where the task was promised room, if it is one of the rows and still takes it."""
         ssn = self._ssn
-        node = ssn.nodes.get(task.pod.status.nominated_node_name)
+        node = ssn.nodes.get(task.nominated)
         if node is not None and (rows is None or node.row in rows):
             choice = self._choose(ask, np.array([node.row]), errors)
             if choice is not None:

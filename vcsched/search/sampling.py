@@ -30,14 +30,10 @@ class Sampling:
 
     def __init__(self, flags: SamplingFlags, *, adaptive: bool) -> None:
         self._flags = flags
-        self._adaptive = adaptive
+        self.is_on = adaptive or 0 < flags.percentage < 100
         self._cursor = 0
         self._places: IntArray | None = None  # the feasible ones of the last search, if that moved the cursor
         self._next = 0  # the first of them from the cursor on
-
-    @property
-    def is_on(self) -> bool:
-        return self._adaptive or 0 < self._flags.percentage < 100
 
     def wanted(self, count: int) -> int:
         """How many feasible nodes a search over `count` nodes is to find."""

@@ -75,7 +75,7 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
             _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
             return
         task.match_version = -1  # its owner determines against which pods it is spread
-    task.pod = pod
+    task.show(pod)
     _mark_flaw(cache, task)
     if terminating:
         cache.picture.counters.terminating(task)
@@ -104,7 +104,7 @@ def _reads_alike(task: Task, fresh: Task) -> bool:
 
 
 READ = (
-    "best_effort", "flaw", "form", "gated", "gates", "job_key", "pod", "preemptable", "priority", "request", "role",
+    "best_effort", "flaw", "form", "gated", "gates", "job_key", "preemptable", "priority", "request", "role",
 )  # fmt: skip
 """What a task has from reading its pod; status and node may be ahead of it."""
 
@@ -114,6 +114,7 @@ def _read_anew(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, u
     same object, since writes on their way know it."""
     job, node_name, cpus = task.job, task.node_name, task.cpus
     remove(cache, task, dropping=False)
+    task.show(fresh.pod)
     for field in READ:
         setattr(task, field, getattr(fresh, field))
     _forget_group(task)

@@ -11,4 +11,4 @@ if TYPE_CHECKING:
 def promised_node(task: Task) -> str:
     """The name, "" for none: as last written, also where the watch has not shown it yet."""
     said = task.marked
-    return str(said.nominated if said is not None else task.pod.status.nominated_node_name)
+    return str(said.nominated if said is not None else task.nominated)

@@ -93,4 +93,4 @@ class Likeness:
 def task_likeness(ssn: Session, task: Task) -> Hashable:
     """What of a task decides the same, beside the claim of its job. Where it was nominated does not: a node that
     takes it without an eviction is found whoever asks."""
-    return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.pod.spec.preemption_policy
+    return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.never_preempts

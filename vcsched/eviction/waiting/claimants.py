@@ -94,7 +94,7 @@ def claims_rest_on(ssn: Session) -> list[object]:
 
 def pre_filters_pass(ssn: Session, task: Task) -> bool:
     """Whether nothing but a node is missing for the task to be placed."""
-    if task.pod.status.nominated_node_name:
+    if task.nominated:
         ssn.pre_filtered.add(task.uid)
     return ssn.pre_predicate(task) is None
 

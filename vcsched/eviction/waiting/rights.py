@@ -15,8 +15,6 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.search.rules import Ask
 
-NEVER = "Never"
-
 Right = Callable[["Task", "Task"], bool]
 """Whether a preemptor may take a victim."""
 
@@ -25,10 +23,9 @@ def may_preempt(ssn: Session, ask: Ask) -> bool:
     """Whether a task may preempt. In the reference not while its nominated node would take it, whatever room
     there is, nor while victims of an earlier preemption are leaving there (§6.4); here such a node is simply
     found free. There no node takes a task that the pre-filters have not seen."""
-    pod = ask.task.pod
-    if pod.spec.preemption_policy == NEVER:
+    if ask.task.never_preempts:
         return False
-    nominated = pod.status.nominated_node_name
+    nominated = ask.task.nominated
     if not nominated or ssn.care.preempt_spares:
         return True
     node = ssn.nodes.get(nominated)
@@ -39,7 +36,7 @@ def may_preempt(ssn: Session, ask: Ask) -> bool:
         return False
     if any(code == UNRESOLVABLE for code, _ in reasons):
         return True
-    mine = pod.spec.priority or 0
+    mine = ask.task.pod.spec.priority or 0
     return not any((t.pod.spec.priority or 0) < mine and _is_leaving(t) for t in node.tasks.values())
 
 

@@ -34,7 +34,7 @@ def metrics() -> Metrics:
 
 
 def test_every_metric_has_the_reference_s_name_and_type(metrics: Metrics) -> None:
-    metrics.jobs.retried("j")
+    metrics.jobs.retried("b/j")
     histograms = """e2e_scheduling_latency_milliseconds open_session_duration_milliseconds
         e2e_job_scheduling_latency_milliseconds plugin_scheduling_latency_milliseconds
         action_scheduling_latency_milliseconds task_scheduling_latency_milliseconds
@@ -147,7 +147,7 @@ def test_waits_are_observed_as_the_library_would_one_by_one() -> None:
 def test_several_that_waited_as_long_are_one_call(metrics: Metrics) -> None:
     metrics.observe_task("Bound", 2, tasks=3)
     for _ in range(3):
-        metrics.jobs.placed("n", "j", "q", 0.0, 2.0)
+        metrics.jobs.placed("n/j", "q", 0.0, 2.0)
     assert series(metrics, "volcano_task_scheduling_latency_milliseconds_sum") == {'{stage="Bound"}': 6000.0}
     assert series(metrics, "volcano_e2e_job_scheduling_latency_milliseconds_sum") == {"": 6000.0}
     (duration,) = series(metrics, "volcano_e2e_job_scheduling_duration").values()
@@ -182,16 +182,16 @@ JOB_FAMILIES = (
 )
 
 
-def job_of(metrics: Metrics, namespace: str, name: str, queue: str) -> None:
-    metrics.jobs.seen(namespace, name, queue, 100.0)
-    metrics.jobs.placed(namespace, name, queue, 100.0, 102.5)
-    metrics.jobs.set_share(namespace, name, 0.5)
-    metrics.jobs.set_unscheduled(namespace, name, 3)
-    metrics.jobs.retried(name)
+def job_of(metrics: Metrics, job: str, queue: str) -> None:
+    metrics.jobs.seen(job, queue, 100.0)
+    metrics.jobs.placed(job, queue, 100.0, 102.5)
+    metrics.jobs.set_share(job, 0.5)
+    metrics.jobs.set_unscheduled(job, 3)
+    metrics.jobs.retried(job)
 
 
 def test_a_job_shows_when_it_began_and_how_long_it_took(metrics: Metrics) -> None:
-    job_of(metrics, "n", "j", "q")
+    job_of(metrics, "n/j", "q")
     labels = '{job_name="j",job_namespace="n",queue="q"}'
     assert series(metrics, "volcano_e2e_job_scheduling_duration") == {labels: 2500.0}
     assert series(metrics, "volcano_e2e_job_scheduling_start_time") == {labels: 100.0}
@@ -201,30 +201,31 @@ def test_a_job_shows_when_it_began_and_how_long_it_took(metrics: Metrics) -> Non
 
 
 def test_the_series_of_a_deleted_job_go_with_it(metrics: Metrics) -> None:
-    job_of(metrics, "n", "j", "q")
-    metrics.jobs.gone("n", "j")
+    job_of(metrics, "n/j", "q")
+    metrics.jobs.gone("n/j")
     for family in JOB_FAMILIES:
         assert series(metrics, f"volcano_{family}") == {}
-    metrics.jobs.gone("n", "never seen")
+    metrics.jobs.gone("n/never seen")
 
 
 def test_a_job_that_changes_its_queue_leaves_no_series_behind(metrics: Metrics) -> None:
-    job_of(metrics, "n", "j", "q")
-    metrics.jobs.seen("n", "j", "other", 100.0)
+    job_of(metrics, "n/j", "q")
+    metrics.jobs.seen("n/j", "other", 100.0)
     (labels,) = series(metrics, "volcano_e2e_job_scheduling_start_time")
     assert 'queue="other"' in labels
     assert series(metrics, "volcano_e2e_job_scheduling_duration") == {}
 
 
 def test_jobs_of_one_name_are_summed_where_the_namespace_is_no_label(metrics: Metrics) -> None:
-    metrics.jobs.set_unscheduled("a", "j", 3)
-    metrics.jobs.set_unscheduled("b", "j", 4)
-    metrics.jobs.retried("j")
+    metrics.jobs.set_unscheduled("a/j", 3)
+    metrics.jobs.set_unscheduled("b/j", 4)
+    metrics.jobs.retried("a/j")
+    metrics.jobs.retried("b/j")
     assert series(metrics, "volcano_unschedule_task_count") == {'{job_id="j"}': 7.0}
-    metrics.jobs.gone("a", "j")
+    metrics.jobs.gone("a/j")
     assert series(metrics, "volcano_unschedule_task_count") == {'{job_id="j"}': 4.0}
-    assert series(metrics, "volcano_job_retry_counts") == {'{job_id="j"}': 1.0}
-    metrics.jobs.gone("b", "j")
+    assert series(metrics, "volcano_job_retry_counts") == {'{job_id="j"}': 2.0}
+    metrics.jobs.gone("b/j")
     assert series(metrics, "volcano_unschedule_task_count") == {}
 
 

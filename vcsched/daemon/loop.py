@@ -147,7 +147,7 @@ class Loop:
         seen = self._scheduler.metrics.jobs.seen
         for job in self._cache.picture.touched.values():
             if job.obj is not None:
-                seen(job.namespace, job.name, job.queue_name, job.created)
+                seen(job.key, job.queue_name, job.created)
 
     def _publish(self) -> None:
         """Update metrics: finished binds, series of deleted jobs and queues, and the number of refused objects."""
@@ -167,7 +167,7 @@ class Loop:
         metrics.observe_tasks("Watched", cache.picture.arrived, now)
         cache.picture.arrived.clear()
         for job in cache.gone_jobs:
-            metrics.jobs.gone(job.namespace, job.name)
+            metrics.jobs.gone(job.key)
             metrics.waiting.over(job.key)
         for queue in cache.gone_queues:
             metrics.queues.gone(queue)

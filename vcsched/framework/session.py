@@ -160,7 +160,7 @@ class Session(Points):
             self._queue_statuses.write(self)
             self.metrics.observe_tasks("Assumed", self.assumed, self.now)
             for job in self.placed.values():
-                self.metrics.jobs.placed(job.namespace, job.name, job.queue_name, job.created, self.now)
+                self.metrics.jobs.placed(job.key, job.queue_name, job.created, self.now)
         finally:
             settle(self)  # in any case, no tentative state remains after the session
             if self._has_offered:

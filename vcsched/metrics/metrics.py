@@ -52,7 +52,7 @@ class Metrics:
         """What `/metrics` answers, in the Prometheus text format."""
         self.queues.refresh()
         ours = self.waiting.text(time.time()) + self.requests.text()
-        return exposition(self.registry, _PLAIN, [*self.jobs.series, self.queues.evictions]) + ours.encode()
+        return exposition(self.registry, _PLAIN, [*self.jobs.series(), self.queues.evictions]) + ours.encode()
 
     # -- declarations
 

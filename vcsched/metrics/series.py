@@ -32,13 +32,9 @@ class PlainSeries:
         """Set the series with these label values; it exists from now on."""
         self._values[labels] = value
 
-    def add(self, *labels: str) -> None:
-        """Count one more."""
-        self._values[labels] = self._values.get(labels, 0.0) + 1.0
-
-    def drop(self, *labels: str) -> None:
-        """Remove the series if it exists."""
-        self._values.pop(labels, None)
+    def add(self, *labels: str, count: int = 1) -> None:
+        """Count so many more."""
+        self._values[labels] = self._values.get(labels, 0.0) + count
 
     def drop_all(self, label: str, value: str) -> None:
         """Remove every series whose label has this value."""

@@ -140,8 +140,8 @@ class Gang(Plugin):
             message = texts.gang_message(lacking, job, whole=ssn.compat.whole_texts)
             ssn.set_condition(job, REASON_UNSCHEDULABLE, "True", REASON_NOT_ENOUGH_RESOURCES, message)
             self._unready[job.key] = job
-            ssn.metrics.jobs.retried(job.name)
-        ssn.metrics.jobs.set_unscheduled(job.namespace, job.name, lacking)
+            ssn.metrics.jobs.retried(job.key)
+        ssn.metrics.jobs.set_unscheduled(job.key, lacking)
 
 
 def _look_at(job: Job) -> None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from dataclasses import dataclass
+from weakref import WeakValueDictionary
 
 import numpy as np
 
@@ -34,6 +35,7 @@ class Sampling:
         self._cursor = 0
         self._places: IntArray | None = None  # the feasible ones of the last search, if that moved the cursor
         self._next = 0  # the first of them from the cursor on
+        self._shared: WeakValueDictionary[bytes, IntArray] = WeakValueDictionary()
 
     def wanted(self, count: int) -> int:
         """How many feasible nodes a search over `count` nodes is to find."""
@@ -70,6 +72,10 @@ class Sampling:
         if self._nodes is None:
             return self._found(rows, self._count)
         return self._nodes[self._found(self._nodes.searchsorted(rows), self._count)]
+
+    def shared(self, rows: IntArray) -> IntArray:
+        """One array for all who keep these rows: a search through the same as the last one knows where it begins."""
+        return self._shared.setdefault(rows.tobytes(), rows) if self.is_on else rows
 
     def move(self, rows: IntArray) -> None:
         """The same where nobody asks which ones: only the next search begins elsewhere."""

@@ -217,7 +217,7 @@ class NodeSearch:
             chosen = self._rules.best_node(ask.task, by_score(self._nodes_at(rows), totals))
             if chosen is not None:
                 return int(chosen.row)
-        best = totals[totals.argmax()]
+        best = totals.item(totals.argmax())
         if best == -np.inf:
             return None
         ties = rows[totals == best]
@@ -254,7 +254,8 @@ class NodeSearch:
         state = self.state_at(ask, ())
         if state.openable is None or state.openable[0] != state.node.changed:
             state = self.state(ask)
-            state.openable = failures.openable(self.picture, state)
+            changed, rows = failures.openable(self.picture, state)
+            state.openable = changed, rows if changed < 0 else self._sampling.shared(rows)
         return state.openable[1]
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:

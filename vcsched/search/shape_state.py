@@ -285,10 +285,8 @@ class ShapeState:
     def passing(self, *, room: bool) -> BoolArray:
         """bool[n]: rows that pass all filters, and with `room` also the test against future room."""
         self._to_rows()
-        ok = ~self.summary.refused
-        if self.live.refused is not None:
-            ok &= ~self.live.refused
-        return ok & self.summary.future_ok if room else ok
+        ok = self.summary.taking if room else ~self.summary.refused
+        return ok if self.live.refused is None else ok & ~self.live.refused
 
     def totals(self, ask: Ask, rows: IntArray) -> FloatArray:
         """float64[k]: the whole score of these candidates, compared among each other."""

@@ -51,7 +51,7 @@ class Summary:
     @property
     def taking(self) -> BoolArray:
         """Where the request will fit, and nobody refuses."""
-        return self.future_ok & ~self.refused
+        return self.future_ok > self.refused
 
     @property
     def taking_now(self) -> BoolArray:

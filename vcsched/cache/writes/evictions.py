@@ -106,11 +106,12 @@ class EvictionLedger:
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
         again = before.get(winner.queue_name)
         pause_s = 2 * again.pause_s if again is not None else FIRST_TRUCE_S
-        won = self._won.pop(_origin(winner), {})
+        origin = _origin(winner)
+        won = self._won.pop(origin, {})
         for name, truce in (*before.items(), (queue, Truce(now + pause_s, pause_s))):
             if name != winner.queue_name and (name not in won or won[name].until < truce.until):
                 won[name] = truce
-        self._won[_origin(winner)] = won
+        self._won[origin] = won
         _forget_oldest(self._won)
 
     def truce(self, job: Job, queue: str) -> Truce | None:

@@ -15,7 +15,7 @@ def left_by_others(ssn: Session) -> FloatArray:
     """float64[C]: what is free and what queues hold; all of the cluster where the reference's sums are asked for."""
     if ssn.compat.others_hold_nothing:
         return ssn.total
-    held = ssn.queue_table.alloc[:, : ssn.queue_table.n].sum(axis=1)
+    held = np.add.reduce(ssn.queue_table.alloc, axis=1)
     free = np.maximum(ssn.picture.total("future") + held, 0.0)  # below 0 where nodes have shrunk
     left: FloatArray = np.minimum(free, ssn.total)
     return left

@@ -227,9 +227,9 @@ class Accounting:
         if phase != job.phase:
             job.phase, waited = phase, job.pending_phase
             self.picture.passed_over.pop(job.key, None)
-            _keep(self.picture.waiting_admission, job, job.pending_phase)
             self.touch(job)
             if job.pending_phase != waited:
+                _keep(self.picture.waiting_admission, job, job.pending_phase)
                 self.picture.untried[job] = None
 
     def attach(self, job: Job, queue: Queue) -> None:

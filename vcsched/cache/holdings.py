@@ -52,7 +52,7 @@ class Holdings:
 
     def free(self, name: str) -> float:
         """What all nodes offer beyond what pods on them ask; less than 0 where they are overfilled."""
-        return self.total(name) - self._used.get(name, 0.0)
+        return self.total(name) - self._in_use(name)
 
     def held(self, name: str) -> Held:
         """Who has what is not free."""
@@ -80,17 +80,23 @@ class Holdings:
         if self._at == picture.room_log.position:
             return
         self._at = picture.room_log.position
-        self._totals = dict(zip(picture.space.names, picture.total("alloc").tolist(), strict=True))
-        self._used = dict(zip(picture.space.names, picture.total("used").tolist(), strict=True))
+        self._used.clear()
         self._held_by.clear()
         if self._nodes_at != picture.node_log.position or len(self._offered) > REQUESTS:
             self._nodes_at = picture.node_log.position
+            self._totals = dict(zip(picture.space.names, picture.total("alloc").tolist(), strict=True))
             self._offered.clear()
+
+    def _in_use(self, name: str) -> float:
+        if name not in self._used:
+            nodes, column = self._picture.nodes, self._picture.space.index.get(name)
+            self._used[name] = 0.0 if column is None else float(np.add.reduce(nodes.used[column, : nodes.n]))
+        return self._used[name]
 
     def _held(self, name: str) -> Held:
         picture, column = self._picture, self._picture.space.index[name]
         amounts = picture.job_table.alloc[column, : picture.job_table.n].copy()  # its cells lie far apart
-        used, jobs = self._used.get(name, 0.0), int(np.count_nonzero(amounts))
+        used, jobs = self._in_use(name), int(np.count_nonzero(amounts))
         if not jobs:
             return Held(used, 0, None, 0.0)
         row = int(amounts.argmax())

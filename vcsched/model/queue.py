@@ -15,13 +15,26 @@ ROOT = "root"
 class Queue:
     """`row` is its row in the queue table, `obj` the API object, `jobs` the jobs attached to it by key."""
 
-    __slots__ = ("_state", "created", "departures", "jobs", "name", "obj", "priority", "reclaimable", "row", "uid")
+    __slots__ = (
+        "_state",
+        "created",
+        "departures",
+        "jobs",
+        "name",
+        "obj",
+        "priority",
+        "reclaimable",
+        "row",
+        "status_sent",
+        "uid",
+    )
 
     def __init__(self, obj: QueueObject, row: int) -> None:
         self.name = obj.metadata.name
         self.row = row
         self.jobs: dict[str, Job] = {}
         self.departures = 0  # counts jobs that have left it
+        self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
         self.replace(obj)
 
     def replace(self, obj: QueueObject) -> None:

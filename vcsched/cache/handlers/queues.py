@@ -24,8 +24,8 @@ def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
         cache.groups.queue_came(queue)
     else:
         if _read_of(queue.obj) == _read_of(obj):
-            queue.replace(obj)
-            if not cache.status_writer.is_shown(queue):
+            queue.obj = obj
+            if queue.status_sent is None or queue.status_sent != obj.status.allocated:
                 picture.touched_queues[queue.name] = queue
             return cache.refused.get(("Queue", queue.name), "")  # not read, so what was wrong still is
         queue.replace(obj)

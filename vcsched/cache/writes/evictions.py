@@ -52,7 +52,8 @@ class Refusal(NamedTuple):
     was_ready: PodCondition | None  # its condition before the first of these attempts
 
 
-class Truce(NamedTuple):
+@dataclass(slots=True)
+class Truce:
     """How long a queue that lost room leaves alone who has it."""
 
     until: float  # steady seconds

@@ -75,15 +75,7 @@ class Evictor:
         )
         self.ledger.latest.append(entry)
         task.assumed = True
-        was_ready, loser = self._readiness(task), task.job
-
-        def ended(wrote: Wrote) -> None:
-            if wrote.ok:
-                self._deleted(task, loser, entry, reason + whom)
-            else:
-                self._refused(task, number, wrote, entry, was_ready)
-
-        task.write = number = self._outbox.number(ended)
+        task.write = number = self._outbox.number(self._ended, task, task.job, entry, whom, self._readiness(task))
         conditions = (
             Condition(POD_READY, "False", REASON_EVICT, message),
             Condition(
@@ -105,6 +97,14 @@ class Evictor:
         self.sent += 1
         log.log(_V3, "evicting pod %s of queue %s: %s%s", task.key, entry.queue, reason, whom)
 
+    def _ended(
+        self, task: Task, loser: Job | None, entry: Evicted, whom: str, was_ready: PodCondition | None, wrote: Wrote
+    ) -> None:
+        if wrote.ok:
+            self._deleted(task, loser, entry, entry.reason + whom)
+        else:
+            self._refused(task, wrote, entry, was_ready)
+
     def _deleted(self, task: Task, loser: Job | None, entry: Evicted, reason: str) -> None:
         self.ledger.end(entry, DELETED)
         self.ledger.let_go(task)
@@ -115,9 +115,9 @@ class Evictor:
             about = reference_of(task.job)
             self._outbox.send(Event(about=about, type="Normal", reason=REASON_EVICT, message=reason))
 
-    def _refused(self, task: Task, number: int, wrote: Wrote, entry: Evicted, was_ready: PodCondition | None) -> None:
+    def _refused(self, task: Task, wrote: Wrote, entry: Evicted, was_ready: PodCondition | None) -> None:
         self.ledger.end(entry, wrote.reason)
-        if task.write != number or task.status != RELEASING:
+        if task.write != wrote.no or task.status != RELEASING:
             return
         self.failed += 1
         self._revert(task)

@@ -6,7 +6,6 @@ design-notes §1 items 15-17).
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE, POD_SCHEDULED, REASON_FAILED_SCHEDULING, SCHEDULING_API
@@ -16,8 +15,6 @@ from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
-
     from vcsched.cache.accounting import Accounting
     from vcsched.cache.picture import Picture
     from vcsched.cache.writes.outbox import Outbox
@@ -49,7 +46,6 @@ class StatusWriter:
         self._outbox = outbox
         self._picture = picture
         self._accounting = accounting
-        self._queue_writes: dict[str, dict[str, str]] = {}
         self._clearing: set[str] = set()  # uids of pods whose nomination is being cleared
 
     def mark(
@@ -89,8 +85,8 @@ class StatusWriter:
         if task.uid in self._clearing:
             return
         self._clearing.add(task.uid)
-        if task.marked is not None:
-            task.marked = replace(task.marked, nominated="")
+        if (said := task.marked) is not None:
+            task.marked = Mark(said.reason, said.text, said.obstacle, "")
         number = self._outbox.number(lambda wrote: self._clearing.discard(task.uid))
         self._outbox.send(
             PodStatus(
@@ -151,32 +147,23 @@ class StatusWriter:
 
     def queue_status(self, queue: Queue, allocated: dict[str, str]) -> None:
         """Write what a queue's jobs hold."""
-        self._queue_writes[queue.name] = allocated
-        number = self._outbox.number(self._queue_written, queue.name, queue.obj, allocated)
+        queue.status_sent = allocated
+        number = self._outbox.number(self._queue_written, queue, queue.obj, allocated)
         self._outbox.send(QueueStatus(no=number, name=queue.name, allocated=allocated))
 
-    def said_of(self, queue: Queue) -> Mapping[str, object] | None:
-        """What the status of a queue says, or will say when the write on its way has arrived."""
-        written = self._queue_writes.get(queue.name)
-        return queue.obj.status.allocated if written is None else written
-
-    def is_shown(self, queue: Queue) -> bool:
-        """Whether the queue's object has what was written last, while the answer to that is still to come."""
-        return self._queue_writes.get(queue.name) == queue.obj.status.allocated is not None
-
-    def _queue_written(self, name: str, before: QueueObject, allocated: dict[str, str], wrote: Wrote) -> None:
+    def _queue_written(self, queue: Queue, before: QueueObject, allocated: dict[str, str], wrote: Wrote) -> None:
         """The queue is compared once more if the write failed, or if somebody else has written since."""
-        if self._queue_writes.get(name) is allocated:
-            del self._queue_writes[name]
-        queue = self._picture.queues.get(name)
-        if queue is None or (wrote.ok and (queue.obj is before or queue.obj.status.allocated == allocated)):
+        if queue.status_sent is allocated:
+            queue.status_sent = None
+        if wrote.ok and (queue.obj is before or queue.obj.status.allocated == allocated):
             return
-        self._picture.touched_queues[name] = queue
+        if self._picture.queues.get(queue.name) is queue:
+            self._picture.touched_queues[queue.name] = queue
 
 
 def reference_of(job: Job) -> Reference:
     """The PodGroup; a pod of the job, where the group is kept in the cache only."""
-    task = next(iter(job.tasks.values()), None)
-    if job.obj is None and task is not None:
+    if job.obj is None and job.tasks:
+        task = next(iter(job.tasks.values()))
         return Reference("Pod", task.namespace, task.name, task.uid)
     return Reference("PodGroup", job.namespace, job.name, job.uid, SCHEDULING_API)

@@ -104,7 +104,7 @@ class QueueStatuses:
             amount = self._sums.at(queue.row, column)
             if amount != 0.0 or column <= MEMORY:
                 news[name] = render(amount, unit)
-        said = ssn.cache.status_writer.said_of(queue)
+        said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
         is_ours = said is not None and said == status.written
         if news == said or (not is_ours and _same(said, ssn.space.names, self.held(queue))):
             return  # others may write the same amounts in other words

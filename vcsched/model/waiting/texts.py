@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_UNSCHEDULABLE
@@ -72,18 +73,21 @@ def job_message(job: Job, *, whole: bool) -> str:
     text = "pod group is ready" if has_group and job.is_ready() else "pod group is not ready"
     if not whole:
         return text
-    statuses = {NAMES[status]: job.counts[status] for status in range(STATUSES) if job.counts[status]}
-    statuses["minAvailable"] = job.min_available
-    text = f"{text}, {histogram(statuses)}"
-    if job.counts[PENDING]:
-        reasons: dict[str, int] = {}
-        for task in job.pending.values():
-            reason = task_reason(task, job).reason
-            reasons[reason] = reasons.get(reason, 0) + 1
-        text += f"; Pending: {histogram(reasons)}"
+    unfit = sum(task.attempt is None or task.attempt.status != ALLOCATED for task in job.pending.values())
+    text += _tallies(job.min_available, unfit, tuple(job.counts))
     if (first := first_unfit(job)) is not None:
         text += f". Origin reason is {first.name}: {job.fit_errors[first.uid].text}"
     return text
+
+
+@lru_cache(maxsize=1024)  # thousands of jobs have the same numbers
+def _tallies(minimum: int, unfit: int, counts: tuple[int, ...]) -> str:
+    """Pods by status, and pending ones by their reason."""
+    statuses = {NAMES[status]: counts[status] for status in range(STATUSES) if counts[status]}
+    text = f", {histogram({**statuses, 'minAvailable': minimum})}"
+    reasons = {REASON_UNSCHEDULABLE: unfit, REASON_SCHEDULABLE: counts[PENDING] - unfit}
+    pending = histogram({reason: count for reason, count in reasons.items() if count})
+    return f"{text}; Pending: {pending}" if pending else text
 
 
 def gang_message(unready: int, job: Job, *, whole: bool) -> str:

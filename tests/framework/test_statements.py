@@ -36,23 +36,23 @@ class Recorder(Ledger):
     def __init__(self, *, lasting: bool) -> None:
         self.lasting = lasting
         self.standing: dict[int, tuple[str, str, str]] = {}
-        self.decisions: dict[tuple[str, str], int] = {}
+        self._decisions: dict[int, int] = {}  # by token
+        self._planned: dict[int, tuple[str, str, str]] = {}  # by decision; several plans may have the same task
         self._last = 0
 
     def apply(self, op: Op, again: Any = None) -> int:
         self._last += 1
         self.standing[self._last] = entry(op)
-        key = (op.kind, op.task.uid)
-        assert again is None or again == self.decisions[key]
-        self.decisions[key] = again if again is not None else self._last
+        assert again is None or self._planned[again] == entry(op)
+        self._decisions[self._last] = again if again is not None else self._last
         return self._last
 
     def undo(self, op: Op, token: Any) -> None:
         assert self.standing.pop(token) == entry(op)
 
     def decision(self, token: Any) -> Any:
-        kind, uid, _ = self.standing[token]
-        return self.decisions[kind, uid]
+        self._planned[self._decisions[token]] = self.standing[token]
+        return self._decisions[token]
 
     def reset(self) -> None:
         self.standing.clear()

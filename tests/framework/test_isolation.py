@@ -189,3 +189,22 @@ def test_keys_that_strangers_chose_are_written_out_in_conditions_and_events(worl
     assert any("worker\\u001b[2J\\u000aforged" in text for text in said)
     assert not any("\x1b" in text or "\n" in text for text in said)
     assert len(world.of_type(PodGroupStatus)) == 2  # the phase at once, the reason when it had held
+
+
+def test_a_plugin_that_did_not_open_hears_of_the_jobs_it_missed(world: SessionWorld) -> None:
+    heard: list[list[str]] = []
+
+    class Late(Plugin):
+        name = "late"
+
+        def open(self, ssn: Session) -> None:
+            heard.append(list(ssn.touched))
+            if len(heard) == 1:
+                raise RuntimeError("not yet")
+
+    world.nodes(1, cpu=1)
+    world.running("old", on="n-0", pods=1, cpu=1)
+    with_plugin(world, Late)
+    world.session(3)
+
+    assert heard == [["default/old"], ["default/old"], []]

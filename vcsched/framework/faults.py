@@ -34,6 +34,7 @@ class Faults:
     def __init__(self, plugins: Iterable[tuple[str, Plugin]] = (), clock: Callable[[], float] = time.monotonic) -> None:
         self._name_of = {_root(type(plugin).__module__): name for name, plugin in plugins}
         self._clock = clock
+        self.left_out: set[str] = set()  # plugins that did not open last time, and so missed which jobs had changed
         self._counts: dict[str, int] = {}
         self._said_at: dict[str, float] = {}
 

@@ -129,13 +129,16 @@ class Session(Points):
         start = time.perf_counter()
         self.cache.begin_session()
         self.total = self.picture.total("alloc")
+        news, left_out, self.faults.left_out = self.touched, self.faults.left_out, set()
         for opening, plugin in self._plugins:
             began = time.perf_counter()
             self.turn.opening = opening
+            self.touched = {**self.jobs, **news} if opening.plugin in left_out else news
             try:
                 plugin.open(self)
             except FAULTS as error:
                 self.faults.caught(error, f"plugin {opening.plugin} takes no part in this session")
+                self.faults.left_out.add(opening.plugin)
             self.metrics.observe_plugin(opening.plugin, "OnSessionOpen", time.perf_counter() - began)
         self.turn.opening = None
         self.touched = self.picture.touched

@@ -65,11 +65,10 @@ class Freeable:
         held: dict[tuple[int, int, bool, Request], int] = {}  # row, priority, whether its gang can spare it
         for job in ssn.preemptable.who_could_lose(jobs):
             spared = job.min_available < 2 or gangs.spare(job) != 0
-            for task in job.tasks.values():
-                if task.node is not None and task.preemptable and (task.status in EVICTABLE or task.hidden):
-                    self.tasks.setdefault(task.node.row, []).append(task)
-                    like = task.node.row, job.priority, spared, task.request
-                    held[like] = held.get(like, 0) + 1
+            for row, alike in _evictable(job):
+                self.tasks.setdefault(row, []).extend(alike)
+                like = row, job.priority, spared, alike[0].request
+                held[like] = held.get(like, 0) + len(alike)
         self.amounts = {row: [0.0] * ssn.space.width for row in self.tasks}
         for (row, _, _, request), count in held.items():
             amounts = self.amounts[row]
@@ -182,6 +181,19 @@ class Freeable:
         np.add.accumulate(together, out=together)
         np.maximum.accumulate(largest, out=largest)
         return [_Level(*level) for level in zip(steps, together, largest, strict=True)]
+
+
+def _evictable(job: Job) -> list[tuple[int, list[Task]]]:
+    """Its pods that may go, with their rows; neighbours that ask the same on one node are listed together."""
+    found: list[tuple[int, list[Task]]] = []
+    alike: list[Task] = []
+    for task in job.tasks.values():
+        if task.node is not None and task.preemptable and (task.status in EVICTABLE or task.hidden):
+            if not alike or alike[0].node is not task.node or alike[0].request is not task.request:
+                alike = []
+                found.append((task.node.row, alike))
+            alike.append(task)
+    return found
 
 
 def _is_among(row: int, rows: IntArray) -> bool:

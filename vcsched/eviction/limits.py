@@ -25,29 +25,53 @@ AT_ONCE = 64
 
 class Counted:
     """The pods that count in limits, the least important first, then the youngest. A queue that fills a cluster has a
-    hundred thousand, so they are put in order once for all tasks of an action."""
+    hundred thousand, so they are listed once for all tasks of an action, and put in order as far as somebody looks."""
 
     def __init__(self) -> None:
-        self._lines: dict[Hashable, list[Task]] = {}
+        self._lines: dict[Hashable, _Line] = {}
 
-    def among(self, whose: Hashable, groups: Iterable[Iterable[Task]], limit: Limit | None) -> list[Task]:
+    def among(self, whose: Hashable, groups: Iterable[Iterable[Task]], limit: Limit | None) -> Iterable[Task]:
         """Those of some groups of pods, which are the same whenever `whose` is, and only looked at the first time."""
         key = whose, frozenset(limit.columns) if limit is not None else None
         line = self._lines.get(key)
         if line is None:
-            line = self._lines[key] = _in_line([task for tasks in groups for task in tasks], limit)
-        line[:AT_ONCE] = [task for task in line[:AT_ONCE] if not (task.status == RELEASING and task.assumed)]  # gone
+            line = self._lines[key] = _Line(groups, limit)
+        line.drop_gone()
         return line
 
 
-def _in_line(tasks: list[Task], limit: Limit | None) -> list[Task]:
-    if limit is not None:
-        requests = {request for request in {task.request for task in tasks} if limit.counts(request)}
-        tasks = [task for task in tasks if task.request in requests]
-    tasks.sort(key=attrgetter("uid"))  # three sorts by plain keys take less time than one by tuples
-    tasks.sort(key=attrgetter("created"), reverse=True)
-    tasks.sort(key=attrgetter("job.priority"))
-    return tasks
+class _Line:
+    def __init__(self, groups: Iterable[Iterable[Task]], limit: Limit | None) -> None:
+        equals: dict[tuple[int, float], list[Task]] = {}
+        last: Task | None = None
+        alike: list[Task] = []
+        for tasks in groups:
+            for task in tasks:
+                if last is None or task.job is not last.job or task.created != last.created:
+                    assert task.job is not None
+                    last, alike = task, equals.setdefault((-task.job.priority, task.created), [])
+                alike.append(task)
+        self._limit = limit
+        self._later = [equals[key] for key in sorted(equals)]  # the next ones at the end
+        self._first: list[Task] = []
+
+    def drop_gone(self) -> None:
+        first = self._first
+        first[:AT_ONCE] = [task for task in first[:AT_ONCE] if not (task.status == RELEASING and task.assumed)]
+
+    def __iter__(self) -> Iterator[Task]:
+        place = 0
+        while place < len(self._first) or self._later:
+            if place < len(self._first):
+                yield self._first[place]
+                place += 1
+            else:
+                self._first += sorted(_counting(self._later.pop(), self._limit), key=attrgetter("uid"))
+
+
+def _counting(tasks: list[Task], limit: Limit | None) -> list[Task]:
+    requests = {request for request in {task.request for task in tasks} if limit is None or limit.counts(request)}
+    return [task for task in tasks if task.request in requests]
 
 
 def pods_under(limit: Limit) -> Iterator[Iterable[Task]]:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import random
+from itertools import islice
+
 import pytest
 
 from tests.actions.laws import Laws
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.columns.journal import EVICT
-from vcsched.eviction.limits import AT_ONCE
+from vcsched.eviction.limits import AT_ONCE, Counted
 from vcsched.eviction.victims import Hunt
 
 CONFS = {"capacity": CAPACITY, "proportion": SHIPPED, "topology-aware": TOPOLOGY_AWARE}
@@ -151,3 +154,19 @@ def test_of_a_queue_at_its_limit_only_the_first_pods_are_looked_at(monkeypatch: 
 
     assert len(world.rounds[0].evictions) == 4
     assert len(asked) == 4 * AT_ONCE
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_pods_under_a_limit_come_as_if_all_were_sorted_however_far_others_have_looked(seed: int) -> None:
+    world, rng = limited(CAPACITY), random.Random(seed)
+    for number in range(8):
+        world.running(f"g{number}", on="n-0", pods=5, queue="small", priority_class=rng.choice(["low", "high"]))
+    world.sync()
+    tasks = list(world.cache.picture.tasks.values())
+    for task in tasks:
+        task.created = float(rng.randrange(3))
+    rng.shuffle(tasks)
+    counted, expected = Counted(), sorted(tasks, key=lambda task: (task.job.priority, -task.created, task.uid))
+
+    for count in (3, 20, 1, 50):
+        assert list(islice(counted.among("small", [tasks[:9], tasks[9:]], None), count)) == expected[:count]

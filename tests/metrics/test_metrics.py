@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from prometheus_client import CollectorRegistry, Gauge, Histogram, generate_latest
+from prometheus_client.parser import text_string_to_metric_families
 
 from vcsched.metrics import histograms
 from vcsched.metrics.histograms import buckets, milliseconds
@@ -121,7 +122,7 @@ texts = st.text(st.sampled_from('ab-"\\\n é{},='), max_size=4)
 
 @settings(max_examples=30, deadline=None)
 @given(st.dictionaries(st.tuples(texts, texts), st.floats(width=32) | st.integers(0, 10**12)))
-def test_the_gauges_of_jobs_are_written_as_the_library_writes_them(values: dict[tuple[str, str], float]) -> None:
+def test_plain_series_are_written_as_the_library_writes_them(values: dict[tuple[str, str], float]) -> None:
     ours = PlainSeries("ours", "What it is", "id", "queue")
     library = Gauge("ours", "What it is", ("id", "queue"), registry=(registry := CollectorRegistry()))
     for labels, value in values.items():
@@ -198,6 +199,13 @@ def test_a_job_shows_when_it_began_and_how_long_it_took(metrics: Metrics) -> Non
     assert series(metrics, "volcano_e2e_job_scheduling_last_time") == {labels: 102.5}
     assert series(metrics, "volcano_job_share") == {'{job_id="j",job_ns="n"}': 0.5}
     assert series(metrics, "volcano_job_retry_counts") == {'{job_id="j"}': 1.0}
+
+
+def test_a_job_and_its_queue_may_have_any_name(metrics: Metrics) -> None:
+    job_of(metrics, 'n/a"\n/b', 'q\\"')
+    families = text_string_to_metric_families("".join(metrics.jobs.texts()))
+    labels = {value for family in families for sample in family.samples for value in sample.labels.values()}
+    assert labels == {"n", 'a"\n/b', 'q\\"'}
 
 
 def test_the_series_of_a_deleted_job_go_with_it(metrics: Metrics) -> None:

@@ -12,7 +12,8 @@ from itertools import accumulate
 from math import inf
 
 from prometheus_client.metrics_core import HistogramMetricFamily, Metric
-from prometheus_client.utils import floatToGoString
+
+from vcsched.metrics.series import number
 
 
 class Durations:
@@ -53,7 +54,7 @@ class Histogram:
     def collect(self) -> Iterable[Metric]:
         """What a scrape sees; called in the thread that serves it."""
         family = HistogramMetricFamily(self._name, self._help, labels=self._labels)
-        bounds = [go_bound(floatToGoString(each)) for each in (*self._bounds_ms, inf)]  # type: ignore[no-untyped-call]
+        bounds = [go_bound(number(each)) for each in (*self._bounds_ms, inf)]
         for labels, series in self._series.copy().items():
             family.add_metric(labels, list(zip(bounds, accumulate(series.counts), strict=True)), series.sum_ms)
         return [family]

@@ -6,19 +6,18 @@ each other there; here `unschedule_task_count` is their sum and `job_retry_count
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from prometheus_client import CollectorRegistry, Gauge
 
 from vcsched.metrics.histograms import Histogram, buckets, milliseconds
-from vcsched.metrics.series import PlainSeries
-
-_JOB = ("job_name", "job_namespace", "queue")
+from vcsched.metrics.series import escaped, head, number
 
 
 @dataclass(slots=True)
 class _Retries:
-    """Of so many jobs with one name. It does not fall when one of them is deleted."""
+    """Of so many jobs with one name that were retried. The count stays until the last of them is deleted."""
 
     jobs: int = 0
     count: int = 0
@@ -31,7 +30,7 @@ class _Numbers:
     queue: str = ""
     created_s: float | None = None
     placed_s: float | None = None
-    waited_ms: float = 0.0
+    waited_ms: float | None = None
     share: float | None = None
     lacking: int | None = None
     retries: _Retries | None = None
@@ -91,29 +90,30 @@ class JobMetrics:
             if not numbers.retries.jobs:
                 del self._retries[job.partition("/")[2]]
 
-    def series(self) -> list[PlainSeries]:
-        """What a scrape sees; called in the thread that serves it."""
-        duration = _family("e2e_job_scheduling_duration", "The same, for the last task of a job, in ms", *_JOB)
-        start = _family("e2e_job_scheduling_start_time", "Creation of the PodGroup, unix seconds", *_JOB)
-        last = _family("e2e_job_scheduling_last_time", "Last placement of a task, unix seconds", *_JOB)
-        share = _family("job_share", "Dominant share of a job", "job_id", "job_ns")
-        lacking = _family("unschedule_task_count", "Tasks that a gang's minimum still lacks", "job_id")
-        retries = _family("job_retry_counts", "Sessions that left a gang below its minimum", "job_id", kind="counter")
+    def texts(self) -> Iterator[str]:
+        """What a scrape sees, name by name; called in the thread that serves it."""
+        duration = _Lines("e2e_job_scheduling_duration", "The same, for the last task of a job, in ms")
+        start = _Lines("e2e_job_scheduling_start_time", "Creation of the PodGroup, unix seconds")
+        last = _Lines("e2e_job_scheduling_last_time", "Last placement of a task, unix seconds")
+        share = _Lines("job_share", "Dominant share of a job")
+        lacking = _Lines("unschedule_task_count", "Tasks that a gang's minimum still lacks")
+        retries = _Lines("job_retry_counts", "Sessions that left a gang below its minimum", kind="counter")
+        lack_of: dict[str, int] = {}
         for job, numbers in self._numbers.copy().items():
-            namespace, _, name = job.partition("/")
-            labels: tuple[str, ...] = name, namespace, numbers.queue
-            if (created_s := numbers.created_s) is not None:
-                start.set(labels, created_s)
-            if (placed_s := numbers.placed_s) is not None:
-                last.set(labels, placed_s)
-                duration.set(labels, numbers.waited_ms)
-            if numbers.share is not None:
-                share.set((name, namespace), numbers.share)
+            namespace, _, name = escaped(job).partition("/")
+            labels = f'job_name="{name}",job_namespace="{namespace}",queue="{escaped(numbers.queue)}"'
+            start.add(labels, numbers.created_s)
+            last.add(labels, numbers.placed_s)
+            duration.add(labels, numbers.waited_ms)
+            share.add(f'job_id="{name}",job_ns="{namespace}"', numbers.share)
             if numbers.lacking is not None:
-                lacking.add(name, count=numbers.lacking)
+                lack_of[name] = lack_of.get(name, 0) + numbers.lacking
+        for name, count in lack_of.items():
+            lacking.add(f'job_id="{name}"', float(count))
         for name, counted in self._retries.copy().items():
-            retries.set((name,), counted.count)
-        return [duration, start, last, share, lacking, retries]
+            retries.add(f'job_id="{escaped(name)}"', float(counted.count))
+        for family in (duration, start, last, share, lacking, retries):
+            yield family.text()
 
     def _of(self, job: str) -> _Numbers:
         numbers = self._numbers.get(job)
@@ -125,9 +125,21 @@ class JobMetrics:
         """Its times are forgotten when the queue is another one."""
         numbers = self._of(job)
         if numbers.queue != queue:
-            numbers.created_s, numbers.placed_s, numbers.queue = None, None, queue
+            numbers.created_s, numbers.placed_s, numbers.waited_ms, numbers.queue = None, None, None, queue
         return numbers
 
 
-def _family(name: str, help_: str, *labels: str, kind: str = "gauge") -> PlainSeries:
-    return PlainSeries(f"volcano_{name}", help_, *labels, kind=kind)
+class _Lines:
+    """Those of one name in one scrape."""
+
+    def __init__(self, name: str, help_: str, kind: str = "gauge") -> None:
+        self._name = f"volcano_{name}"
+        self._lines = [head(self._name, help_, kind)]
+
+    def add(self, labels: str, value: float | None) -> None:
+        if value is not None:
+            self._lines.append(f"{self._name}{{{labels}}} {number(value)}\n")
+
+    def text(self) -> str:
+        lines, self._lines = self._lines, []
+        return "".join(lines)

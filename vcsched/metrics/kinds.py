@@ -12,8 +12,6 @@ from typing import Generic, TypeVar
 from prometheus_client import CollectorRegistry, Counter, Gauge, generate_latest
 from prometheus_client.samples import Sample
 
-from vcsched.metrics.series import PlainSeries
-
 Kind = TypeVar("Kind", Counter, Gauge)
 
 
@@ -51,10 +49,10 @@ class PlainCounter(Counter):
         return (Sample("", {}, self._value.get(), None, None),)
 
 
-def exposition(registry: CollectorRegistry, plain: Iterable[str], many: Iterable[PlainSeries]) -> bytes:
+def exposition(registry: CollectorRegistry, plain: Iterable[str], ours: Iterable[str]) -> bytes:
     """The text format; the headers of the `plain` counters are given the name their series have."""
     text = generate_latest(registry)
     for name in plain:
         for header in ("HELP", "TYPE"):
             text = text.replace(f"# {header} {name}_total ".encode(), f"# {header} {name} ".encode())
-    return text + b"".join(series.text().encode() for series in many)
+    return b"".join([text, *(part.encode() for part in ours)])

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from itertools import chain
 from typing import Literal
 
 import prometheus_client
@@ -51,8 +52,8 @@ class Metrics:
     def exposition(self) -> bytes:
         """What `/metrics` answers, in the Prometheus text format."""
         self.queues.refresh()
-        ours = self.waiting.text(time.time()) + self.requests.text()
-        return exposition(self.registry, _PLAIN, [*self.jobs.series(), self.queues.evictions]) + ours.encode()
+        ours = [self.queues.evictions.text(), self.waiting.text(time.time()), self.requests.text()]
+        return exposition(self.registry, _PLAIN, chain(self.jobs.texts(), ours))
 
     # -- declarations
 

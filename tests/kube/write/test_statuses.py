@@ -113,6 +113,14 @@ async def test_a_podgroup_status_is_written_and_the_rest_stays(forbidden: tuple[
         assert found["metadata"]["annotations"] == {"a": "b"}
 
 
+async def test_a_time_without_a_zone_is_sent_as_utc() -> None:
+    async with Stage() as s:
+        s.server.put(pg_path("g"), group())
+        await s.write(pg_status(1, conditions=[{**OURS, "lastTransitionTime": "2026-01-02T03:04:05"}]))
+        (sent,) = s.server.objects[pg_path("g")]["status"]["conditions"]
+        assert sent["lastTransitionTime"] == "2026-01-02T03:04:05Z"
+
+
 async def test_a_missing_right_is_learnt_once() -> None:
     async with Stage() as s:
         forbid(s, "PATCH", "GET")

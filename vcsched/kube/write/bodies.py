@@ -78,9 +78,14 @@ def condition(wanted: Condition) -> dict[str, Any]:
 
 
 def podgroup_status(write: PodGroupStatus) -> dict[str, Any]:
-    """The status as plain values. A condition of another writer may have no time."""
+    """The status as plain values. A condition of another writer may have no time, or one without a zone."""
     status: dict[str, Any] = msgspec.to_builtins(write.status)
-    status["conditions"] = [{k: v for k, v in each.items() if v is not None} for each in status["conditions"]]
+    status["conditions"] = list(status["conditions"])
+    for plain, typed in zip(status["conditions"], write.status.conditions, strict=True):
+        if typed.last_transition_time is None:
+            del plain["lastTransitionTime"]
+        elif typed.last_transition_time.tzinfo is None:
+            plain["lastTransitionTime"] += "Z"
     return status
 
 

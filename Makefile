@@ -8,11 +8,11 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lint native compiled e2e page fuzz soak bench bench-full bench-e2e docs format clean
+.PHONY: help venv demo test lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-e2e docs format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
-		| while IFS='|' read -r name text; do printf '  make %-11s %s\n' "$$name" "$$text"; done
+		| while IFS='|' read -r name text; do printf '  make %-12s %s\n' "$$name" "$$text"; done
 
 venv: $(READY) ## Make .venv with vcsched (editable) and the tools of its tests
 
@@ -61,6 +61,9 @@ bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.j
 
 bench-full: $(READY) ## Measure at full size
 	$(BIN)/python -m benchmarks full
+
+bench-campus: native ## Measure a cluster as people have it, on machine code as in the image (ONLY=capacity)
+	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
 
 bench-e2e: $(READY) ## Measure the daemon on a real kube-apiserver and etcd
 	$(BIN)/python -m benchmarks e2e

@@ -136,12 +136,13 @@ def _functions(ssn: Session) -> Iterator[tuple[CodeType, tuple[str, str]]]:
         point = getattr(ssn, name, None)
         if not isinstance(point, Point):
             continue
-        for listed in ("registered", "filters", "scores"):
-            for entry in getattr(point, listed, ()):
-                for function in entry:
-                    code: Any = getattr(getattr(function, "func", function), "__code__", None)
-                    if code is not None:
-                        yield code, (entry.plugin, name)
+        parts: list[tuple[str, object]] = [(entry.plugin, entry.function) for entry in point.registered]
+        for listed in ("filters", "scores"):
+            parts += [(entry.plugin, part) for entry in getattr(point, listed, ()) for part in entry]
+        for plugin, part in parts:
+            code: Any = getattr(getattr(part, "func", part), "__code__", None)
+            if code is not None:
+                yield code, (plugin, name)
 
 
 def _place(frame: FrameType) -> str:

@@ -22,7 +22,8 @@ ROOMS = (
     "actions", "cache", "cache/affinity", "cache/handlers", "cache/writes", "columns", "conf/care.py", "eviction",
     "eviction/waiting", "framework", "framework/queues", "framework/telling", "kube/printable.py",
     "metrics", "model", "model/amounts", "model/waiting", "placement", "plugins",
-    "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "plugins/proportion", "search",
+    "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "plugins/proportion",
+    "plugins/reservation", "search",
 )  # fmt: skip
 """Folders and files where sessions spend their time."""
 

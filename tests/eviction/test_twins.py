@@ -63,7 +63,7 @@ def test_twins_that_get_hope_take_part_unless_their_turn_is_over() -> None:
 
 
 class ByName(Plugin):
-    """Tells twins apart, as `reservation` does by how long they run."""
+    """Tells twins apart, and does not say how."""
 
     name = "by-name"
 

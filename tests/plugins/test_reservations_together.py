@@ -13,7 +13,6 @@ from tests.plugins.test_reservation import START
 from vcsched.model.task import Task
 from vcsched.plugins.reservation import Reservation
 from vcsched.plugins.reservation.kept import Kept
-from vcsched.plugins.reservation.together import Together
 from vcsched.search.summary import EPSILON
 
 CONF = """
@@ -21,6 +20,7 @@ actions: "allocate"
 tiers: [{plugins: [{name: priority}, {name: gang}, {name: reservation, arguments: {after: 1m}}, {name: predicates}]}]
 """
 QUEUES = 6
+GPU = "nvidia.com/gpu"
 
 
 def cluster(seed: int) -> SessionWorld:
@@ -54,9 +54,8 @@ def respected(task: Task, made: list[Kept], now: float) -> list[Kept]:
 def test_together_they_refuse_what_each_does(seed: int) -> None:
     world = cluster(seed)
     ssn = world.scheduler.open_session()
-    plugin = next(plugin for _, plugin in world.scheduler.plugins if plugin.name == "reservation")
-    made = list(plugin._kept.values())  # type: ignore[attr-defined]
-    together = Together(made, plugin._known_end)  # type: ignore[attr-defined]
+    plugin = next(plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Reservation))
+    made = list(plugin._kept.values())
     assert len(made) > 1
     told = set()
 
@@ -64,21 +63,23 @@ def test_together_they_refuse_what_each_does(seed: int) -> None:
         for task in job.pending.values():
             theirs = respected(task, made, ssn.now)
             expected = {
-                int(row)
+                row
                 for kept in theirs
                 for place, row in enumerate(kept.rows)
                 if any(
-                    ssn.node_table.idle[column, row] + kept.spare[column, place] <= amount - EPSILON
+                    ssn.node_table.idle[column, row] + kept.spare[place][column] <= amount - EPSILON
                     for column, amount in task.request.items
                     if amount > 0
                 )
             }
-            refused, _ = together.refused(ssn, task)
+            ask, rows = ssn.search.ask(task), range(ssn.node_table.n)
             told.add(bool(expected))
-            assert set(refused.tolist()) == expected
+            passing = ssn.search.state(ask).passing(room=False)
+            assert {row for row in rows if not passing[row]} == expected
+            assert {row for row in rows if ssn.search.reasons_at(ask, row, room=False)} == expected
             assert job.queue is not None
             own = [kept for kept in theirs if kept.job.queue is job.queue]
-            assert together.before(together.asker(task, ssn.now), job.queue) == own
+            assert plugin._together.before(plugin._asker(plugin.standing(task), task.form), job.queue) == own
     assert told == {True, False}
 
 
@@ -103,55 +104,6 @@ def test_who_waits_behind_a_gang_starts_as_soon_as_the_share_holds_both() -> Non
     assert set(world.binds()) == {"default/large-0", "default/small-0"}
 
 
-def played(seed: int, conf: str) -> list[set[str]]:
-    """What each of many sessions starts, in queues that are full while jobs of all kinds come and go."""
-    chance = random.Random(seed)
-    world = SessionWorld(conf, now=START + 60)
-    world.nodes(6, cpu=8)
-    for name in ("low", "high"):
-        world.priority_class(name, len(name))
-    for name in ("a", "b", "c"):
-        world.queue(name, capability={"cpu": chance.randint(10, 20)})
-    started: list[set[str]] = []
-    running: set[str] = set()
-    for number in range(60):
-        for copy in range(chance.randint(0, 3)):
-            note = {"volcano.sh/running-estimate": f"{chance.randint(1, 9)}m"} if chance.random() < 0.4 else {}
-            pods, cpu = chance.choice((1, 1, 2, 4)), chance.choice((1, 2, 4, 8))
-            queue, priority = chance.choice("abc"), chance.choice(("low", "low", "high"))
-            world.gang(
-                f"j{number}-{copy}",
-                pods=pods,
-                cpu=cpu,
-                queue=queue,
-                priority_class=priority,
-                annotations=note,
-                phase="Inqueue",
-            )
-        for key in sorted(running):
-            if chance.random() < 0.2:
-                running.remove(key)
-                pod = world.get("Pod", key.partition("/")[2])
-                pod["status"]["phase"] = "Succeeded"
-                world.upsert([pod])
-        before = set(world.binds())
-        world.now += 30
-        world.tick(30)
-        world.session()
-        started.append(set(world.binds()) - before)
-        running |= started[-1]
-    return started
-
-
-@pytest.mark.parametrize("seed", range(4))
-def test_who_is_not_asked_again_would_have_been_refused(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    conf = CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}")
-    kept = played(seed, conf)
-    monkeypatch.setattr(Reservation, "lack", lambda *_: None)
-
-    assert kept == played(seed, conf)
-
-
 def test_who_shares_an_answer_does_not_wait_for_more_than_it_asks_for_itself() -> None:
     """A pod's request can be changed while it waits."""
     world = SessionWorld(CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}"), now=START + 60)
@@ -172,3 +124,19 @@ def test_who_shares_an_answer_does_not_wait_for_more_than_it_asks_for_itself() -
     world.session(2)
 
     assert world.bound("stays") == 1
+
+
+def test_a_pod_without_gpus_does_not_wait_for_a_gang_that_lacks_only_those_of_its_share() -> None:
+    world = SessionWorld(CONF.replace("{name: predicates}", "{name: predicates}, {name: proportion}"), now=START + 60)
+    world.nodes(2, cpu=8, resources={GPU: 4})
+    world.queue("limited", capability={GPU: 4})
+    world.running("runs", on="n-0", cpu=1, requests={GPU: 3}, queue="limited")
+    world.gang("large", cpu=1, requests={GPU: 4}, phase="Inqueue", queue="limited")
+    world.now += 120
+    world.session()
+    world.gang("with", cpu=1, requests={GPU: 1}, phase="Inqueue", queue="limited")
+    world.gang("without", cpu=1, phase="Inqueue", queue="limited")
+
+    world.session()
+
+    assert set(world.binds()) == {"default/without-0"}

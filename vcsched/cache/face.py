@@ -115,5 +115,9 @@ class ClusterView(Cluster, Protocol):
         """Rows of nodes whose object changed; its position is a version of all of them."""
 
     @property
+    def room_log(self) -> RowLog:
+        """The same of those whose room or pods changed."""
+
+    @property
     def epoch(self) -> int:
         """Another one when rows of nodes have new numbers."""

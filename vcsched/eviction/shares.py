@@ -41,9 +41,10 @@ def weighs_queues(manner: Manner) -> bool:
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
-    """Whether only plugins that know shares say what a queue may hold. Others may go by a name, or by how long a pod
-    runs."""
-    entries = ssn.allocatable.registered + ssn.simulate_allocatable.registered
+    """Whether only plugins say what a queue may hold that know shares, or tell which pods are alike to them. Others may
+    go by a name."""
+    entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
+    entries += ssn.simulate_allocatable.registered
     return all(knows_shares(ssn.reclaimable.manner(entry)) for entry in entries)
 
 
@@ -104,11 +105,15 @@ def under_limit(ssn: Session, ask: Ask) -> Limit | None:
     count in that."""
     if ask.queue is None or may_hold(ssn, ask.queue, ask.task):
         return None
-    found = [limit for rule in ssn.reclaimable.spares if (limit := rule.under(ask.queue, ask.task)) is not None]
+    found = ssn.reclaimable.limits(ask.queue, ask.task)
+    for under in ssn.allocatable.under.values():
+        found += under(ask.queue, ask.task)
     if not found:
         return None
     knowing = {entry.plugin for entry in ssn.reclaimable.registered if knows_shares(ssn.reclaimable.manner(entry))}
-    is_all = all(entry.plugin in knowing for entry in ssn.allocatable.registered)
+    is_all = all(
+        entry.plugin in knowing or entry.plugin in ssn.allocatable.under for entry in ssn.allocatable.registered
+    )
     columns = set[int]().union(*(limit.columns for limit in found)) if is_all else range(ssn.space.width)
     return Limit(set.intersection(*(set(limit.queues) for limit in found)), columns)
 

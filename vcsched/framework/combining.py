@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
@@ -103,6 +103,8 @@ class Explained(Point[Callable[..., bool]]):
         super().__init__(turn, *switches)
         self._whys: dict[Callable[..., bool], Callable[..., str | Why]] = {}
         self._lacks: dict[Callable[..., bool], Callable[..., Lack | None]] = {}
+        self.alike: dict[str, Callable[..., Hashable]] = {}  # by plugin
+        self.under: dict[str, Callable[..., Any]] = {}
 
     def add(
         self,
@@ -110,16 +112,26 @@ class Explained(Point[Callable[..., bool]]):
         function: Callable[..., bool],
         why: Callable[..., str | Why] | None = None,
         lack: Callable[..., Lack | None] | None = None,
+        alike: Callable[..., Hashable] | None = None,
+        under: Callable[..., Any] | None = None,
     ) -> None:
         """`why(*args)`: one sentence, with numbers, why `function` answers these arguments so; or a whole `Why`.
 
         `lack(*args) -> Lack`: what has to change before `function` answers these arguments otherwise; None: anything.
+
+        `alike(task)`: the same for tasks of one shape and queue that get the same answer.
+
+        `under(queue, task) -> list[Limit]`: whose pods count against the task, and with which resources.
         """
         super().add(plugin, function)
         if why is not None:
             self._whys[function] = why
         if lack is not None:
             self._lacks[function] = lack
+        if alike is not None:
+            self.alike[plugin.name] = alike
+        if under is not None:
+            self.under[plugin.name] = under
 
     @property
     def all_say_lacks(self) -> bool:

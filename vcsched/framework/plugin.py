@@ -12,12 +12,14 @@ takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads deci
                         `nodes.maths` and never `if` (see `columns.maths`)
     reads="pods"        pods anywhere in the cluster; kept while `version(ask)` stays the same
     reads="storage"     (filters) free volumes, for pods whose claims have none; kept like "pods"
+    reads="job"         (filters) the room of one node and who asks for it; in both number worlds, kept like "pods",
+                        and it fails nodes as Unschedulable only
     reads="candidates"  (scores) the set of nodes that are being compared; never kept
     reads="any"         anything else; never kept, always right (the default)
 
-A kept answer may depend on the shape and the node, never on the queue or job. If it reads more of the pod than the
-built-in fields, `shape_key` must return that; otherwise pods that differ in it share an answer. Answers are kept over
-sessions while the same functions are registered, so register methods of the plugin or functions of the module: a
+Other kept answers may depend on the shape and the node, never on the queue or job. If one reads more of the pod than
+the built-in fields, `shape_key` must return that; otherwise pods that differ in it share an answer. Answers are kept
+over sessions while the same functions are registered, so register methods of the plugin or functions of the module: a
 lambda or a partial is a new function each time. A function that reads the node object and only one part of the form
 can declare this with `shared_by`; it is then called once for all forms with that part.
 """

@@ -31,16 +31,20 @@ class Filters(Point[Callable[..., Any]]):
         reads: Reads = "any",
         applies: Callable[..., bool] | None = None,
         version: Callable[..., Any] | None = None,
+        lack: Callable[..., Any] | None = None,
     ) -> None:
         """`function(task, node) -> Fit | None`, or `vector(ask, nodes, verdict) -> None`, or both (equal).
 
         `applies(ask) -> bool` False means that the filter cannot fail for this shape and is not asked; it is called
-        once per shape, so it must not depend on nodes or pods. `version(ask)` belongs to reads="pods" and
-        "storage": the answer is kept while it stays the same. One that reads the node may have one, too.
+        once per shape, so it must not depend on nodes or pods. `version(ask)` belongs to reads="pods",
+        "storage" and "job": the answer is kept while it stays the same. One that reads the node may have one, too.
+
+        `lack(ask, openings) -> Lack | None` belongs to reads="job": for how many of the pods that `openings` has room
+        for it leaves that room. Without it a refused job is tried again whenever anything has changed.
         """
         opening = self._opening(plugin)
         if opening is not None:
-            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version))
+            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, lack))
 
     def __bool__(self) -> bool:
         return bool(self.filters)
@@ -208,6 +212,10 @@ class Victims(Point[VictimFunction]):
     def spares(self) -> list[Spares]:
         """What plugins in force say of queues."""
         return [spares for entry in self.registered if (spares := self.manner(entry).spares) is not None]
+
+    def limits(self, queue: Queue, task: Task) -> list[Limit]:
+        """Those that hold the task back, as they say."""
+        return [limit for rule in self.spares if (limit := rule.under(queue, task)) is not None]
 
     def __call__(self, evictor: Any, candidates: Sequence[Task]) -> list[Task]:
         chosen: list[Task] | None = None

@@ -65,10 +65,13 @@ class Lengths:
     def known_s(self, task: Task, *, learned: bool) -> float | None:
         """The seconds after which the pod will be over, or None if that is not known. `learned`: lengths of like jobs
         count as known."""
-        said = self._said_s(task)
-        if said is None and learned and len(alike := self._alike.get(task.form, ())) >= ENOUGH:
-            return max(alike)
-        return said
+        said = self.said_s(task)
+        return self.learned_s(task.form) if said is None and learned else said
+
+    def learned_s(self, form: Form) -> float | None:
+        """The longest that such pods ran lately, if there were enough of them."""
+        alike = self._alike.get(form, ())
+        return max(alike) if len(alike) >= ENOUGH else None
 
     def known_end(self, task: Task, now: float, *, learned: bool) -> float | None:
         """When a pod will be over that runs, or would start now."""
@@ -103,7 +106,7 @@ class Lengths:
             return lengths[longer + int(chance * (len(lengths) - longer))] - ran_s
         return max(ran_s, AT_LEAST_S) * chance / (1 - chance)
 
-    def _said_s(self, task: Task) -> float | None:
+    def said_s(self, task: Task) -> float | None:
         """What deadline, annotations and vcjob say."""
         deadline, group = task.pod.spec.active_deadline_seconds, task.job.obj if task.job is not None else None
         text = task.pod.metadata.annotations.get(RUNNING_ESTIMATE)

@@ -33,12 +33,12 @@ class Kept(NamedTuple):
 
 
 def tolerable(picture: Picture, state: ShapeState, *, room: bool) -> BoolArray:
-    """bool[n]: nothing but plain Unschedulable stands against these rows."""
+    """bool[n]: nothing but plain Unschedulable stands against these rows. Who asks makes no difference to that."""
     fits = picture.nodes.alive[: state.n].copy()
     if room:
         fits &= state.future_ok
     waiting = fits.copy()
-    for columns in _by_plugin(state):
+    for columns in _by_plugin([column for column in state.filters if column.filter.reads != "job"]):
         failed = np.zeros(state.n, dtype=np.bool_)
         for column in columns:
             shown = waiting & ~(failed & ~fits)
@@ -53,7 +53,7 @@ def openable(picture: Picture, state: ShapeState) -> tuple[int, IntArray]:
     """The rows that an eviction could open, and for which state of the nodes they stand: -1 if they follow from more
     than the node objects, so that they have to be found anew each time."""
     rows = np.flatnonzero(tolerable(picture, state, room=False))
-    follows = not state.live.filters and not any((column.codes > UNSCHEDULABLE).any() for column in state.room.filters)
+    follows = not state.live.looks_far and not any((kept.codes > UNSCHEDULABLE).any() for kept in state.room.filters)
     return state.node.changed if follows else -1, rows
 
 
@@ -75,7 +75,7 @@ def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | 
             if count:
                 counts[f"{INSUFFICIENT}{picture.space.names[resource]}"] = count
                 short &= ~lacking
-    for columns in _by_plugin(state):
+    for columns in _by_plugin(state.filters):
         failed = np.zeros(n, dtype=np.bool_)
         stopped = np.zeros(n, dtype=np.bool_)
         for column in columns:
@@ -104,9 +104,11 @@ def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) ->
         return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.picture, state, row)}")]
     filters = state.filters
     state.room.judge(ask, row)
+    if state.live.of_job:
+        state.live.judge(ask, state.picture, row)
     if not any(column.code_cells[row] for column in filters):
         return []
-    for columns in _by_plugin(state):
+    for columns in _by_plugin(filters):
         found = []
         for column in columns:
             code = int(column.codes[row])
@@ -135,7 +137,7 @@ def _short(picture: Picture, state: ShapeState, row: int) -> str:
     return ""
 
 
-def _by_plugin(state: ShapeState) -> list[list[FilterColumn]]:
+def _by_plugin(filters: list[FilterColumn]) -> list[list[FilterColumn]]:
     """The filters of each plugin that have ever given a reason, in the order in which they are asked."""
-    refusing = [column for column in state.filters if column.texts]
+    refusing = [column for column in filters if column.texts]
     return [list(columns) for _, columns in groupby(refusing, lambda column: column.filter.plugin)]

@@ -87,6 +87,10 @@ class FilterColumn:
         self.vector(ask, Nodes(picture, rows, len(rows)), verdict)
         self.codes[rows], self.reasons[rows] = verdict.codes, verdict.reasons
 
+    def judge(self, ask: Ask, one: OneNode) -> None:
+        """Ask for one row."""
+        self.code_cells[one.row], self.reason_cells[one.row] = self.at(ask, one)
+
     def at(self, ask: Ask, one: OneNode) -> tuple[int, int]:
         """(code, reason number) of one row, asked on floats."""
         verdict = OneVerdict()

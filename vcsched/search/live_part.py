@@ -1,7 +1,8 @@
 """The part of a shape's answers that follows pods of the whole cluster, or anything else.
 
 Filters are asked again for all rows unless their version tells that nothing moved; scores are asked about the
-candidates each time.
+candidates each time. A filter that reads the job says of each node what follows from that node, so one row can be
+asked alone.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.table import BoolArray
 from vcsched.search.kept_columns import FilterColumn, ScoreColumn
-from vcsched.search.nodes import Nodes
+from vcsched.search.nodes import Nodes, OneNode
 from vcsched.search.rules import Ask
 
 if TYPE_CHECKING:
@@ -23,6 +24,8 @@ class LivePart:
     def __init__(self, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
         self.filters = filters
         self.scores = scores
+        self.of_job = [column for column in filters if column.filter.reads == "job"]
+        self.looks_far = len(self.of_job) < len(filters)  # an answer about one node may follow from others
         self.refused: BoolArray | None = None  # by one of the filters; None: there are none, or none was asked yet
 
     def refresh(self, ask: Ask, picture: Picture) -> bool:
@@ -37,3 +40,13 @@ class LivePart:
             refused = refused | (column.codes != 0)
         self.refused = refused
         return True
+
+    def judge(self, ask: Ask, picture: Picture, row: int) -> bool:
+        """Bring the filters that read the job up to date for one row. Whether some filter refuses it."""
+        if self.refused is None:
+            return False
+        for column in self.of_job:
+            column.judge(ask, OneNode(picture, row))
+            column.version = None  # the other rows may be those of another job
+        refused = self.refused[row] = any(column.code_cells[row] for column in self.filters)
+        return refused

@@ -3,11 +3,13 @@ for their claims.
 
 While there is too little, a job whose pods are all of one shape need not be tried. For others the place matters, too:
 they are tried whenever such room was freed. Only the rows are looked at that have changed since somebody last asked.
+
+A plugin may keep some of the room from some jobs. That room is counted, too, and the plugin says what is left for whom.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from math import inf
 from typing import TYPE_CHECKING, Any
 
@@ -19,6 +21,8 @@ if TYPE_CHECKING:
     from vcsched.cache.picture import Picture
     from vcsched.columns.table import IntArray
     from vcsched.model.form import Shape
+    from vcsched.model.waiting.blocked import Lack
+    from vcsched.search.live_part import LivePart
     from vcsched.search.shape_state import ShapeState
 
 MANY = 512
@@ -28,22 +32,29 @@ ONE_BY_ONE = 64
 """So many changed rows are looked at on floats, more as arrays."""
 
 
+def can_be_counted(live: LivePart) -> bool:
+    """Whether beside room and node nothing decides but storage, and one plugin that tells what it keeps from a job."""
+    rules = [column.filter for column in live.filters if column.filter.reads != "storage"]
+    return not rules or (len(rules) == 1 and rules[0].reads == "job" and rules[0].lack is not None)
+
+
 class Openings:
-    """Those of one shape; shared by all who wait for room with it. Made, and `none_left` called, when no node takes a
-    further pod."""
+    """Those of one shape; shared by all who wait for room with it. Made, and `none_left` or `only_kept_left` called,
+    when no node takes a further pod. `rows` has for how many pods each row had room when `room` was last asked."""
 
     __slots__ = (
         "__weakref__", "_freed", "_freed_at", "_freed_storage_at", "_picture", "_room",
-        "_room_at", "_rows", "_shape", "_states", "_storage_at",
+        "_room_at", "_shape", "_states", "_storage_at", "lack_of_job", "rows",
     )  # fmt: skip
 
-    def __init__(self, picture: Picture, shape: Shape, states: Mapping[Shape, ShapeState]) -> None:
+    def __init__(self, picture: Picture, shape: Shape, states: Mapping[Shape, ShapeState], live: LivePart) -> None:
         self._picture = picture
         self._shape = shape
         self._states = states  # know the nodes that refuse a shape whatever room they have
         self._freed_at = picture.freed_log.position
         self._freed_storage_at = self._storage
         self._freed = 0
+        self.lack_of_job: Callable[..., Lack | None] | None = live.of_job[0].filter.lack if live.of_job else None
         self.none_left()
 
     @property
@@ -56,7 +67,16 @@ class Openings:
         """No node takes one more pod now."""
         self._room_at, self._storage_at = self._picture.room_log.position, self._storage
         self._room = 0.0
-        self._rows: dict[int, int] = {}  # for how many pods each has room
+        self.rows: dict[int, int] = {}
+
+    def only_kept_left(self, state: ShapeState) -> None:
+        """No node takes one more pod of some job now, though one may of another. The state must be up to date."""
+        self.none_left()
+        takes = state.future_ok & ~state.summary.refused
+        for column in state.live.filters:
+            if column.filter.reads != "job":
+                takes &= column.codes == 0
+        self._look_at_many(takes.nonzero()[0])
 
     def room(self) -> float:
         """For how many pods there is room now, at most."""
@@ -92,18 +112,18 @@ class Openings:
     def _look_at(self, rows: list[int]) -> None:
         for row in rows:
             takes = self._takes(row)
-            if row in self._rows:
-                self._room -= self._rows.pop(row)
+            if row in self.rows:
+                self._room -= self.rows.pop(row)
             if takes:
                 self._room += takes
-                self._rows[row] = takes
+                self.rows[row] = takes
 
     def _look_at_many(self, changed: IntArray) -> None:
         """The same as arrays."""
-        if self._rows:
-            changed = np.concatenate((changed, np.fromiter(self._rows, np.int64, len(self._rows))))
-        self._rows = self._take_each(changed)
-        self._room = float(sum(self._rows.values()))
+        if self.rows:
+            changed = np.concatenate((changed, np.fromiter(self.rows, np.int64, len(self.rows))))
+        self.rows = self._take_each(changed)
+        self._room = float(sum(self.rows.values()))
 
     def _take_each(self, rows: IntArray) -> dict[int, int]:
         """Those of many rows that take a pod, and how many."""

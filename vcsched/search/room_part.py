@@ -105,7 +105,7 @@ class RoomPart:
         if self._odd_filters:
             one = OneNode(self._picture, row)
             for column in self._odd_filters:
-                column.code_cells[row], column.reason_cells[row] = column.at(ask, one)
+                column.judge(ask, one)
 
     def score(self, ask: Ask, row: int) -> None:
         """The same for the scores."""

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
 
-Reads = Literal["node", "room", "pods", "storage", "candidates", "any"]
+Reads = Literal["node", "room", "pods", "storage", "job", "candidates", "any"]
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -116,6 +116,7 @@ class Filter(NamedTuple):
     reads: Reads
     applies: Callable[..., object] | None
     version: Callable[..., Any] | None
+    lack: Callable[..., Any] | None
 
 
 class Score(NamedTuple):

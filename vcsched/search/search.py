@@ -21,7 +21,7 @@ from vcsched.columns.table import FloatArray, IntArray
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
-from vcsched.search.openings import Openings
+from vcsched.search.openings import Openings, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
@@ -159,8 +159,8 @@ class NodeSearch:
         few = rows.tolist() if rows is not None and len(rows) <= FEW_ROWS else None
         state = self.state(ask) if few is None else self.state_at(ask, few)
         self.filtered_s.append(perf_counter() - began)
-        if rows is None and self._plain and not state.live.filters and not state.needs_candidates:
-            if (best := state.best(ask, self._among_equals(ask))) >= 0:
+        if rows is None and self._plain and not state.live.looks_far and not state.needs_candidates:
+            if (best := state.best(ask, self._among_equals(ask))) >= 0 and failures.passes(state, best):
                 return Choice(best, True)
             if not np.count_nonzero(state.future_ok):
                 return None
@@ -282,9 +282,9 @@ class NodeSearch:
         """How often room was freed for the task; None where more than room and its node decides whether it fits."""
         openings = self._openings.get(ask.shape)
         if openings is None:
-            if any(column.filter.reads != "storage" for column in self.state(ask).live.filters):
+            if not can_be_counted(live := self.state(ask).live):
                 return None
-            openings = self._openings[ask.shape] = Openings(self.picture, ask.shape, self._states)
+            openings = self._openings[ask.shape] = Openings(self.picture, ask.shape, self._states, live)
         return openings
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:

@@ -92,7 +92,7 @@ class ShapeState:
 
     def is_near(self) -> bool:
         """Whether only the room of nodes may have changed since all was up to date, so that rows can be read alone."""
-        if self.room.weighs_all or self.live.filters or self.n != self.picture.nodes.n:
+        if self.room.weighs_all or self.live.looks_far or self.n != self.picture.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
 
@@ -102,6 +102,7 @@ class ShapeState:
             takes = self._judge_room(ask, row)
             if scored:
                 self._score_room(ask, row, takes)
+        self.live.judge(ask, self.picture, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """The row with room now that is best, ties broken by `chance(number of equals)`; only `tops` is brought up to
@@ -120,7 +121,8 @@ class ShapeState:
                 return -1
             tops.move(picture, changed, self, ask, node.refused_cells if node.refuses else None)
             self._top_at = end
-        return self.tops.pick(chance)
+        best = self.tops.pick(chance)
+        return -1 if best >= 0 and self.live.filters and self.live.judge(ask, picture, best) else best
 
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """The same from the columns, which must be up to date and need no candidates."""
@@ -155,7 +157,7 @@ class ShapeState:
         of_room = [c for c in self._kept if c.score.reads == "room"]
         self.room = RoomPart(picture, [c for c in self._filters if c.filter.reads == "room"], of_room)
         self.live = LivePart(
-            [c for c in self._filters if c.filter.reads in ("pods", "storage", "any")],
+            [c for c in self._filters if c.filter.reads not in ("node", "room")],
             [c for c in columns if c.score.reads not in ("node", "room")],
         )
         self.tops, self._totals = TopRows(), Totals(picture, self.room, self._kept)
@@ -244,7 +246,7 @@ class ShapeState:
         total = added_up(len(summary.idle_ok), [(s, s.contributions(by_sample=by_sample)) for s in self._kept])
         self._totals.set(total)
         self._rank(total)
-        self._picks = not (self.room.weighs_all or self.live.filters or self.needs_candidates or self.room.has_odd)
+        self._picks = not (self.room.weighs_all or self.live.looks_far or self.needs_candidates or self.room.has_odd)
 
     def _rank(self, total: FloatArray) -> None:
         """Note the totals of those that take the task now."""

@@ -75,6 +75,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
             _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
             return
         task.match_version = -1  # its owner determines against which pods it is spread
+        if status == PENDING and task.job is not None:
+            cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept
     task.show(pod)
     _mark_flaw(cache, task)
     if terminating:

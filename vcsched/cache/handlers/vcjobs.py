@@ -10,10 +10,15 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
+    """A job that waits is tried again if its vcjob says something new: nodes that are kept may be open to it."""
+    meta, estimates = obj.metadata, cache.picture.running_estimates
+    before = estimates.pop(meta.uid, "")
     if obj.spec.running_estimate:
-        cache.picture.running_estimates[obj.metadata.uid] = obj.spec.running_estimate
-    else:
-        cache.picture.running_estimates.pop(obj.metadata.uid, None)
+        estimates[meta.uid] = obj.spec.running_estimate
+    if obj.spec.running_estimate != before:
+        for name in (f"{meta.name}-{meta.uid}", meta.name):  # as its controller names the PodGroup, and once did
+            if (job := cache.picture.placeable.get(f"{meta.namespace}/{name}")) is not None:
+                cache.accounting.touch(job)
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:

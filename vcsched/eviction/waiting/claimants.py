@@ -13,7 +13,7 @@ from operator import is_
 from typing import TYPE_CHECKING
 
 from vcsched.eviction.waiting.attempts import Likeness
-from vcsched.eviction.waiting.twins import Kin, Twins, twins_among
+from vcsched.eviction.waiting.twins import Kin, Twins, kinds_version, twins_among
 from vcsched.model import readiness
 from vcsched.model.status import BOUND, RUNNING, STATUSES
 
@@ -163,12 +163,12 @@ class _Waiting:
         self.jobs: dict[Job, Kin | None] = {}  # None: not looked at since it changed
         self.departures = queue.departures  # as of when those who have left were last taken out
         self.twins: dict[Job, Twins] = {}  # by the first of them; empty when one of the jobs has changed
-        self._shapes = -1  # their version when twins were told apart
+        self._kinds: object = None  # their version when twins were told apart
 
     def firsts(self, ssn: Session) -> Iterator[Job]:
         """One of each twins."""
-        if self._shapes != ssn.picture.counters.version:
-            self._shapes, self.jobs, self.twins = ssn.picture.counters.version, dict.fromkeys(self.jobs), {}
+        if self._kinds != (kinds := kinds_version(ssn)):
+            self._kinds, self.jobs, self.twins = kinds, dict.fromkeys(self.jobs), {}
         if not self.twins:
             self.twins = {twins.jobs[0]: twins for twins in twins_among(ssn, self.jobs)}
         yield from self.twins
@@ -189,7 +189,8 @@ class Claimants:
         self._found: dict[Queue, list[Twins]] = {}
         self.likeness = Likeness()
         self._seen: object = None  # queues that had changed when this was last asked, or later in that session
-        self._upheavals = self._shapes = -1
+        self._upheavals = -1
+        self._kinds: object = None
         self._among: object = None  # who could be placed; a trial puts fewer in their stead
         self._rested_on: list[object] = []
 
@@ -200,8 +201,8 @@ class Claimants:
             self._found.clear()
             changed = list(self._waiting)
         self._rested_on = rests_on
-        if self._shapes != ssn.picture.counters.version:  # twins may differ now
-            self._shapes = ssn.picture.counters.version
+        if self._kinds != (kinds := kinds_version(ssn)):  # twins may differ now
+            self._kinds = kinds
             changed = list(dict.fromkeys([*self._found, *changed]))
         for queue in changed:
             self._found.pop(queue, None)

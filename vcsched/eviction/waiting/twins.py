@@ -39,7 +39,7 @@ def twins_among(ssn: Session, jobs: dict[Job, Kin | None]) -> list[Twins]:
     for job, kin in jobs.items():
         if kin is None:
             task = _sample(ssn, job)
-            kin = jobs[job] = job if task is None else (job.priority, task.priority, ssn.search.shapes.of(task)), task
+            kin = jobs[job] = job if task is None else (job.priority, _kind(ssn, task)), task
         like, task = kin
         if (twins := found.get(like)) is None:
             found[like] = Twins([job], task)
@@ -58,9 +58,18 @@ def _sample(ssn: Session, job: Job) -> Task | None:
             return None  # its shape changes with them, though the job does not
         if first is None:
             first = task
-        elif task.priority != first.priority or ssn.search.shapes.of(task) is not ssn.search.shapes.of(first):
+        elif _kind(ssn, task) != _kind(ssn, first):
             return None
     return first
+
+
+def _kind(ssn: Session, task: Task) -> Hashable:
+    return task.priority, ssn.search.shapes.of(task), *[alike(task) for alike in ssn.allocatable.alike.values()]
+
+
+def kinds_version(ssn: Session) -> Hashable:
+    """Another one when pods that have not changed may be of other kinds."""
+    return ssn.picture.counters.version, *ssn.allocatable.alike
 
 
 class Hopefuls:

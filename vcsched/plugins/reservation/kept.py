@@ -10,13 +10,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from vcsched.model.task import Request
 from vcsched.plugins.reservation.plan import SOONEST_S
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Sequence
 
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -29,10 +27,14 @@ KnownEnd = Callable[["Task", float], "float | None"]
 
 
 class Kept:
-    """One reservation. `tasks` are those that the gang still needs to start."""
+    """One reservation. `tasks` are those that the gang still needs to start; earlier ones have a lower `number`."""
 
-    def __init__(self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd) -> None:
+    def __init__(
+        self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd, number: int
+    ) -> None:
         self.job = job
+        self.number = number
+        self.queue = job.queue
         self._known_end = known_end
         self.uid = job.uid
         self.plan = plan
@@ -41,32 +43,29 @@ class Kept:
             for column, amount in task.request.items:
                 self._wanted[column] = self._wanted.get(column, 0.0) + amount
         self.was_free = plan.at - ssn.now <= SOONEST_S  # all nodes, when they were chosen
-        self._seen: object = None
-        self.begin(ssn)  # for whoever looks for nodes in the rest of this session
-        self._seen = None  # its promises do not outlive it
+        self.refresh(ssn)
 
-    def begin(self, ssn: Session) -> bool:
+    def refresh(self, ssn: Session) -> bool:
         """Bring it up to date with the cluster; False if one of its nodes is gone."""
-        seen = (ssn.cluster.changes, ssn.cluster.epoch)
-        if seen == self._seen:
-            return True
-        self._seen = seen
         nodes = [ssn.nodes.get(name) for name in self.plan.parts]
-        self.rows = np.array([node.row for node in nodes if node is not None], dtype=np.intp)
+        self.priority = self.job.priority
+        self.rows = [node.row for node in nodes if node is not None]
         if len(self.rows) < len(nodes):
             return False
-        self.spare = np.zeros((ssn.space.width, len(nodes)))  # beside what is idle
+        self.spare: list[list[float]] = []  # of each node, by column, beside what is idle
         self.missing = dict(self._wanted)
-        for place, (node, part) in enumerate(zip(nodes, self.plan.parts.values(), strict=True)):
+        for node, part in zip(nodes, self.plan.parts.values(), strict=True):
             assert node is not None
+            spare = [0.0] * ssn.space.width
+            self.spare.append(spare)
             for column, amount in part.amounts.items():
-                self.spare[column, place] -= amount
+                spare[column] -= amount
             for task in node.tasks.values():
                 if task.uid not in part.leaving and not self.sees_end_of(task, ssn.now):
                     continue
                 own = task.job is not None and task.job.queue is self.job.queue
                 for column, amount in task.request.items:
-                    self.spare[column, place] += amount
+                    spare[column] += amount
                     if own and column in self.missing:
                         self.missing[column] -= amount
         return True
@@ -77,12 +76,11 @@ class Kept:
         return end is not None and end <= self.plan.at
 
 
-def with_all(request: Request, kept: Iterable[Kept]) -> Request:
-    """What a task asks for, and what these gangs still lack of their queue's share."""
-    asked = {column: 0.0 for column, _ in request.items}
-    for each in kept:
-        for column, amount in each.missing.items():
-            asked[column] = asked.get(column, 0.0) + amount
-    for column, amount in request.items:
-        asked[column] = max(0.0, asked[column]) + amount
-    return Request(tuple(asked.items()), {}, False, 0.0, 0.0)
+def with_all(request: Request, kept: Sequence[Kept]) -> Request:
+    """What a task asks for, and what these gangs still lack of the same in their queue's share. A pod without GPUs is
+    not in the way of a gang that lacks only those."""
+    asked = [
+        (column, amount + max(0.0, sum([each.missing.get(column, 0.0) for each in kept])) if amount > 0 else amount)
+        for column, amount in request.items
+    ]
+    return Request(tuple(asked), {}, False, 0.0, 0.0)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import heapq
 import math
 from collections.abc import Callable, Collection, Container, Iterable, Iterator
-from functools import cached_property
 from itertools import islice
 from operator import itemgetter
 from typing import TYPE_CHECKING, NamedTuple
@@ -59,12 +58,15 @@ class _Course:
         self.node = node
         self._idle = [column[node.row] for column in idle]
         self._ends_of = ends_of
+        self._known_ends: list[tuple[float, Task]] | None = None
         self.kept: dict[int, float] = {}
 
-    @cached_property
+    @property
     def _ends(self) -> list[tuple[float, Task]]:
-        tasks = self.node.tasks.values()
-        return sorted(zip(self._ends_of(tasks), tasks, strict=True), key=itemgetter(0))
+        if self._known_ends is None:
+            tasks = self.node.tasks.values()
+            self._known_ends = sorted(zip(self._ends_of(tasks), tasks, strict=True), key=itemgetter(0))
+        return self._known_ends
 
     def when(self, request: Request, now: float) -> float:
         """When the node will hold one more such task beside what is kept there; infinity if never."""
@@ -115,7 +117,7 @@ def make_plan(ssn: Session, tasks: Iterable[Task], taken: Container[str], ends_o
         request = alike[0].request
         tolerable = ssn.search.tolerable(ssn.search.ask(alike[0]))
         near = _nearest(ssn, tolerable, request, max(LOOKED_AT, 2 * len(alike)))
-        free = (place for place in places(_free(ssn, near, request), request) if place[0] == ssn.now)
+        free = filter(lambda place: place[0] == ssn.now, places(_free(ssn, near, request), request))
         soonest = list(islice(free, len(alike)))
         if len(soonest) < len(alike):  # else nobody has to know when pods end elsewhere
             soonest = list(places(near, request))

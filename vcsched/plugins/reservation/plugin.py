@@ -14,13 +14,11 @@ share holds it back: then others may have the nodes, and the share alone is kept
 from __future__ import annotations
 
 from copy import copy
-from itertools import chain
+from itertools import chain, count
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-import numpy as np
-
-from vcsched.framework.plugin import ABSTAIN, PERMIT, UNSCHEDULABLE, Plugin
+from vcsched.framework.plugin import ABSTAIN, PERMIT, Plugin
 from vcsched.kube.objects import VolcanoJob
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
@@ -30,15 +28,18 @@ from vcsched.plugins.reservation.plan import Plan, make_plan
 from vcsched.plugins.reservation.together import Asker, Together
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+    from collections.abc import Collection, Hashable, Sequence
 
     from vcsched.conf.arguments import Arguments
-    from vcsched.framework.plugin import Ask, Nodes, Verdict
+    from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
+    from vcsched.model.form import Form
     from vcsched.model.job import Job
     from vcsched.model.lengths import Lengths
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
+    from vcsched.search.openings import Openings
 
 LOOK_S = 10.0
 """Who has waited too long is looked for this often."""
@@ -47,6 +48,15 @@ AGAIN_S = 600.0
 MOST, FEW = 0.5, 0.02
 """The parts of all nodes that may be kept when a further queue's first gang, or a further gang of a queue, asks for
 some. A single gang may have more."""
+
+
+class Standing(NamedTuple):
+    """The least priority of reservations that a pod must respect, how long it is said to run, and the key of its job if
+    something is kept for that."""
+
+    priority: float
+    length_s: float | None
+    key: str
 
 
 class Reservation(Plugin):
@@ -60,8 +70,9 @@ class Reservation(Plugin):
         super().__init__(args)
         self._after_s = args.duration_s("after", "10m")
         self._learns = args.bool("learn", False)
-        self._kept: dict[str, Kept] = {}  # by job key, in the order in which they may start
-        self._together: Together | None = None  # while none of them changes
+        self._together = Together()
+        self._kept = self._together.all
+        self._numbers = count()
         self._room_for: dict[str, str] = {}  # by queue, the job for which others were last measured
         self._let_in: set[str] = set()  # keys of jobs that are admitted whatever the cluster holds
         self._look_at = 0.0
@@ -71,21 +82,23 @@ class Reservation(Plugin):
         self._ssn = ssn
         self._lengths = ssn.cluster.lengths
         self._is_asking = False
-        self._together = None
-        for key, kept in list(self._kept.items()):
-            if not _still_waits(ssn, kept) or not kept.begin(ssn):
-                self._end(key)
+        for key in [key for key, kept in self._kept.items() if not _still_waits(ssn, kept)]:
+            self._end(key)
+        for key in self._together.begin(ssn):
+            self._end(key)
         if self._let_in:
             ssn.job_enqueueable.add(self, self.vote)
         if self._kept:
-            ssn.predicate.add(self, vector=self.keep, reads="any")
-            ssn.allocatable.add(self, self.leaves_share, why=self.why_not, lack=self.lack)
+            ssn.predicate.add(self, vector=self.keep, reads="job", version=self.version, lack=self.lack_of_nodes)
+            ssn.allocatable.add(
+                self, self.leaves_share, why=self.why_not, lack=self.lack, alike=self.standing, under=self.under
+            )
 
     def close(self, ssn: Session) -> None:
         """Plan what is overdue anew, and see who has waited too long."""
-        for key, kept in list(self._kept.items()):
-            if kept.plan.at <= ssn.now and _still_waits(ssn, kept):
-                self._end(key)
+        for kept in [kept for kept in self._kept.values() if kept.plan.at <= ssn.now]:
+            if _still_waits(ssn, kept):
+                self._end(kept.job.key)
                 self._reserve(kept.job, share_only=kept.was_free)
         if ssn.steady >= self._look_at:
             self._look_at = ssn.steady + LOOK_S
@@ -112,7 +125,7 @@ class Reservation(Plugin):
             queue = job.queue
             if queue is None or not (job.torn or job.created <= before):
                 continue
-            if job.key in self._kept or job.uid in self._in_vain:
+            if not self._may_keep(job, 1) or job.key in self._kept or job.uid in self._in_vain:
                 continue
             if not (self._may_enter(job, queue) if job.pending_phase else _is_stuck(job)):
                 continue
@@ -131,8 +144,7 @@ class Reservation(Plugin):
 
     def _may_keep(self, job: Job, more: int) -> bool:
         """Whether a job may keep so many further nodes."""
-        kept = sum(len(kept.plan.parts) for kept in self._kept.values())
-        is_first = all(kept.job.queue is not job.queue for kept in self._kept.values())
+        kept, is_first = len(self._together.nodes), not self._together.has_some_in(job.queue)
         return not kept or kept + more <= (MOST if is_first else FEW) * len(self._ssn.nodes)
 
     def _reserve(self, job: Job, *, share_only: bool = False) -> None:
@@ -142,8 +154,7 @@ class Reservation(Plugin):
             return
         if not self._may_keep(job, 1):
             return  # whatever the plan would be
-        taken = {name for kept in self._kept.values() for name in kept.plan.parts}
-        plan = make_plan(ssn, tasks, taken, self._expected_ends) if tasks else None
+        plan = make_plan(ssn, tasks, self._together.nodes, self._expected_ends) if tasks else None
         if plan is None:
             self._in_vain[job.uid] = ssn.steady + AGAIN_S
         elif self._may_keep(job, len(plan.parts)):
@@ -157,41 +168,64 @@ class Reservation(Plugin):
         return self._lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
 
     def _begin(self, job: Job, tasks: Sequence[Task], plan: Plan) -> None:
-        self._kept[job.key] = Kept(self._ssn, job, tasks, plan, self._known_end)
+        self._together.add(Kept(self._ssn, job, tasks, plan, self._known_end, next(self._numbers)))
+        self._ssn.accounting.touch(job)  # it is no twin of others now
         self._ssn.grounds.lift(job)  # it has not to wait for others any more
-        self._together = None
 
     def _end(self, key: str) -> None:
         """Others may have the nodes."""
-        self._kept.pop(key).job.reserved = None
-        self._together = None
+        job = self._together.remove(key).job
+        job.reserved = None
+        if job.placeable:
+            self._ssn.accounting.touch(job)
         self._ssn.committed()
 
     # ------------------------------------------------------------------ what others may have
 
-    @property
-    def _held(self) -> Together:
-        """What is kept for everybody, as it is now."""
-        if self._together is None:
-            self._together = Together(self._kept.values(), self._known_end)
-        return self._together
+    def standing(self, task: Task) -> Standing:
+        """All that sets a pod apart from others of its form. A gang in pieces goes before all that are no more
+        important, and a pod that asks for nothing is in nobody's way."""
+        job = task.job
+        if job is None:
+            return Standing(-inf, self._lengths.said_s(task), "")
+        priority = inf if task.best_effort else job.priority + job.torn
+        return Standing(priority, self._lengths.said_s(task), job.key if job.key in self._kept else "")
 
-    def keep(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+    def _asker(self, standing: Standing, form: Form) -> Asker:
+        """Such a pod, if it started now."""
+        priority, length_s, key = standing
+        if length_s is None and self._learns:
+            length_s = self._lengths.learned_s(form)
+        own = self._kept.get(key)
+        return Asker(
+            priority, inf if length_s is None else self._ssn.now + length_s, inf if own is None else own.number
+        )
+
+    def keep(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse nodes that are kept for others."""
-        if self._kept:  # else they have all ended in this session
-            rows, why = self._held.refused(self._ssn, ask.task)
-            refused = np.zeros(len(self._ssn.node_table.alive), dtype=np.bool_)
-            refused[rows] = True
-            verdict.fail(refused[nodes.rows], why, UNSCHEDULABLE)
+        self._together.refuse(self._asker(self.standing(ask.task), ask.form), ask.request, nodes, verdict)
+
+    def version(self, ask: Ask) -> Hashable:
+        return self.standing(ask.task), self._together.changes, self._ssn.cluster.room_log.position
+
+    def lack_of_nodes(self, ask: Ask, openings: Openings) -> Lack:
+        """For how many such pods there is room beside the gangs."""
+        standing, form, request = self.standing(ask.task), ask.form, ask.request
+
+        def room() -> float:
+            pods = openings.room()
+            return pods and pods - self._together.withheld(self._ssn, self._asker(standing, form), openings, request)
+
+        return Lack(room, 1.0, (self.name, openings, standing))
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
         """Whether the queue's share has room for the task beside the gangs that wait in it."""
-        if self._is_asking or not self._kept:
+        if self._is_asking or not self._together.has_some_in(queue):
             return True
-        return self._has_room_beside(queue, task, self._held.asker(task, self._ssn.now))
+        return self._has_room_beside(queue, task, self._asker(self.standing(task), task.form))
 
     def _has_room_beside(self, queue: Queue, task: Task, asker: Asker) -> bool:
-        beside = self._held.beside(asker, queue, task.request)
+        beside = self._together.beside(asker, queue, task.request)
         if beside is None:
             return True
         self._room_for[queue.name] = beside.gang
@@ -202,24 +236,31 @@ class Reservation(Plugin):
         finally:
             task.request, self._is_asking = own, False
 
+    def under(self, queue: Queue, task: Task) -> list[Limit]:
+        """The limits that have no room for the task beside the gangs."""
+        beside = self._together.beside(self._asker(self.standing(task), task.form), queue, task.request)
+        if beside is None:
+            return []
+        own, task.request = task.request, beside.request
+        try:
+            return self._ssn.reclaimable.limits(queue, task)
+        finally:
+            task.request = own
+
     def lack(self, queue: Queue, task: Task) -> Lack | None:
-        """One of those who ask the same of a queue finds out for all whether a gang there still keeps them waiting. Not
-        where lengths are learned, which may let each of them go ahead at any time."""
-        job = task.job
-        if job is None or job.torn or job.key in self._kept or self._learns or not self._ssn.allocatable.all_say_lacks:
+        """One of those who ask the same of a queue finds out for all whether a gang there still keeps them waiting."""
+        if task.job is None or task.job.torn or not self._ssn.allocatable.all_say_lacks:
             return None
         task = copy(task)  # it may ask for something else later
-        priority, gang = job.priority, self._room_for[queue.name]
-        length_s = self._lengths.known_s(task, learned=self._learns)
+        standing, gang = self.standing(task), self._room_for[queue.name]
 
         def room() -> float:
             """For any number of such tasks, or for none."""
             if gang not in self._kept:
                 return inf
-            asker = Asker(priority, False, inf if length_s is None else self._ssn.now + length_s, len(self._kept))
-            return inf if self._has_room_beside(queue, task, asker) else 0.0
+            return inf if self._has_room_beside(queue, task, self._asker(standing, task.form)) else 0.0
 
-        return Lack(room, inf, (self.name, gang, queue.row, priority, length_s, task.request))
+        return Lack(room, inf, (self.name, gang, queue.row, standing, task.form if self._learns else task.request))
 
     def why_not(self, queue: Queue, _: Task) -> str:
         """Asked when the session has closed, and other nodes may be kept."""
@@ -238,7 +279,8 @@ def _is_stuck(job: Job) -> bool:
 
 def _still_waits(ssn: Session, kept: Kept) -> bool:
     job = kept.job
-    return ssn.jobs.get(job.key) is job and job.uid == kept.uid and not job.is_ready() and not job.pending_phase
+    is_same = job.uid == kept.uid and job.queue is kept.queue
+    return is_same and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase
 
 
 def _needed(job: Job) -> list[Task]:

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from vcsched.eviction.victims import Hunt
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.statement import Statement
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
 
 AT_ONCE = 64
 """How many pods plugins are asked about before somebody goes; a limit seldom needs more."""
@@ -43,15 +43,20 @@ class Counted:
 class _Line:
     def __init__(self, groups: Iterable[Iterable[Task]], limit: Limit | None) -> None:
         equals: dict[tuple[int, float], list[Task]] = {}
+        counts: dict[Request, bool] = {}
         last: Task | None = None
         alike: list[Task] = []
         for tasks in groups:
             for task in tasks:
+                is_counted = counts.get(task.request)
+                if is_counted is None:
+                    is_counted = counts[task.request] = limit is None or limit.counts(task.request)
+                if not is_counted:
+                    continue
                 if last is None or task.job is not last.job or task.created != last.created:
                     assert task.job is not None
                     last, alike = task, equals.setdefault((-task.job.priority, task.created), [])
                 alike.append(task)
-        self._limit = limit
         self._later = [equals[key] for key in sorted(equals)]  # the next ones at the end
         self._first: list[Task] = []
 
@@ -66,12 +71,7 @@ class _Line:
                 yield self._first[place]
                 place += 1
             else:
-                self._first += sorted(_counting(self._later.pop(), self._limit), key=attrgetter("uid"))
-
-
-def _counting(tasks: list[Task], limit: Limit | None) -> list[Task]:
-    requests = {request for request in {task.request for task in tasks} if limit is None or limit.counts(request)}
-    return [task for task in tasks if task.request in requests]
+                self._first += sorted(self._later.pop(), key=attrgetter("uid"))
 
 
 def pods_under(limit: Limit) -> Iterator[Iterable[Task]]:

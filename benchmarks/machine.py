@@ -14,6 +14,8 @@ from typing import Any
 import numpy as np
 import psutil
 
+from vcsched.framework import session
+
 
 def describe() -> dict[str, Any]:
     """Plain values for the JSON and the report's title."""
@@ -21,6 +23,7 @@ def describe() -> dict[str, Any]:
         "cpu": _cpu_model(),
         "cores": len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count(),
         "python": platform.python_version() + ("" if _has_gil() else " free-threaded"),
+        "code": "plain Python" if Path(session.__file__).suffix == ".py" else "machine code",
         "numpy": np.__version__,
         "system": f"{platform.system()} {platform.release()}",
     }

@@ -38,7 +38,8 @@ def show(console: Console, result: Result) -> None:
 def heading(console: Console, result: Result) -> None:
     """Print the machine, once a run."""
     m = result.machine
-    console.print(f"{m['cpu']}, {m['cores']} cores · Python {m['python']}, numpy {m['numpy']} · {m['system']}")
+    python = f"Python {m['python']}, numpy {m['numpy']}, vcsched as {m['code']}"
+    console.print(f"{m['cpu']}, {m['cores']} cores · {python} · {m['system']}")
     console.print(
         "× repetitions · by CPU: the best by CPU time, what counts where others use the machine · "
         "loops: CPU time of one unit in yardstick loops (1,000 steps of Python) · times: better than the reference",

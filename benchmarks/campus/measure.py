@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterable
 from dataclasses import replace
 
 from benchmarks.campus.cluster import Campus
 from benchmarks.figures import Figure, Watch, duration, rate
+from benchmarks.replay.waiting import SHIPPED
 from benchmarks.stage import Stage, binds, evictions, wire
 from vcsched.conf.reader import parse
 from vcsched.kube.link import Deleted, Outbound
@@ -23,7 +23,7 @@ EVICTING = ("reclaim", "preempt")
 EVICTIONS_MS, EVICTION_MS = 100.0, 0.3  # what a session with evictions may take, and more for each of them
 TREE = "{name: capacity, enableHierarchy: true}"
 CONF = """\
-actions: "enqueue, allocate%(evicting)s, backfill"
+actions: "enqueue, allocate, backfill"
 compatibility: {profile: %(profile)s}
 tiers:
 - plugins: [{name: priority}, {name: gang}, {name: conformance}]
@@ -36,19 +36,26 @@ tiers:
 """
 
 
-def configuration(sharing: str = TREE, profile: str = "default", *, evicting: Iterable[str] = ()) -> str:
+def configuration(sharing: str = TREE, profile: str = "default") -> str:
     """The text of scheduler.conf."""
-    return CONF % {"sharing": sharing, "profile": profile, "evicting": "".join(f", {action}" for action in evicting)}
+    return CONF % {"sharing": sharing, "profile": profile}
+
+
+def evicting(conf: str) -> str:
+    """The same with reclaim and preempt."""
+    return conf.replace("allocate", ", ".join(("allocate", *EVICTING)), 1)
 
 
 def small() -> list[Figure]:
     """250 nodes, 900 teams and 4,700 jobs, more than there is room for; a queue of each level at its limit."""
-    return _figures(0.05, at_most_ms=30.0)  # of the far gate of 5 ms it would only say that it is missed
+    return _figures(
+        0.05, configuration(), at_most_ms=30.0
+    )  # of the far gate of 5 ms it would only say that it is missed
 
 
 def capacity() -> list[Figure]:
     """5,000 nodes, 900 teams in a tree of queues, 87,000 jobs with 140,000 pods."""
-    return _figures(1.0, fill_at_least=15_000, at_most_ms=5.0)
+    return _figures(1.0, configuration(), fill_at_least=15_000, at_most_ms=5.0)
 
 
 def short_backlog() -> list[Figure]:
@@ -62,28 +69,51 @@ def short_backlog() -> list[Figure]:
 
 def proportion() -> list[Figure]:
     """The same with proportion."""
-    return _figures(1.0, "{name: proportion}", at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration("{name: proportion}"), at_most_ms=15.0, times=3)
 
 
 def hierarchical_drf() -> list[Figure]:
     """The same with hierarchical drf."""
-    return _figures(1.0, "{name: drf, enableHierarchy: true}", at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration("{name: drf, enableHierarchy: true}"), at_most_ms=15.0, times=3)
 
 
 def reference() -> list[Figure]:
     """The same with the decisions of the reference."""
-    return _figures(1.0, profile="reference", at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration(profile="reference"), at_most_ms=15.0, times=3)
 
 
 def large() -> list[Figure]:
     """20,000 nodes and 350,000 jobs."""
-    return _figures(4.0, at_most_ms=15.0, times=3)
+    return _figures(4.0, configuration(), at_most_ms=15.0, times=3)
+
+
+def shipped() -> list[Figure]:
+    """5,000 nodes with the configuration in deploy/: overcommit, drf, proportion, and nodes kept for hundreds of
+    gangs. Pods come and go all the time, at last with reclaim and preempt on."""
+    return _shipped(1.0)
+
+
+def small_shipped() -> list[Figure]:
+    """250 nodes, 900 teams and 4,700 jobs with the configuration in deploy/."""
+    return _shipped(0.05)
+
+
+def _shipped(scale: float) -> list[Figure]:
+    life, filling = Life(scale, SHIPPED.read_text()), Watch()
+    bound, _ = life.session(filling)
+    life.settle()
+    figures = [
+        rate("fill", "placements/s", bound, filling.laps, note=f"{bound:,} pods"),
+        replace(_coming_and_going(life, at_most_ms=50.0), by_median=True),
+    ]
+    life.evict_too()
+    busy = _coming_and_going(life, at_most_ms=300.0)
+    return [*figures, replace(busy, name=f"{busy.name}, who may evict", by_median=True)]
 
 
 def _figures(
     scale: float,
-    sharing: str = TREE,
-    profile: str = "default",
+    conf: str,
     *,
     at_most_ms: float,
     fill_at_least: float | None = None,
@@ -91,7 +121,7 @@ def _figures(
 ) -> list[Figure]:
     """Fill the cluster; then sessions in which nothing has come, in which a few pods come and go, and in which many
     evict. With evictions a session may take so many `times` what it may with capacity."""
-    life = Life(scale, sharing, profile)
+    life = Life(scale, conf)
     filling, quiet = Watch(), Watch()
     bound, _ = life.session(filling)
     life.settle()
@@ -139,18 +169,18 @@ def _evicting(life: Life, times: int) -> list[Figure]:
 class Life:
     """A campus with a scheduler on it, and what the cluster does in answer to what that writes."""
 
-    def __init__(self, scale: float, sharing: str = TREE, profile: str = "default") -> None:
+    def __init__(self, scale: float, conf: str = configuration()) -> None:
         self.campus = Campus(scale)
-        self._rules = sharing, profile
+        self._conf = conf
         self._pods: dict[str, Obj] = {}
         self._small: list[Obj] = []
         self._know(self.campus.world.objects())
         self._steady_s = 0.0
-        self.stage = Stage(self.campus.world, configuration(*self._rules), steady=lambda: self._steady_s)
+        self.stage = Stage(self.campus.world, conf, steady=lambda: self._steady_s)
 
     def evict_too(self) -> None:
         """From now on reclaim and preempt are on. A session of the other actions pays for the new configuration."""
-        self.stage.scheduler.configure(parse(configuration(*self._rules, evicting=EVICTING)))
+        self.stage.scheduler.configure(parse(evicting(self._conf)))
         self.stage.session_without(EVICTING)
         self._answer(self.stage.writes())
         self.stage.cache.drain()  # the API server has answered before anybody comes

@@ -11,7 +11,7 @@ import time
 import msgspec
 
 from benchmarks import machine
-from benchmarks.campus.measure import EVICTING, Life, configuration
+from benchmarks.campus.measure import Life, configuration, evicting
 from benchmarks.figures import Figure, amount
 from benchmarks.measures.start import MeasuredDaemon, served, wait
 from vcsched.kube.objects import KINDS
@@ -23,7 +23,7 @@ RUNNING_S = 60.0
 def memory() -> list[Figure]:
     """5,000 nodes, 900 teams in a tree of queues, 87,000 jobs with 140,000 pods."""
     with served(_full) as (_, config):
-        daemon = MeasuredDaemon(config, "--schedule-period=1s", configuration=configuration(evicting=EVICTING))
+        daemon = MeasuredDaemon(config, "--schedule-period=1s", configuration=evicting(configuration()))
         try:
             wait(lambda: daemon.answers("/readyz"), daemon)
             began = machine.resident_mb(daemon.pid)

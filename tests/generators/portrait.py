@@ -14,8 +14,9 @@ from vcsched.model.task import Task
 def portrait(cache: SchedulerCache) -> dict[str, Any]:
     """Everything that decisions depend on. Orders among equals and what is assumed are left out."""
     picture = cache.picture
-    picture.stale_contributions.update(picture.passed_over)  # that was found out by trying
-    picture.passed_over.clear()
+    for job in list(picture.passed_over.jobs.values()):  # that was found out by trying
+        picture.stale_contributions[job.key] = job
+        picture.passed_over.discard(job)
     cache.begin_session()
     cache.successors.leave()  # whom to expect knows only who saw the loss
     return {

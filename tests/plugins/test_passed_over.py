@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 
 from tests.harness import SessionWorld
@@ -75,6 +77,44 @@ def test_a_more_important_job_is_admitted_beside_one_that_waits_in_vain() -> Non
     world.session(3)
 
     assert world.job("urgent").phase == "Inqueue"
+
+
+def ask_for_less(world: SessionWorld) -> None:
+    group = world.get("PodGroup", "waits")
+    group["spec"]["minResources"] = {"cpu": "1"}
+    group["status"] = {"phase": "Inqueue"}
+    world.upsert([group])
+
+
+def lose_importance(world: SessionWorld) -> None:
+    world.delete(world.get("PriorityClass", "high"))
+
+
+def get_a_gated_pod(world: SessionWorld) -> None:
+    world.pod("gated", gang="waits", cpu=1, gates=["example.com/later"])
+
+
+def be_deleted(world: SessionWorld) -> None:
+    world.delete(world.get("PodGroup", "waits"))
+
+
+@pytest.mark.parametrize("change", [ask_for_less, lose_importance, get_a_gated_pod, be_deleted])
+def test_a_job_that_waits_in_vain_counts_as_it_is_now(change: Callable[[SessionWorld], None]) -> None:
+    world = world_with("priority", "gang", "overcommit", "predicates", actions="enqueue, allocate")
+    world.priority_class("high", 10)
+    world.priority_class("mid", 5)
+    world.node("n", cpu=10)
+    world.running("runs", on="n", cpu=10)
+    world.gang("waits", cpu=2, priority_class="high")
+    world.session(2)
+    world.gang("next", cpu=1, priority_class="mid")
+    world.session(2)
+    assert world.job("next").phase == "Pending"
+
+    change(world)
+    world.session()
+
+    assert world.job("next").phase == "Inqueue"
 
 
 @pytest.mark.parametrize("plugin", ["overcommit", "overcommit, proportion", "overcommit, capacity"])

@@ -215,18 +215,18 @@ class Accounting:
         _keep(picture.placeable, job, job.placeable > 0)
         _keep(picture.best_effort, job, job.counts[STATUSES] > 0)
         if job.phase != "Inqueue" or job.queue is None:
-            picture.passed_over.pop(job.key, None)
+            picture.passed_over.discard(job)
 
     def pass_over(self, job: Job) -> None:
         """An admitted job cannot start as things are: until its phase changes its minimum is kept from nobody."""
-        self.picture.passed_over[job.key] = job
+        self.picture.passed_over.add(job)
         self.touch(job)
 
     def set_phase(self, job: Job, phase: str) -> None:
         """Change the phase as this scheduler sees it."""
         if phase != job.phase:
             job.phase, waited = phase, job.pending_phase
-            self.picture.passed_over.pop(job.key, None)
+            self.picture.passed_over.discard(job)
             self.touch(job)
             if job.pending_phase != waited:
                 _keep(self.picture.waiting_admission, job, job.pending_phase)
@@ -267,7 +267,8 @@ class Accounting:
         self.picture.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
-        """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names."""
+        """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names, or asks for in vain."""
+        self.picture.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:
             return
         self._contribute(queue.row, job.contribution or (), -1.0)

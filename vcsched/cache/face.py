@@ -53,6 +53,15 @@ class PinnedCpus(Protocol):
         """The CPUs that a pod would get on nodes with this number."""
 
 
+class AskedInVain(Protocol):
+    """Admitted jobs that cannot start as things are."""
+
+    @property
+    def jobs(self) -> Mapping[str, Job]: ...
+    def asked_from(self, priority: int) -> Mapping[str, float]:
+        """The minima of those of at least this priority."""
+
+
 class ClusterView(Cluster, Protocol):
     """See the module's text."""
 
@@ -95,9 +104,7 @@ class ClusterView(Cluster, Protocol):
         """Grows with what may change any answer: queues, the clock, the numbers of rows."""
 
     @property
-    def passed_over(self) -> Mapping[str, Job]:
-        """Admitted jobs that cannot start as things are."""
-
+    def passed_over(self) -> AskedInVain: ...
     @property
     def departed(self) -> Mapping[str, Job]:
         """Jobs that left their queue since the last session, for good or for another one."""

@@ -20,6 +20,7 @@ from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space
 from vcsched.columns.table import FloatArray
 from vcsched.model.lengths import Lengths
+from vcsched.model.waiting.passed_over import PassedOver
 
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
@@ -91,7 +92,7 @@ class Picture:
         self.waiting_admission: dict[str, Job] = {}
         self.placeable: dict[str, Job] = {}
         self.best_effort: dict[str, Job] = {}
-        self.passed_over: dict[str, Job] = {}  # admitted, but they cannot start: their minimum is kept from nobody
+        self.passed_over = PassedOver(self.job_table)  # admitted, but cannot start: their minimum is kept from nobody
         self.untried: dict[Job, None] = {}  # that came, changed or are gone, so that nothing is known against them
         self.touched: dict[str, Job] = {}
         self._waiting: dict[str, Job] = {}  # as of when somebody last asked, or a session ended

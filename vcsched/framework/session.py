@@ -27,7 +27,7 @@ from vcsched.framework.telling.conditions import Conditions
 from vcsched.framework.telling.refusals import Refusals
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
-from vcsched.model.amounts.reserve import ungate
+from vcsched.model.amounts.reserve import admission_minimum
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -276,8 +276,7 @@ class Session(Points):
 
     def admission_minimum(self, job: Job) -> Mapping[str, float]:
         """What is reserved for an admitted job: its minimum without the requests of its gated pods (spec 05 §1.2)."""
-        minimum = job.min_resources or {}
-        return ungate(minimum, self.job_table.amounts_of("gated", job.row)) if job.gated_count else minimum
+        return admission_minimum(job, self.job_table)
 
     def set_condition(self, job: Job, kind: object, status: object, reason: object, message: object) -> None:
         """A PodGroup condition of this session; written only if it says something new."""

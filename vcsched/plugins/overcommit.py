@@ -10,6 +10,7 @@ would admit its whole backlog, part by part.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -59,7 +60,7 @@ class Overcommit(Plugin):
         self._enlarged: list[float] = (ssn.total * self.factor).tolist()
         self._enlargement: list[float] = (ssn.total * (self.factor - 1.0)).tolist()
         self._promised: list[float] = (queues.admitted + queues.running_reserve).sum(axis=1).tolist()
-        self._passed_over: dict[int, dict[str, float]] = {}
+        self._passed_over: dict[int, Mapping[str, float]] = {}
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_enqueued.add(self, self.admitted)
 
@@ -107,19 +108,15 @@ class Overcommit(Plugin):
         column = self._column.get(name)
         if column is None:
             return 0.0
-        if not self._ssn.cluster.passed_over:
+        if not self._ssn.cluster.passed_over.jobs:
             return self._promised[column]
         return self._promised[column] + min(self._asked_in_vain(priority).get(name, 0.0), self._enlargement[column])
 
-    def _asked_in_vain(self, priority: int) -> dict[str, float]:
+    def _asked_in_vain(self, priority: int) -> Mapping[str, float]:
         """The minima of jobs of at least this priority that were passed over."""
         asked = self._passed_over.get(priority)
         if asked is None:
-            asked = self._passed_over[priority] = {}
-            for job in self._ssn.cluster.passed_over.values():
-                if job.priority >= priority:
-                    for name, amount in self._ssn.admission_minimum(job).items():
-                        asked[name] = asked.get(name, 0.0) + amount
+            asked = self._passed_over[priority] = self._ssn.cluster.passed_over.asked_from(priority)
         return asked
 
     def _idle_of(self, name: str) -> float:

@@ -9,6 +9,7 @@ from vcsched.cache.contributions import contribution
 from vcsched.cache.status_sums import CHARGED, HOLDS, REQUESTED
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
+from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.status import PENDING, RELEASING, STATUSES
 from vcsched.model.subgroups import assignment
 
@@ -46,6 +47,7 @@ def verify_jobs(picture: Picture, *, inside_session: bool) -> None:
     if not inside_session:
         same("job table", "charged = alloc outside a session", bool((table.charged == table.alloc).all()), True)
     _verify_indexes(picture)
+    _verify_passed_over(picture)
     for key, job in picture.jobs.items():
         if job.queue is not None and key not in picture.stale_contributions:
             same(f"job {key}", "contribution", job.contribution, contribution(job, picture))
@@ -150,10 +152,25 @@ def _verify_indexes(picture: Picture) -> None:
     same("jobs without queue", "queue names", set(picture.jobs_without_queue), set(waiting))
     for name, jobs in waiting.items():
         same_objects(f"queue {name}, which has not come", "jobs", picture.jobs_without_queue[name], jobs)
-    for key, job in picture.passed_over.items():
-        same("index sets", f"passed over: {key}", (picture.jobs.get(key), job.phase), (job, "Inqueue"))
     waits = {key: job for key, job in picture.jobs.items() if job.is_waiting()}
     same_objects("index sets", "who waits", picture.who_waits(), waits)
     for name in ("touched", "stale_contributions"):
         for key, job in getattr(picture, name).items():
             same("index sets", f"{name}: {key}", picture.jobs.get(key), job)
+
+
+def _verify_passed_over(picture: Picture) -> None:
+    """A job that has changed counts as it was until the next session begins."""
+    passed_over = picture.passed_over
+    same("passed over", "who is counted", set(passed_over.counted), set(passed_over.jobs))
+    asked: Counter[tuple[int, str]] = Counter()
+    for key, job in passed_over.jobs.items():
+        same("index sets", f"passed over: {key}", (picture.jobs.get(key), job.phase), (job, "Inqueue"))
+        priority, minimum = passed_over.counted[key]
+        if key not in picture.stale_contributions:
+            now = job.priority, admission_minimum(job, picture.job_table)
+            same(f"job {key}", "asked in vain", (priority, minimum), now)
+        for name, amount in minimum.items():
+            asked[priority, name] += int(amount)
+    kept = {(priority, name): total for priority, sums in passed_over.asked.items() for name, total in sums.items()}
+    same("passed over", "asked", kept, {like: total for like, total in asked.items() if total})

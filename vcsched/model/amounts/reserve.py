@@ -6,8 +6,20 @@ exist. Nothing is reserved for pods with scheduling gates. Spec 01 §3.7, spec 0
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from vcsched.model.amounts.algebra import is_empty
 from vcsched.model.amounts.resources import Amounts
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import Sums
+    from vcsched.model.job import Job
+
+
+def admission_minimum(job: Job, job_table: Sums) -> Amounts:
+    """The job's minimum without the requests of its gated pods."""
+    minimum = job.min_resources or {}
+    return ungate(minimum, job_table.amounts_of("gated", job.row)) if job.gated_count else minimum
 
 
 def ungate(wanted: Amounts, gated: Amounts) -> Amounts:

@@ -20,6 +20,7 @@ from vcsched.eviction.topology_aware import TopologyAware
 from vcsched.eviction.victims import Hunt, closed_for_good, rows_to_try
 from vcsched.eviction.waiting.attempts import Memory, claim, stage, task_likeness
 from vcsched.eviction.waiting.claimants import Claimants, Preemptors, is_starving, pre_filters_pass
+from vcsched.eviction.waiting.lower import LowerJobs
 from vcsched.eviction.waiting.rights import Right, has_lower_sibling, is_lower, is_rival, is_sibling, may_preempt
 from vcsched.eviction.waiting.twins import hopefuls_by_queue
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
@@ -49,13 +50,14 @@ class Preempt:
         self._memory = Memory()
         self._preemptors = Preemptors()
         self._claimants = Claimants(self._preemptors, self._preemptors.hear)
+        self._lower = LowerJobs(self._preemptors)
 
     def execute(self, ssn: Session) -> None:
         arguments = ssn.configuration.arguments_of(self.name)
         aware = arguments.bool("enableTopologyAwarePreemption", False)
         self._dry_run = TopologyAware(ssn, arguments) if aware else None
         self._errors = RoleErrors() if RoleErrors.are_kept(ssn, self.name) else None
-        self._freeable: dict[tuple[str, int], Freeable] = {}  # (queue, priority) -> what lower jobs hold
+        self._lower.begin(ssn)
         self._nobody, self._counted = Nobody(ssn), Counted()
         self._losing = None if ssn.care.protects else ssn.preemptable.losing_queues()
         self._outcome = Outcome(ssn, self.name)
@@ -208,11 +210,7 @@ class Preempt:
         assert queue is not None
         if self._losing is not None and queue not in self._losing:
             return self._nobody
-        key = (queue.name, job.priority if ssn.care.protects else 0)
-        if (victims := self._freeable.get(key)) is None:
-            jobs = self._preemptors.losers(queue, job.priority) if ssn.care.protects else list(queue.jobs.values())
-            victims = self._freeable[key] = Freeable(ssn, jobs)
-        return victims
+        return self._lower.of(ssn, queue, job.priority)
 
     def _rows(self, ssn: Session, ask: Ask) -> IntArray:
         """Rows to try."""

@@ -81,6 +81,10 @@ class Freeable:
         self._helps: dict[Shape, bool] = {}
         self._fits: dict[Request, bool] = {}
 
+    def ask_anew(self) -> None:
+        """Another session has begun: room that was promised in the last one is free again."""
+        self._asked_at = -1
+
     def could_help(self, ssn: Session, ask: Ask) -> bool:
         """Whether the task could fit some node that takes such ones if these tasks went, or its queue's limit where
         room is free."""

@@ -12,14 +12,16 @@ import sys
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence, Set
 from dataclasses import dataclass
 from itertools import chain, groupby
+from operator import is_
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
-from vcsched.eviction.bounds import Bounds
+from vcsched.eviction.bounds import Bounds, levels
 from vcsched.eviction.in_vain import InVain
+from vcsched.eviction.outdated import Outdated
 from vcsched.eviction.prices import Place, Prices, best_first, where_several_go
 from vcsched.eviction.shares import KEPT, SURPLUS, Kinds
 from vcsched.model.status import RUNNING
@@ -57,13 +59,14 @@ class Offers:
 
     def __init__(self) -> None:
         self._made_of: Any = None
+        self._shares: list[object] = []  # the same objects as long as queues deserve the same
+        self._freed_at = 0  # where the log of rows that pods have left ended when they last became others
         self.kinds = Kinds()
-        self._unknown: set[int] = set()  # rows where something may have been added to what could go
+        self._outdated = Outdated(self.kinds)
         self._alone: dict[int, list[_Like]] = {}  # row -> who could go alone as last seen, the first first
         self._thinned: set[int] = set()  # rows where some of them have gone
         self._prices: dict[Shape, Prices] = {}
         self._promised: dict[Queue, None] = {}  # queues that were promised room
-        self._changed: dict[Queue, None] = {}  # queues that hold something else than when they were judged
         self.in_vain = InVain()
 
     # ------------------------------------------------------------------ upkeep
@@ -74,18 +77,25 @@ class Offers:
         picture = ssn.picture
         rules = ssn.reclaimable.spares if ssn.care.protects else []
         self.kinds.begin(ssn)
-        made_of = (picture.epoch, ssn.node_table.n, ssn.space.width, ssn.search, [rule.since for rule in rules])
-        if not _same(self._made_of, made_of):
+        made_of = (picture.epoch, ssn.node_table.n, ssn.space.width, ssn.search, len(rules))
+        before, self._shares = self._shares, [rule.since for rule in rules]
+        if self._made_of != made_of:
             self._build(made_of)
             return
         self._bounds.log.trim(self._nodes.n)
         if len(self._prices) > SHAPES:
             self._prices.clear()
-        for queue in {**self._promised, **dict.fromkeys(picture.touched_queues.values())}:
-            self._note(queue)
+        if all(map(is_, self._shares, before)):
+            for queue in {**self._promised, **dict.fromkeys(picture.touched_queues.values())}:
+                self._note(queue)
+            self._outdated.jobs(picture.touched.values())
+        elif (freed := picture.freed_log.since(self._freed_at, self._nodes.n)) is None or self._has_other_levels():
+            self._build(made_of)
+        else:
+            self._outdated.shares(ssn, freed)
+            self._freed_at = picture.freed_log.position
+            self.in_vain.clear()
         self._promised.clear()
-        for job in picture.touched.values():
-            self._forget(job.tasks.values())
 
     def done(self, ops: Iterable[Op]) -> None:
         """These operations have been made. Who lost a pod gives no more than before."""
@@ -105,33 +115,23 @@ class Offers:
         """These operations have been taken back."""
         for op in ops:
             if op.kind == EVICT:
-                self._forget([op.task])
+                self._outdated.nodes_of([op.task])
             if op.task.job is not None and op.task.job.queue is not None:
                 self._note(op.task.job.queue)
 
     def _build(self, made_of: Any) -> None:
-        self._made_of = made_of
+        self._made_of, self._freed_at = made_of, self._ssn.picture.freed_log.position
         self._bounds = Bounds(self._ssn.picture.priorities.counts, KEPT, self._nodes, self._ssn.space.width)
-        kept = self._prices, self.kinds, self._alone, self._thinned, self._unknown, self._changed, self.in_vain
-        for each in kept:
+        for each in (self._prices, self.kinds, self._alone, self._thinned, self._outdated, self.in_vain):
             each.clear()
+
+    def _has_other_levels(self) -> bool:
+        return self._bounds.steps != levels(self._ssn.picture.priorities.counts)
 
     def _note(self, queue: Queue) -> None:
         """What a queue holds has changed."""
         self.in_vain.changed(queue)
-        self._changed[queue] = None
-
-    def _judge(self, asking: Queue | None) -> None:
-        """Nothing is known of all nodes of queues that have changed and give more than before. The one that asks takes
-        nothing from itself, so it waits until another one does."""
-        for queue in [queue for queue in self._changed if queue is not asking]:
-            del self._changed[queue]
-            if self.kinds.changed(queue):
-                for job in queue.jobs.values():
-                    self._forget(job.tasks.values())
-
-    def _forget(self, tasks: Iterable[Task]) -> None:
-        self._unknown.update([task.node.row for task in tasks if task.node is not None])
+        self._outdated.queue(queue)
 
     # ------------------------------------------------------------------ some nodes
 
@@ -208,8 +208,8 @@ class Offers:
 
     def are_none(self, ask: Ask) -> bool:
         """Whether a task like this is known to find neither room nor anybody who may go, whichever queue asks."""
-        self._judge(ask.queue)
-        return not self._unknown and self.in_vain.is_closed(self._ssn, self._like(ask), self._bounds.log.position)
+        self._outdated.judge(ask.queue)
+        return not self._outdated.rows and self.in_vain.is_closed(self._ssn, self._like(ask), self._bounds.log.position)
 
     def _like(self, ask: Ask) -> Hashable:
         """The same for tasks that may take the same from queues which are not their own."""
@@ -217,9 +217,9 @@ class Offers:
 
     def prices(self, ask: Ask) -> Prices:
         """What room for the shape takes on each node, as things stand."""
-        self._judge(ask.queue)
-        if self._unknown:
-            rows, self._unknown = self._unknown, set()
+        self._outdated.judge(ask.queue)
+        if self._outdated.rows:
+            rows, self._outdated.rows = self._outdated.rows, set()
             for row in rows:
                 self._alone.pop(row, None)
             self._bounds.forget(rows)
@@ -287,9 +287,3 @@ class Offers:
 
 def _level(like: _Like) -> int:
     return like.level
-
-
-def _same(before: Any, now: Any) -> bool:
-    if before is None or before[:4] != now[:4] or len(before[4]) != len(now[4]):
-        return False
-    return all(one is other for one, other in zip(before[4], now[4], strict=True))

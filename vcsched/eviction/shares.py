@@ -30,6 +30,9 @@ deserves. Without one of the second it would lack something, and may push out ot
 itself: that goes only to who would hold no more than it deserves, since from others the queue would take it back at
 once. The last it does not give."""
 
+SPARE_REQUESTS = 16
+"""A few jobs may have pods that ask for so many different things."""
+
 
 def knows_shares(manner: Manner) -> bool:
     """Whether a plugin knows what a queue deserves; reclaim hears it in whatever tier it stands."""
@@ -124,6 +127,7 @@ class Kinds:
 
     def __init__(self) -> None:
         self._known: dict[int, dict[Request, tuple[int, float]]] = {}  # by row of the queue
+        self._moved: set[int] = set()  # rows of queues of whose pods something else was said before
 
     def begin(self, ssn: Session) -> None:
         """A session begins: who is to be asked."""
@@ -135,6 +139,7 @@ class Kinds:
     def clear(self) -> None:
         """Nothing is known any more."""
         self._known.clear()
+        self._moved.clear()
 
     def of(self, job: Job, request: Request) -> int:
         """What such a pod of a job is to its queue."""
@@ -155,7 +160,9 @@ class Kinds:
         known = self._known.get(queue.row, {})
         for request, (kind, most) in known.items():
             now, highest = self._judged(queue, request), self._most(queue, request)
-            known[request] = now, highest
+            if now != kind or highest != most:
+                known[request] = now, highest
+                self._moved.add(queue.row)
             gains = gains or now < kind or highest > most
         return gains
 
@@ -164,6 +171,21 @@ class Kinds:
         known = self._known.get(queue.row, {})
         for request in [request for request, (kind, _) in known.items() if kind != KEPT]:
             del known[request]
+            self._moved.add(queue.row)
+
+    def stay(self, queue: Queue) -> bool:
+        """Whether all that was said of a queue's pods holds now; if not, it is forgotten. So it is where most of it
+        must be about pods that have gone."""
+        known = self._known.get(queue.row, {})
+        if queue.row not in self._moved and len(known) <= 2 * len(queue.jobs) + SPARE_REQUESTS:
+            for request, (kind, most) in known.items():
+                if kind != self._judged(queue, request) or most != self._most(queue, request):
+                    break
+            else:
+                return True
+        known.clear()
+        self._moved.discard(queue.row)
+        return False
 
     def given_to(self, ask: Ask) -> int:
         """How many kinds count: to who would hold more than it deserves nobody gives what is claimed."""

@@ -32,7 +32,6 @@ CONFIGURATIONS = {
 CLASSES = {"low": 10, "mid": 50, "high": 100}
 QUEUES = ("a", "b", "c", "d", "e")
 NODES = 12
-SEEDS = range(14, 20)
 
 seen: Counter[str] = Counter()
 """How often something was "kept", and what was wrong with it. An action would catch a failed assertion."""
@@ -116,6 +115,8 @@ class CheckedLowerJobs(LowerJobs):
             anew = Freeable(ssn, self._preemptors.losers(queue, priority))
             if (kept.tasks, kept.amounts, kept._held) != (anew.tasks, anew.amounts, anew._held):
                 seen[f"other pods in queue {queue.name}"] += 1
+            if list(kept.counting_in(None)) != list(anew.counting_in(None)):
+                seen[f"others count in the limit of queue {queue.name}"] += 1
             waiting = [ssn.search.ask(task) for job in queue.jobs.values() for task in job.pending.values()]
             if any(kept.could_help(ssn, ask) != anew.could_help(ssn, ask) for ask in waiting):
                 seen[f"other hopes in queue {queue.name}"] += 1
@@ -149,7 +150,7 @@ def test_what_lower_jobs_hold_is_what_is_found_anew(conf: str, monkeypatch: pyte
     monkeypatch.setattr(preempt, "LowerJobs", CheckedLowerJobs)
     seen.clear()
 
-    for seed in SEEDS:
+    for seed in range(6):
         History(CONFIGURATIONS[conf], seed).play(40)
 
     assert set(seen) == {"kept"}
@@ -187,7 +188,7 @@ def test_when_queues_deserve_something_else_nodes_offer_what_is_found_anew(
     monkeypatch.setattr(reclaim, "Offers", CheckedOffers)
     seen.clear()
 
-    for seed in SEEDS:
+    for seed in range(14, 20):
         History(CONFIGURATIONS[conf], seed).play(40)
 
     assert set(seen) == {"kept"}

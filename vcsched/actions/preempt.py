@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.eviction.freeable import Freeable, Nobody
-from vcsched.eviction.limits import Counted, is_at_limit, make_way
+from vcsched.eviction.limits import is_at_limit, make_way
 from vcsched.eviction.on_node import make_room
 from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.shares import under_limit
@@ -58,7 +58,7 @@ class Preempt:
         self._dry_run = TopologyAware(ssn, arguments) if aware else None
         self._errors = RoleErrors() if RoleErrors.are_kept(ssn, self.name) else None
         self._lower.begin(ssn)
-        self._nobody, self._counted = Nobody(ssn), Counted()
+        self._nobody = Nobody(ssn)
         self._losing = None if ssn.care.protects else ssn.preemptable.losing_queues()
         self._outcome = Outcome(ssn, self.name)
         claimants = self._claimants.find(ssn) if ssn.care.protects else self._claimants.everybody(ssn)
@@ -159,7 +159,7 @@ class Preempt:
         if not ssn.care.preempt_spares or not is_at_limit(hunt):
             return self._on_some_node(hunt, rows, victims, parent)
         statement = ssn.statement()
-        lower_tasks = self._counted.among(victims, victims.tasks.values(), under_limit(ssn, ask))
+        lower_tasks = victims.counting_in(under_limit(ssn, ask))
         if make_way(hunt, lower_tasks, statement):
             if (node := free_node(ssn, ask)) is not None:
                 found = not statement.pipeline(task, node, after_eviction=True)

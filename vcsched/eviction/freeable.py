@@ -19,6 +19,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.eviction import gangs
 from vcsched.eviction.bounds import levels
+from vcsched.eviction.limits import Counted
 from vcsched.model import readiness
 from vcsched.model.status import EVICTABLE
 from vcsched.placement.fit import has_room, may_hold
@@ -26,6 +27,7 @@ from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Shape
     from vcsched.model.job import Job
@@ -77,6 +79,7 @@ class Freeable:
         self._held = held
         self._arrays: _Arrays | None = None  # for those who look at all nodes
         self._levels: list[_Level] | None = None  # worked out when somebody has to choose
+        self._counted = Counted()
         self._asked_at = -1
         self._helps: dict[Shape, bool] = {}
         self._fits: dict[Request, bool] = {}
@@ -117,6 +120,10 @@ class Freeable:
                 fits &= self._nodes.future[column, : self._nodes.n] > amount - EPSILON
             known = self._fits[request] = bool(fits.any())
         return known
+
+    def counting_in(self, limit: Limit | None) -> Iterable[Task]:
+        """Those of these tasks that count in a limit, the least important first."""
+        return self._counted.among(None, self.tasks.values(), limit)
 
     def could_fit(self, request: Request, rows: IntArray) -> IntArray:
         """Those of the rows where the request would fit if all these tasks went."""

@@ -25,7 +25,7 @@ AT_ONCE = 64
 
 class Counted:
     """The pods that count in limits, the least important first, then the youngest. A queue that fills a cluster has a
-    hundred thousand, so they are listed once for all tasks of an action, and put in order as far as somebody looks."""
+    hundred thousand, so they are listed once for all tasks that ask, and put in order as far as somebody looks."""
 
     def __init__(self) -> None:
         self._lines: dict[Hashable, _Line] = {}

@@ -123,7 +123,7 @@ class InVain:
         return self._closed.get(like, set())
 
     def close_all(self, ssn: Session, like: Hashable, bounds_at: int) -> None:
-        """There is neither room for a task like this nor anybody who may go, as far as the log of bounds goes now."""
+        """There is nobody who may go for a task like this, as far as the log of bounds goes now."""
         self._all_closed[like] = self._logged(ssn, bounds_at), ssn.steady + AGAIN_S
 
     def is_closed(self, ssn: Session, like: Hashable, bounds_at: int) -> bool:

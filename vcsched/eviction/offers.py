@@ -209,7 +209,10 @@ class Offers:
     def are_none(self, ask: Ask) -> bool:
         """Whether a task like this is known to find neither room nor anybody who may go, whichever queue asks."""
         self._outdated.judge(ask.queue)
-        return not self._outdated.rows and self.in_vain.is_closed(self._ssn, self._like(ask), self._bounds.log.position)
+        if self._outdated.rows or not self.in_vain.is_closed(self._ssn, self._like(ask), self._bounds.log.position):
+            return False
+        prices = self._prices.get(ask.shape)
+        return prices is not None and (not prices.free or self._ssn.search.full.is_kept_from(ask))
 
     def _like(self, ask: Ask) -> Hashable:
         """The same for tasks that may take the same from queues which are not their own."""
@@ -273,7 +276,7 @@ class Offers:
         of[list(closed)] = prices.nobody
         alone = np.array([row for row in in_vain if row not in closed], dtype=np.int64)
         others = prices.where_some_go(ssn, (of < prices.nobody).nonzero()[0], kinds)
-        if not (is_any_alone or prices.free or len(others)) and prices.are_all(rows):
+        if not (is_any_alone or len(others)) and prices.are_all(rows):
             self.in_vain.close_all(ssn, self._like(ask), self._bounds.log.position)
         for place, score in best_first(prices.scores(ssn, ask, alone)):
             yield Place(int(alone[place]), 1, SURPLUS, steps[0], score)

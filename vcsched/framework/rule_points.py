@@ -39,7 +39,7 @@ class Filters(Point[Callable[..., Any]]):
         once per shape, so it must not depend on nodes or pods. `version(ask)` belongs to reads="pods",
         "storage" and "job": the answer is kept while it stays the same. One that reads the node may have one, too.
 
-        `lack(ask, openings) -> Lack | None` belongs to reads="job": for how many of the pods that `openings` has room
+        `lack(ask, openings) -> Lack` belongs to reads="job": for how many of the pods that `openings` has room
         for it leaves that room. Without it a refused job is tried again whenever anything has changed.
         """
         opening = self._opening(plugin)

@@ -172,12 +172,12 @@ class PlacementRun:
         openings, missing = self._ssn.search.openings(ask), _missing(job, placed)
         if openings is None:
             return None
-        if openings.lack_of_job is not None:
-            openings.only_kept_left(self._ssn.search.state(ask))
-            if not missing:
-                return None if openings.rows else Ground(openings.freed)
-            lack = openings.lack_of_job(ask, openings)
-            return self._ssn.grounds.shared(lack, missing) if lack is not None else None
+        if (lack := openings.left_for(ask)) is not None:
+            if lack.measure() >= 1:
+                openings.only_kept_left(self._ssn.search.state(ask))
+            if missing:
+                return self._ssn.grounds.shared(lack, missing)
+            return None if openings.rows else Ground(openings.freed)
         if missing:
             openings.none_left()
             return self._ssn.grounds.shared(Lack(openings.room, missing, openings))

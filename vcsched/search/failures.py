@@ -7,7 +7,7 @@ eviction can help (spec 03 §7.6).
 from __future__ import annotations
 
 from itertools import groupby
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -21,15 +21,6 @@ if TYPE_CHECKING:
     from vcsched.cache.picture import Picture
     from vcsched.search.rules import Ask
     from vcsched.search.shape_state import ShapeState
-
-
-class Kept(NamedTuple):
-    """Why no node took a shape: in which round, for which state of its columns, and whether room counted."""
-
-    round: int
-    changed: int
-    room: bool
-    record: FitRecord
 
 
 def tolerable(picture: Picture, state: ShapeState, *, room: bool) -> BoolArray:

@@ -9,20 +9,23 @@ A plugin may keep some of the room from some jobs. That room is counted, too, an
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Hashable, Mapping
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
+from weakref import WeakValueDictionary
 
 import numpy as np
 
+from vcsched.search import failures
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
     from vcsched.columns.table import IntArray
     from vcsched.model.form import Shape
     from vcsched.model.waiting.blocked import Lack
+    from vcsched.model.waiting.fit_errors import FitRecord
     from vcsched.search.live_part import LivePart
+    from vcsched.search.rules import Ask, Filter
     from vcsched.search.shape_state import ShapeState
 
 MANY = 512
@@ -43,19 +46,25 @@ class Openings:
     when no node takes a further pod. `rows` has for how many pods each row had room when `room` was last asked."""
 
     __slots__ = (
-        "__weakref__", "_freed", "_freed_at", "_freed_storage_at", "_picture", "_room",
-        "_room_at", "_shape", "_states", "_storage_at", "lack_of_job", "rows",
+        "__weakref__", "_freed", "_freed_at", "_freed_storage_at", "_lack_of_job", "_picture", "_room",
+        "_room_at", "_shape", "_states", "_storage_at", "rows",
     )  # fmt: skip
 
-    def __init__(self, picture: Picture, shape: Shape, states: Mapping[Shape, ShapeState], live: LivePart) -> None:
-        self._picture = picture
-        self._shape = shape
+    def __init__(self, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
+        picture = self._picture = state.picture
+        self._shape = state.shape
         self._states = states  # know the nodes that refuse a shape whatever room they have
         self._freed_at = picture.freed_log.position
         self._freed_storage_at = self._storage
         self._freed = 0
-        self.lack_of_job: Callable[..., Lack | None] | None = live.of_job[0].filter.lack if live.of_job else None
+        self._lack_of_job = state.live.of_job[0].filter.lack if state.live.of_job else None
         self.none_left()
+        if self._lack_of_job is not None:
+            self.only_kept_left(state)
+
+    def left_for(self, ask: Ask) -> Lack | None:
+        """For how many pods of this job there is room; None where all jobs have the same."""
+        return None if self._lack_of_job is None else self._lack_of_job(ask, self)
 
     @property
     def _storage(self) -> int:
@@ -154,3 +163,74 @@ def _refuses(state: ShapeState, row: int) -> bool:
     """Whether the node of a row is known to refuse the shape, whatever room it has."""
     node = state.node
     return node.is_current and row < len(node.refused) and node.refused_cells[row]
+
+
+class _Refused(NamedTuple):
+    """Why no node took a shape: in which session, for which state of its columns, and whether room counted."""
+
+    session: int
+    changed: int
+    room: bool
+    record: FitRecord
+
+
+class Full:
+    """Shapes that no node took, and why. Thousands may ask the same in one session: while no room has been freed for
+    them, they get the answer of the first. `openings` last while somebody waits for such room."""
+
+    def __init__(self) -> None:
+        self.openings: WeakValueDictionary[Shape, Openings] = WeakValueDictionary()
+        self._refused: dict[Shape, _Refused] = {}
+        self._of_jobs: dict[Hashable, FitRecord] = {}  # of those from whom room is kept alike, in this session
+        self._filters: list[Filter] = []
+        self._session = 0
+
+    def begin(self, filters: list[Filter]) -> None:
+        """A session begins. Other scores make no difference to openings, other filters do."""
+        self._session += 1
+        self._of_jobs.clear()
+        if filters != self._filters:
+            self._filters = filters
+            self.openings.clear()
+
+    def forget(self, shape: Shape) -> None:
+        """Its columns have been dropped."""
+        self._refused.pop(shape, None)
+
+    def stays(self, ask: Ask) -> bool:
+        """Whether a task of this shape was refused in this session, and no room is there for this one since."""
+        openings = self._since_refused(ask.shape)
+        return openings is not None and (openings.room() < 1 or self.is_kept_from(ask))
+
+    def is_kept_from(self, ask: Ask) -> bool:
+        """Whether it is known that what room there is for the shape is kept from this job."""
+        openings = self.openings.get(ask.shape)
+        lack = openings.left_for(ask) if openings is not None else None
+        return lack is not None and lack.measure() < 1
+
+    def known(self, ask: Ask, *, room: bool) -> FitRecord | None:
+        """Why no node takes the task, if that was found out in this session and still holds."""
+        openings = self._since_refused(ask.shape)
+        if openings is None or self._refused[ask.shape].room != room:
+            return None
+        lack = openings.left_for(ask)
+        if lack is None:
+            return self._refused[ask.shape].record if openings.room() < 1 else None
+        return self._of_jobs.get(lack.name) if room and lack.measure() < 1 else None
+
+    def note(self, ask: Ask, state: ShapeState, *, room: bool) -> FitRecord:
+        """Find out why, from columns that are up to date."""
+        before = self._refused.get(ask.shape)
+        if before is not None and before.room == room and before.changed == state.changed:
+            record = before.record
+        else:
+            record = failures.record(state.picture, state, room=room, rows=None)
+        self._refused[ask.shape] = _Refused(self._session, state.changed, room, record)
+        openings = self.openings.get(ask.shape)
+        if room and openings is not None and (lack := openings.left_for(ask)) is not None:
+            self._of_jobs[lack.name] = record
+        return record
+
+    def _since_refused(self, shape: Shape) -> Openings | None:
+        refused = self._refused.get(shape)
+        return self.openings.get(shape) if refused is not None and refused.session == self._session else None

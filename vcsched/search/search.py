@@ -12,7 +12,6 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from time import perf_counter
 from typing import TYPE_CHECKING
-from weakref import WeakValueDictionary
 
 import numpy as np
 
@@ -21,7 +20,7 @@ from vcsched.columns.table import FloatArray, IntArray
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
-from vcsched.search.openings import Openings, can_be_counted
+from vcsched.search.openings import Full, Openings, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
@@ -64,8 +63,7 @@ class NodeSearch:
         self._bytes = self._round = 0
         self._plain = False  # no plugin takes part in the choice between the best rows
         self._signature: object = None
-        self._records: dict[Shape, failures.Kept] = {}
-        self._openings: WeakValueDictionary[Shape, Openings] = WeakValueDictionary()
+        self.full = Full()
         self.filtered_s: list[float] = []
         self.scored_s: list[float] = []
 
@@ -76,10 +74,9 @@ class NodeSearch:
         signature = (rules.predicate.filters, rules.node_order.scores, rules.batch_node_order.scores)
         if signature != self._signature:
             self._signature = signature
-            self._states.clear()
-            self._records.clear()
-            self._openings.clear()
-            self._bytes = 0
+            for shape in list(self._states):
+                self._forget(shape)
+        self.full.begin(rules.predicate.filters)
         self._sampling.begin(self.picture.nodes)
         self._round += 1
         if self._round % SWEEP_EVERY == 0:
@@ -134,7 +131,7 @@ class NodeSearch:
         state = self._states.pop(shape, None)
         if state is not None:
             self._bytes -= state.counted
-            self._records.pop(shape, None)
+            self.full.forget(shape)
 
     # ------------------------------------------------------------------ choosing
 
@@ -146,14 +143,14 @@ class NodeSearch:
                 if kept is not None and (best := kept.pick(ask, self._among_equals(ask))) >= 0:
                     kept.used = self._round
                     return Choice(best, True)
-                if kept is not None and self._is_full(ask.shape):
+                if kept is not None and self.full.stays(ask):
                     return None
             except BaseException:
                 self._forget(ask.shape)
                 raise
         if rows is not None and len(rows) == 1:
             return self.choice_at(ask, int(rows[0]))
-        if rows is None and self._sampling.is_on and self._is_full(ask.shape):
+        if rows is None and self._sampling.is_on and self.full.stays(ask):
             return None  # and the next search begins where this one would have
         began = perf_counter()
         few = rows.tolist() if rows is not None and len(rows) <= FEW_ROWS else None
@@ -260,31 +257,15 @@ class NodeSearch:
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
         """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""
-        kept = self._records.get(ask.shape) if rows is None else None
-        if kept is not None and kept.room == room and self._is_full(ask.shape):
-            return kept.record
-        state = self.state(ask)
-        if kept is not None and kept.room == room and kept.changed == state.changed:
-            record = kept.record
-        else:
-            record = failures.record(self.picture, state, room=room, rows=rows)
-        if rows is None:
-            self._records[ask.shape] = failures.Kept(self._round, state.changed, room, record)
-        return record
-
-    def _is_full(self, shape: Shape) -> bool:
-        """Whether a task of this shape was refused in this session, and no room has been freed for it since."""
-        kept = self._records.get(shape)
-        openings = self._openings.get(shape) if kept is not None and kept.round == self._round else None
-        return openings is not None and openings.room() < 1
+        if rows is not None:
+            return failures.record(self.picture, self.state(ask), room=room, rows=rows)
+        return self.full.known(ask, room=room) or self.full.note(ask, self.state(ask), room=room)
 
     def openings(self, ask: Ask) -> Openings | None:
         """How often room was freed for the task; None where more than room and its node decides whether it fits."""
-        openings = self._openings.get(ask.shape)
-        if openings is None:
-            if not can_be_counted(live := self.state(ask).live):
-                return None
-            openings = self._openings[ask.shape] = Openings(self.picture, ask.shape, self._states, live)
+        openings = self.full.openings.get(ask.shape)
+        if openings is None and can_be_counted((state := self.state(ask)).live):
+            openings = self.full.openings[ask.shape] = Openings(state, self._states)
         return openings
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:

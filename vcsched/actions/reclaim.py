@@ -164,6 +164,8 @@ class Reclaim:
     def _beyond_limit(self, hunt: Hunt, rows: IntArray, limit: Limit, parent: Statement) -> bool:
         """A limit that queues share holds the task back: pods of these make way, then the task gets a node."""
         ssn, task = hunt.ssn, hunt.ask.task
+        if all(queue is hunt.ask.queue for queue in limit.queues):
+            return False  # a queue takes nothing from itself
         theirs = self._counted.among(frozenset(limit.queues), pods_under(limit), limit)
         statement = ssn.statement()
         while make_way(hunt, filterfalse(partial(self._rivals.known, hunt.ask), theirs), statement):

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Hashable, Iterable
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
@@ -24,22 +23,26 @@ Waiting = dict["Queue", Line["Job"]]
 """Jobs, by the queue in which they were refused."""
 
 
-@dataclass(slots=True)
 class Chances:
     """Jobs that an action may have something for: those about which nothing is known, and those that were refused and
     wait on a ground that has given way. There may be thousands of these, so they are looked at queue by queue."""
 
-    untried: list[Job]
-    in_pieces: list[Job]  # gangs that were refused, and hold room that is of no use until they are whole
-    given_way: dict[Ground, Waiting]
+    def __init__(self, untried: list[Job], in_pieces: list[Job], given_way: dict[Ground, Waiting]) -> None:
+        self.untried = untried
+        self.in_pieces = in_pieces  # gangs that were refused, and hold room that is of no use until they are whole
+        self.given_way = given_way
+        self._of_several: list[Ground] = []
+        self._of_one: dict[Queue, list[Ground]] = {}  # each of hundreds of queues may have grounds of its own
+        for ground, waiting in given_way.items():
+            (self._of_one.setdefault(next(iter(waiting)), []) if len(waiting) == 1 else self._of_several).append(ground)
 
     def refused(self, queue: Queue) -> list[tuple[Ground, Line[Job]]]:
         """The jobs of a queue that were refused, by ground, if that has not closed since; one may stand in several
         lines."""
         return [
-            (ground, waiting[queue])
-            for ground, waiting in self.given_way.items()
-            if queue in waiting and ground.measure() >= ground.needed
+            (ground, self.given_way[ground][queue])
+            for ground in self._of_several + self._of_one.get(queue, [])
+            if queue in self.given_way[ground] and ground.measure() >= ground.needed
         ]
 
     def jobs(self) -> list[Job]:

@@ -14,6 +14,7 @@ from vcsched.conf.arguments import Arguments
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Evict
+from vcsched.simulator.gangs import Gang
 from vcsched.simulator.minting import owner_reference
 
 CONF = """
@@ -31,6 +32,10 @@ CONFS = {
 }
 QUEUES = "abcdefghij"
 ESTIMATE = "volcano.sh/running-estimate"
+
+
+def stamp(world: SessionWorld) -> str:
+    return datetime.fromtimestamp(world.now, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 class Unforeseeable(Plugin):
@@ -79,7 +84,7 @@ class History:
         world.confirm()
         for each in world.of_type(Bind):
             pod = world.get("Pod", each.name)
-            pod["status"]["startTime"] = datetime.fromtimestamp(world.now, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+            pod["status"]["startTime"] = stamp(world)
             world.upsert([pod])
         self._leaving += [world.get("Pod", each.name) for each in world.of_type(Evict)]
         return [(each.name, getattr(each, "node", "")) for each in world.writes if isinstance(each, Bind | Evict)]
@@ -211,3 +216,75 @@ def test_a_node_that_was_asked_about_for_another_job_is_asked_about_anew() -> No
     assert ssn.search.choice_at(urgent, ssn.nodes["n-0"].row) is not None
 
     assert not ssn.search.state(waits).passing(room=True).any()
+
+
+def made_now(world: SessionWorld, gang: Gang) -> Gang:
+    """It has not waited long enough for nodes of its own."""
+    for each in (gang.group, *gang.pods):
+        each["metadata"]["creationTimestamp"] = stamp(world)
+    return gang
+
+
+def test_no_reason_names_a_gang_that_has_started() -> None:
+    world = cluster()
+    end(world, "short")
+    world.queue("other", weight=100)
+    world.node("far", cpu=64, taints=["far:NoSchedule"])  # so that no share is the limit
+    made_now(world, world.gang("waits", cpu=1, phase="Inqueue", queue="other"))
+    world.session(2)
+    assert "kept for default/large" in world.why("waits")
+
+    end(world, "rest")
+    world.session(2)
+
+    assert world.bound("large") == 1
+    assert "kept for" not in world.why("waits")
+
+
+def test_a_gang_starts_when_there_is_room_for_its_pods_that_may_not_have_kept_nodes() -> None:
+    world = cluster()
+    end(world, "short")
+    world.queue("other", weight=100)
+    world.node("far", cpu=64, taints=["far:NoSchedule"])
+    world.node("n-2", cpu=3)
+    world.running("tiny", on="n-2", cpu=3)
+    pair = made_now(world, world.gang("pair", pods=2, cpu=2, phase="Inqueue", queue="other"))
+    pair.pods[1]["spec"]["activeDeadlineSeconds"] = 60
+    world.session(2)
+    assert world.bound("pair") == 0
+
+    end(world, "tiny")
+    world.session()
+
+    assert world.bound("pair") == 2
+
+
+def test_a_kept_node_that_refuses_a_pod_anyway_is_not_taken_off_the_room_that_others_have() -> None:
+    """n-0, where the port is taken, and n-1 are kept for an important gang; n-2 for one that `second` outranks."""
+    world = SessionWorld(CONFS["shares"], now=START + 60)
+    world.priority_class("high", 10)
+    world.priority_class("mid", 5)
+    for name in "abcz":
+        world.queue(name)
+    world.nodes(3, cpu=4, labels={"for": ["high", "high", "low"]})
+    world.nodes(4, prefix="far", cpu=64, taints=["far:NoSchedule"])
+    for number in range(3):
+        world.running(f"ends-{number}", on=f"n-{number}", cpu=2)
+        world.running(f"stays-{number}", on=f"n-{number}", cpu=2, ports=[] if number else [80])
+    world.gang("high", pods=2, cpu=4, phase="Inqueue", queue="a", priority_class="high", node_selector={"for": "high"})
+    world.gang("low", cpu=4, phase="Inqueue", queue="b", node_selector={"for": "low"})
+    world.now += 120
+    world.session()
+    world.running("comes-later", on="far-0", cpu=10, queue="z")
+    world.node("other", cpu=4)
+    world.running("port", on="other", cpu=1, ports=[80])
+    world.running("ends-3", on="other", cpu=3)
+    made_now(world, world.gang("first", cpu=2, ports=[80], phase="Inqueue", queue="c"))
+    world.session(2)
+    for number in range(4):
+        end(world, f"ends-{number}")
+    made_now(world, world.gang("second", cpu=2, ports=[80], phase="Inqueue", queue="z", priority_class="mid"))
+
+    world.session()
+
+    assert world.bound("second") == 1

@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.cache.writes.status_writer import reference_of
-from vcsched.columns.journal import Ledger, Op
+from vcsched.columns.journal import Op
 from vcsched.framework import orders, statuses
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults, Guard
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.points import Points
-from vcsched.framework.statement import Statement, dismiss_expected, settle
+from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
 from vcsched.framework.telling.conditions import Conditions
 from vcsched.framework.telling.refusals import Refusals
 from vcsched.kube.link import Event
@@ -47,17 +47,6 @@ if TYPE_CHECKING:
     from vcsched.search.search import NodeSearch
 
 log = logging.getLogger(__name__)
-
-
-class Ledgers:
-    """Plugin state that takes part in statements, in the order of registration."""
-
-    def __init__(self) -> None:
-        self.active: list[Ledger] = []
-
-    def add(self, plugin: Plugin, ledger: Ledger) -> None:
-        """Let a ledger see every operation of this session."""
-        self.active.append(ledger)
 
 
 class Session(Points):
@@ -288,6 +277,11 @@ class Session(Points):
         self.cache.outbox.send(
             Event(about=reference_of(job), type=str(kind), reason=str(reason), message=printable(str(message)))
         )
+
+    def reconsider(self, job: Job) -> None:
+        """What a plugin says of the job has changed: it is tried again, and is no longer the twin of others."""
+        self.accounting.touch(job)
+        self.grounds.lift(job)
 
     def wake_at(self, when: float) -> None:
         """Try waiting jobs again at this unix time."""

@@ -14,6 +14,7 @@ from vcsched.model.status import ALLOCATED, BOUND, PIPELINED, RELEASING, RUNNING
 from vcsched.model.task import Attempt
 
 if TYPE_CHECKING:
+    from vcsched.framework.plugin import Ledger, Plugin
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -32,6 +33,17 @@ class PlannedOp(NamedTuple):
 
 
 Plan = tuple[PlannedOp, ...]
+
+
+class Ledgers:
+    """Plugin state that takes part in statements, in the order of registration."""
+
+    def __init__(self) -> None:
+        self.active: list[Ledger] = []
+
+    def add(self, plugin: Plugin, ledger: Ledger) -> None:
+        """Let a ledger see every operation of this session."""
+        self.active.append(ledger)
 
 
 class Statement:

@@ -175,7 +175,7 @@ class PlacementRun:
         if (lack := openings.left_for(ask)) is not None:
             if lack.measure() >= 1:
                 openings.only_kept_left(self._ssn.search.state(ask))
-            if missing:
+            if missing and openings.is_kept_alike(map(self._ssn.search.ask, job.pending.values()), lack):
                 return self._ssn.grounds.shared(lack, missing)
             return None if openings.rows else Ground(openings.freed)
         if missing:

@@ -9,7 +9,7 @@ A plugin may keep some of the room from some jobs. That room is counted, too, an
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakValueDictionary
@@ -65,6 +65,10 @@ class Openings:
     def left_for(self, ask: Ask) -> Lack | None:
         """For how many pods of this job there is room; None where all jobs have the same."""
         return None if self._lack_of_job is None else self._lack_of_job(ask, self)
+
+    def is_kept_alike(self, asks: Iterable[Ask], lack: Lack) -> bool:
+        """Whether the same room is left for all these pods: one that says how long it runs may have more."""
+        return all((each := self.left_for(ask)) is not None and each.name == lack.name for ask in asks)
 
     @property
     def _storage(self) -> int:

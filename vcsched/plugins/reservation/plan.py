@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.search.summary import EPSILON
 
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
+    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Request, Task
 
@@ -93,6 +95,21 @@ class _Course:
 
     def part(self, at: float) -> Part:
         return Part(self.kept, frozenset(task.uid for end, task in self._ends if end <= at or task.status == RELEASING))
+
+
+def needed_by(job: Job) -> list[Task]:
+    """The pending tasks that the gang needs to start: first those that a role lacks, then any."""
+    waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
+    missing = {role: least - job.role_ready_count(role) for role, least in job.role_minimum.items()}
+    needed, others = [], []
+    for task in waiting:
+        if job.roles_enforced and missing.get(task.role, 0) > 0:
+            missing[task.role] -= 1
+            needed.append(task)
+        else:
+            others.append(task)
+    more = job.min_available - readiness.counted(job.counts) - len(needed)
+    return needed + others[: max(0, more)]
 
 
 def make_plan(ssn: Session, tasks: Iterable[Task], taken: Container[str], ends_of: EndsOf) -> Plan | None:

@@ -24,7 +24,7 @@ from vcsched.model import readiness
 from vcsched.model.job import Reserved
 from vcsched.model.waiting.blocked import Lack
 from vcsched.plugins.reservation.kept import Kept
-from vcsched.plugins.reservation.plan import Plan, make_plan
+from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.together import Asker, Together
 
 if TYPE_CHECKING:
@@ -148,7 +148,7 @@ class Reservation(Plugin):
         return not kept or kept + more <= (MOST if is_first else FEW) * len(self._ssn.nodes)
 
     def _reserve(self, job: Job, *, share_only: bool = False) -> None:
-        ssn, tasks = self._ssn, _needed(job)
+        ssn, tasks = self._ssn, needed_by(job)
         if share_only and tasks:
             self._begin(job, tasks, Plan(ssn.now + AGAIN_S, {}))
             return
@@ -169,15 +169,14 @@ class Reservation(Plugin):
 
     def _begin(self, job: Job, tasks: Sequence[Task], plan: Plan) -> None:
         self._together.add(Kept(self._ssn, job, tasks, plan, self._known_end, next(self._numbers)))
-        self._ssn.accounting.touch(job)  # it is no twin of others now
-        self._ssn.grounds.lift(job)  # it has not to wait for others any more
+        self._ssn.reconsider(job)  # it has not to wait for others any more
 
     def _end(self, key: str) -> None:
         """Others may have the nodes."""
         job = self._together.remove(key).job
         job.reserved = None
         if job.placeable:
-            self._ssn.accounting.touch(job)
+            self._ssn.reconsider(job)
         self._ssn.committed()
 
     # ------------------------------------------------------------------ what others may have
@@ -209,14 +208,18 @@ class Reservation(Plugin):
         return self.standing(ask.task), self._together.changes, self._ssn.cluster.room_log.position
 
     def lack_of_nodes(self, ask: Ask, openings: Openings) -> Lack:
-        """For how many such pods there is room beside the gangs."""
+        """For how many such pods there is room beside the gangs. Who was told that some is kept asks again when that
+        reason is no longer true."""
         standing, form, request = self.standing(ask.task), ask.form, ask.request
+        told = self._together.outdated if openings.room() else None
 
         def room() -> float:
+            if told is not None and told != self._together.outdated:
+                return inf
             pods = openings.room()
             return pods and pods - self._together.withheld(self._ssn, self._asker(standing, form), openings, request)
 
-        return Lack(room, 1.0, (self.name, openings, standing))
+        return Lack(room, 1.0, (self.name, openings, standing, told))
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
         """Whether the queue's share has room for the task beside the gangs that wait in it."""
@@ -281,18 +284,3 @@ def _still_waits(ssn: Session, kept: Kept) -> bool:
     job = kept.job
     is_same = job.uid == kept.uid and job.queue is kept.queue
     return is_same and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase
-
-
-def _needed(job: Job) -> list[Task]:
-    """The pending tasks that the gang needs to start: first those that a role lacks, then any."""
-    waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
-    missing = {role: least - job.role_ready_count(role) for role, least in job.role_minimum.items()}
-    needed, others = [], []
-    for task in waiting:
-        if job.roles_enforced and missing.get(task.role, 0) > 0:
-            missing[task.role] -= 1
-            needed.append(task)
-        else:
-            others.append(task)
-    more = job.min_available - readiness.counted(job.counts) - len(needed)
-    return needed + others[: max(0, more)]

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from vcsched.framework.plugin import UNSCHEDULABLE
+from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.plugins.reservation.kept import with_all
 from vcsched.search.summary import EPSILON
 
@@ -51,12 +51,14 @@ class Beside(NamedTuple):
 
 class Together:
     """`all` has the reservations by job key, in the order in which they were made; `nodes` the names of their nodes.
-    `changes` grows whenever they may refuse something else, but for the room of nodes."""
+    `changes` grows whenever they may refuse something else, but for the room of nodes; `outdated` when a reason that
+    was given is no longer true."""
 
     def __init__(self) -> None:
         self.all: dict[str, Kept] = {}
         self.nodes: set[str] = set()
-        self.changes = 0
+        self.changes = self.outdated = 0
+        self._named: set[int] = set()  # numbers of those that a reason has named
         self._keys: dict[int, str] = {}  # by number
         self._in_queue: dict[Queue | None, list[Kept]] = {}
         self._in_turn: deque[Kept] = deque()
@@ -65,7 +67,7 @@ class Together:
         self._made_for: tuple[int, ...] = ()
         self._seen = -1  # where the log of room ended
         self._beside: dict[tuple[Asker, Queue, Request], Beside | None] = {}
-        self._withheld: dict[Openings, tuple[int, list[tuple[Kept, int]]]] = {}  # as of a place in that log
+        self._withheld: dict[Openings, tuple[int, object, list[tuple[Kept, int]]]] = {}  # as of when, of which rows
 
     # ------------------------------------------------------------------ upkeep
 
@@ -118,6 +120,9 @@ class Together:
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
             del self._in_queue[kept.queue]
+        if kept.number in self._named or not self.all:
+            self._named.discard(kept.number)
+            self.outdated += 1
         self._clear(kept)
         self._changed()
         return kept
@@ -170,16 +175,20 @@ class Together:
         refused &= (terms[AT, rows] < asker.end) & (terms[NUMBER, rows] < asker.made)
         if np.count_nonzero(refused):
             numbers = terms[NUMBER, rows][refused]
-            whom = "gangs that have waited longer" if np.ptp(numbers) else self._keys[int(numbers[0])]
+            whom = "gangs that have waited longer"
+            if not np.ptp(numbers):
+                whom = self._keys[int(numbers[0])]
+                if not isinstance(nodes, OneNode):  # of one node nobody keeps the reason
+                    self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: Asker, openings: Openings, request: Request) -> int:
         """Of the pods for which there is room, how many would find it kept from them. `openings` must be up to date."""
         position = ssn.cluster.room_log.position
-        seen, by_gang = self._withheld.get(openings, (-1, []))
-        if seen != position:
+        seen, rows, by_gang = self._withheld.get(openings, (-1, None, []))
+        if seen != position or rows is not openings.rows:
             by_gang = self._by_gang(ssn.node_table.cells.idle, openings.rows, request)
-            self._withheld[openings] = position, by_gang
+            self._withheld[openings] = position, openings.rows, by_gang
         pods = 0
         for kept, count in by_gang:
             if _respects(asker, kept):

@@ -95,19 +95,19 @@ def shipped() -> list[Figure]:
 
 def small_shipped() -> list[Figure]:
     """250 nodes, 900 teams and 4,700 jobs with the configuration in deploy/."""
-    return _shipped(0.05)
+    return _shipped(0.05, at_most_ms=50.0, evicting_ms=300.0)  # only to notice when all are tried again
 
 
-def _shipped(scale: float) -> list[Figure]:
+def _shipped(scale: float, *, at_most_ms: float | None = None, evicting_ms: float | None = None) -> list[Figure]:
     life, filling = Life(scale, SHIPPED.read_text()), Watch()
     bound, _ = life.session(filling)
     life.settle()
     figures = [
         rate("fill", "placements/s", bound, filling.laps, note=f"{bound:,} pods"),
-        replace(_coming_and_going(life, at_most_ms=50.0), by_median=True),
+        replace(_coming_and_going(life, at_most_ms=at_most_ms), by_median=True),
     ]
     life.evict_too()
-    busy = _coming_and_going(life, at_most_ms=300.0)
+    busy = _coming_and_going(life, at_most_ms=evicting_ms)
     return [*figures, replace(busy, name=f"{busy.name}, who may evict", by_median=True)]
 
 
@@ -136,7 +136,7 @@ def _figures(
     ]
 
 
-def _coming_and_going(life: Life, *, at_most_ms: float) -> Figure:
+def _coming_and_going(life: Life, *, at_most_ms: float | None) -> Figure:
     """Sessions before each of which a few pods end and as many come."""
     busy, started = Watch(), 0
     for _ in range(SESSIONS):

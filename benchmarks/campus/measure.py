@@ -48,9 +48,8 @@ def evicting(conf: str) -> str:
 
 def small() -> list[Figure]:
     """250 nodes, 900 teams and 4,700 jobs, more than there is room for; a queue of each level at its limit."""
-    return _figures(
-        0.05, configuration(), at_most_ms=30.0
-    )  # of the far gate of 5 ms it would only say that it is missed
+    # Of the far gate of 5 ms it would only say that it is missed.
+    return _figures(0.05, configuration(), at_most_ms=30.0)
 
 
 def capacity() -> list[Figure]:

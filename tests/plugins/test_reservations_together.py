@@ -140,3 +140,16 @@ def test_a_pod_without_gpus_does_not_wait_for_a_gang_that_lacks_only_those_of_it
     world.session()
 
     assert set(world.binds()) == {"default/without-0"}
+
+
+def test_asking_node_by_node_does_not_make_a_reason_for_each_gang() -> None:
+    """A filter has 255 reasons at most, and further ones read as the last."""
+    world = cluster(0)
+    world.gang("asks", cpu=8, priority=-1, phase="Inqueue", queue="q0")
+    ssn = world.open()
+    ask = ssn.search.ask(world.task("asks-0"))
+
+    reasons = [text for row in range(ssn.node_table.n) for _, text in ssn.search.reasons_at(ask, row, room=False)]
+
+    assert len(reasons) > 1
+    assert set(reasons) == {"node(s) kept for gangs that have waited longer"}

@@ -176,10 +176,10 @@ class Together:
         if np.count_nonzero(refused):
             numbers = terms[NUMBER, rows][refused]
             whom = "gangs that have waited longer"
-            if not np.ptp(numbers):
+            # Node by node each gang would get a text, and a filter has only so many.
+            if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
                 whom = self._keys[int(numbers[0])]
-                if not isinstance(nodes, OneNode):  # of one node nobody keeps the reason
-                    self._named.add(int(numbers[0]))
+                self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: Asker, openings: Openings, request: Request) -> int:

@@ -5,6 +5,7 @@ objects. Here it is taught `shortcuts.h`. Its tables are no public interface, so
 pyproject.toml.
 """
 
+import re
 from pathlib import Path
 
 import numpy as np
@@ -18,7 +19,7 @@ from setuptools import setup
 OBJECT, INT, FLOAT, STATUS = object_rprimitive, int_rprimitive, float_rprimitive, c_int_rprimitive
 
 GET_FLOAT = custom_op([OBJECT, INT], FLOAT, "get_float", ERR_MAGIC_OVERLAPPING)
-ADD_VECTOR = custom_op([OBJECT, OBJECT, FLOAT], STATUS, "add_vector", ERR_NEG_INT)
+ADD_VECTOR = custom_op([OBJECT, INT, OBJECT, FLOAT], STATUS, "add_vector", ERR_NEG_INT)
 
 # Ours come after mypyc's ways for the classes that it knows, and before those for any object.
 for name in ("__getitem__", "__setitem__"):
@@ -43,8 +44,15 @@ def add_vector(builder, call, callee):
     return builder.none()
 
 
+def remember_names(source):
+    """Where a dict is asked for a constant, as for each name of a module: mypyc has no table for that."""
+    asked = r"(?m)^( +(\w+) = CPyStatics\[\d+\];.*\n +\w+ = )CPyDict_GetItem(\(\w+, \2\))"
+    source.write_text(re.sub(asked, r"\1GET_NAMED\3", source.read_text()))
+
+
 modules = mypycify(Path("modules.txt").read_text().split(), opt_level="2", debug_level="0")
 library = modules[0]  # has all the code; the others only import it
+remember_names(Path(library.sources[0]))
 library.include_dirs = [*library.include_dirs, np.get_include()]
 # In one file of 700,000 lines gcc's look for misleading indentation takes minutes.
 flags = ["-include", "shortcuts.h", "-flto", "-Wno-misleading-indentation"]

@@ -1,5 +1,5 @@
 /* What sessions do most, without the way through Python's general functions: a cell of a column, a field of an API
- * object, a vector added to a row. setup.py has mypyc call these.
+ * object, a method, a name of a module, a vector added to a row. setup.py has mypyc call these.
  *
  * No rule of scheduling is here. Each shortcut checks that it has exactly the plain case before it, and leaves all
  * else, errors too, to the function that Python would have called. */
@@ -76,28 +76,52 @@ static int set_float(PyObject *column, CPyTagged row, double amount) {
 
 /* ---------------------------------------------------------------- rows */
 
-static inline int is_vector(PyObject *object) {
+static inline int is_array(PyObject *object, int dimensions) {
     static PyTypeObject *ndarray;
     if (!ndarray && !strcmp(Py_TYPE(object)->tp_name, "numpy.ndarray")) ndarray = Py_TYPE(object);
     PyArrayObject *array = (PyArrayObject *)object;
-    return Py_TYPE(object) == ndarray && PyArray_NDIM(array) == 1 && PyArray_TYPE(array) == NPY_DOUBLE
+    return Py_TYPE(object) == ndarray && PyArray_NDIM(array) == dimensions && PyArray_TYPE(array) == NPY_DOUBLE
         && PyArray_ISBEHAVED(array);
 }
 
 /* `cache.deltas.add`. The cells of a node lie far apart, so those that stay as they are are not touched. */
-static int add_vector(PyObject *row, PyObject *vector, double sign) {
-    PyArrayObject *sums = (PyArrayObject *)row, *amounts = (PyArrayObject *)vector;
-    if (!is_vector(row) || !is_vector(vector) || PyArray_DIM(sums, 0) != PyArray_DIM(amounts, 0)) {
-        PyObject *same = sign > 0 ? PyNumber_InPlaceAdd(row, vector) : PyNumber_InPlaceSubtract(row, vector);
-        Py_XDECREF(same);
-        return same ? 0 : -1;
+static int add_vector(PyObject *block, CPyTagged row, PyObject *vector, double sign) {
+    PyArrayObject *sums = (PyArrayObject *)block, *amounts = (PyArrayObject *)vector;
+    if (!is_array(block, 2) || !is_array(vector, 1) || PyArray_DIM(sums, 0) != PyArray_DIM(amounts, 0)
+        || !CPyTagged_CheckShort(row) || row >> 1 >= (CPyTagged)PyArray_DIM(sums, 1)) {
+        PyErr_SetString(PyExc_ValueError, "the table has no such row, or the vector is not one of its");
+        return -1;
     }
-    for (npy_intp place = 0; place < PyArray_DIM(sums, 0); place++) {
-        double amount = *(double *)(PyArray_BYTES(amounts) + place * PyArray_STRIDE(amounts, 0));
-        if (amount != 0) *(double *)(PyArray_BYTES(sums) + place * PyArray_STRIDE(sums, 0)) += sign * amount;
+    char *first = PyArray_BYTES(sums) + (row >> 1) * PyArray_STRIDE(sums, 1), *given = PyArray_BYTES(amounts);
+    npy_intp count = PyArray_DIM(sums, 0), step = PyArray_STRIDE(sums, 0), given_step = PyArray_STRIDE(amounts, 0);
+    for (npy_intp place = 0; place < count; place++) {
+        double amount = *(double *)(given + place * given_step);
+        if (amount != 0) *(double *)(first + place * step) += sign * amount;
     }
     return 0;
 }
+
+/* ---------------------------------------------------------------- names */
+
+/* Each place in the code remembers what it found under a name while the dict has not changed, as the interpreter does.
+ * After Python 3.11 dicts no longer tell that. */
+typedef struct {
+    uint64_t version;
+    PyObject *found; /* the dict holds it */
+} Named;
+
+static __attribute__((noinline)) PyObject *get_named(PyObject *names, PyObject *name, Named *named) {
+#if PY_VERSION_HEX < 0x030C0000
+    if (likely(PyDict_CheckExact(names))) {
+        uint64_t version = ((PyDictObject *)names)->ma_version_tag;
+        if (unlikely(named->version != version)) *named = (Named){version, PyDict_GetItem(names, name)};
+        if (likely(named->found != NULL)) return Py_NewRef(named->found);
+    }
+#endif
+    return CPyDict_GetItem(names, name);
+}
+
+#define GET_NAMED(names, name) ({ static Named named; get_named(names, name, &named); })
 
 /* ---------------------------------------------------------------- fields */
 
@@ -131,3 +155,34 @@ static __attribute__((noinline)) PyObject *get_field(PyObject *object, PyObject 
 
 #undef CPyObject_GetAttr
 #define CPyObject_GetAttr(object, name) ({ static Slot slot; get_field(object, name, &slot); })
+
+/* ---------------------------------------------------------------- methods */
+
+/* The same for a method of objects that have no dict in which another one could be. */
+typedef struct {
+    unsigned int version;
+    PyObject *function; /* the class holds it; NULL: it is no such method */
+} Method;
+
+static Method method_of(PyTypeObject *type, PyObject *name) {
+    PyObject *found = _PyType_Lookup(type, name);
+    int is_plain = type->tp_version_tag && type->tp_getattro == PyObject_GenericGetAttr && !type->tp_dictoffset
+        && !PyType_HasFeature(type, Py_TPFLAGS_MANAGED_DICT) && found
+        && PyType_HasFeature(Py_TYPE(found), Py_TPFLAGS_METHOD_DESCRIPTOR);
+    return (Method){type->tp_version_tag, is_plain ? found : NULL};
+}
+
+static __attribute__((noinline)) PyObject *call_method(
+    PyObject *name, PyObject *const *arguments, size_t count, PyObject *keywords, Method *method
+) {
+    PyTypeObject *type = Py_TYPE(arguments[0]);
+    if (unlikely(method->version != type->tp_version_tag)) *method = method_of(type, name);
+    if (!method->function) return PyObject_VectorcallMethod(name, arguments, count, keywords);
+    PyObject *function = Py_NewRef(method->function);
+    PyObject *answer = PyObject_Vectorcall(function, arguments, PyVectorcall_NARGS(count), keywords);
+    Py_DECREF(function);
+    return answer;
+}
+
+/* mypyc calls this with one name at each place. */
+#define PyObject_VectorcallMethod(...) ({ static Method method; call_method(__VA_ARGS__, &method); })

@@ -35,7 +35,7 @@ def test_binds_leave_in_the_middle_of_a_session_and_no_gang_is_cut(world: Sessio
 
 def test_a_result_that_cannot_be_taken_in_keeps_no_other_back(world: SessionWorld) -> None:
     outbox, heard = world.cache.outbox, []
-    first, second = outbox.number(lambda wrote: 1 / 0), outbox.number(heard.append)
+    first, second = outbox.number(lambda about, wrote: 1 / 0, None), outbox.number(list.append, heard)
     world.cache.link.put(Wrote(first, True))
     world.cache.link.put(Wrote(second, True))
 

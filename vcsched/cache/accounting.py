@@ -71,7 +71,7 @@ class Accounting:
     def _leave(self, task: Task, node: Node) -> None:
         del node.tasks[task.uid]
         picture, row = self.picture, node.row
-        add(picture.nodes.rows[row], self._on_node[task.hidden][task.status][task.request], -1.0)
+        add(picture.nodes.block, row, self._on_node[task.hidden][task.status][task.request], -1.0)
         picture.room_log.rows.append(row)
         if not self.tentative:
             picture.freed_log.rows.append(row)
@@ -83,7 +83,7 @@ class Accounting:
     def _enter(self, task: Task, node: Node) -> None:
         node.tasks[task.uid] = task
         picture, row = self.picture, node.row
-        add(picture.nodes.rows[row], self._on_node[task.hidden][task.status][task.request], 1.0)
+        add(picture.nodes.block, row, self._on_node[task.hidden][task.status][task.request], 1.0)
         picture.room_log.rows.append(row)
         if not task.hidden:
             picture.counters.placed(task, row)
@@ -166,9 +166,9 @@ class Accounting:
     def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], sign: float) -> None:
         """Add what a task counts to the sums of its job and of the job's queue, or subtract it."""
         of_job, of_queue = deltas
-        add(self.picture.job_table.rows[job.row], of_job[task.request], sign)
+        add(self.picture.job_table.block, job.row, of_job[task.request], sign)
         if job.queue is not None:
-            add(self.picture.queue_table.rows[job.queue.row], of_queue[task.request], sign)
+            add(self.picture.queue_table.block, job.queue.row, of_queue[task.request], sign)
 
     # ------------------------------------------------------------------ nodes
 
@@ -276,8 +276,9 @@ class Accounting:
         job.contribution = contribution
 
     def _contribute(self, row: int, contribution: Contribution, sign: float) -> None:
+        cells = self.picture.queue_table.cells
         for kind, column, amount in contribution:
-            sums: Cells = getattr(self.picture.queue_table.cells, CONTRIBUTIONS[kind])
+            sums: Cells = getattr(cells, CONTRIBUTIONS[kind])
             sums[column][row] = sums[column][row] + sign * amount
 
 

@@ -49,6 +49,8 @@ class Deltas(dict[Request, FloatArray]):
         return vector
 
 
-def add(sums: FloatArray, delta: FloatArray, sign: float) -> None:
-    """Add a delta to a row (`sign` 1) or take it away (-1). Machine code does so without numpy (deploy/native)."""
+def add(block: FloatArray, row: int, delta: FloatArray, sign: float) -> None:
+    """Add a delta to a row of a table's block (`sign` 1) or take it away (-1). Machine code does so without numpy
+    (deploy/native)."""
+    sums = block[:, row]
     (np.add if sign > 0 else np.subtract)(sums, delta, sums)

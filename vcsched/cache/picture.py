@@ -18,6 +18,7 @@ from vcsched.columns.distinct_rows import DistinctRows
 from vcsched.columns.intern import InternColumn
 from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import Space
+from vcsched.columns.sparse import shrink
 from vcsched.columns.table import FloatArray
 from vcsched.model.lengths import Lengths
 from vcsched.model.waiting.passed_over import PassedOver
@@ -189,6 +190,7 @@ class Picture:
         self.who_waits()
         self.earlier = self.touched, self.touched_queues
         self.touched, self.touched_queues = {}, {}
+        shrink(self.waiting_admission, self.placeable, self.best_effort, self._waiting, self.passed_over.jobs)
 
     def queues_since(self, seen: object) -> Collection[Queue]:
         """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that

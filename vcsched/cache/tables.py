@@ -117,6 +117,8 @@ class QueueSums(Sums, QueueColumns[FloatArray, FloatArray, IntArray, BoolArray])
 class QueueTable(Table, QueueSums, columns=QueueColumns):
     """`QueueSums`, to be written by `cache.accounting`."""
 
+    BY_ROW = True  # as jobs
+
     def _widen(self, width: int) -> None:
         before = len(self.capability)
         super()._widen(width)

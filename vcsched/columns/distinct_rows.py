@@ -106,7 +106,7 @@ class DistinctRows(Generic[T]):
     def _read(self, row: int) -> None:
         table = self._table
         others = [getattr(table, name)[row] for name in self._others]
-        key = table.rows[row].tobytes() + np.array(others, dtype=np.float64).tobytes()
+        key = table.block[:, row].tobytes() + np.array(others, dtype=np.float64).tobytes()
         sample = self._sample_of.get(key)
         before = self._of_cells[row]
         if sample == before:
@@ -117,7 +117,7 @@ class DistinctRows(Generic[T]):
             self._free.append(before)
         if sample is None:
             sample = self._new_sample(key)
-            self.samples.rows[sample][:] = table.rows[row]
+            self.samples.block[:, sample] = table.block[:, row]
             for name, value in zip(self._others, others, strict=True):
                 getattr(self.samples, name)[sample] = value
         self._of_cells[row] = sample

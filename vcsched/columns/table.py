@@ -6,7 +6,7 @@ in 0.04 µs against 0.14 µs through numpy. Arrays and memoryviews are replaced 
 always ask the table (design-notes §2.2).
 
 All float columns lie in one block, so that a row of it is one array: a placement changes thirty cells by adding one
-vector, at the cost of two single cells (`rows`, `vector`). By default the values of a column are contiguous, which
+vector, at the cost of two single cells (`block`, `vector`). By default the values of a column are contiguous, which
 suits tables that are read as a whole, like that of nodes. With `BY_ROW` the values of a row are, which suits long
 tables that are read row by row.
 """
@@ -67,7 +67,7 @@ class Table(Sums):
     given as `columns`, whose annotations declare them. Each is an array under its name, and memoryviews in `cells`.
     """
 
-    __slots__ = ("__dict__", "rows")
+    __slots__ = ("__dict__", "block")
 
     AMOUNTS: ClassVar[tuple[str, ...]] = ()
     NUMBERS: ClassVar[Mapping[str, Dtype]] = {}
@@ -85,7 +85,7 @@ class Table(Sums):
         self.capacity = capacity
         self.ordered = ordered
         self.n = 0
-        self.cells: Any = type("Cells", (), {"__slots__": (*self.AMOUNTS, *self.NUMBERS)})()
+        self.cells = type("Cells", (), {"__slots__": (*self.AMOUNTS, *self.NUMBERS)})()
         self._free: list[int] = []
         self._floats = tuple(name for name, dtype in self.NUMBERS.items() if dtype is np.float64)
         self._others = tuple(name for name in self.NUMBERS if name not in self._floats)
@@ -111,7 +111,7 @@ class Table(Sums):
 
     def free(self, row: int) -> None:
         """Zero a row; it is given out again unless the table is ordered (then it stays a tombstone)."""
-        self._block[:, row] = 0.0
+        self.block[:, row] = 0.0
         for name in self._others:
             getattr(self, name)[row] = 0
         if not self.ordered:
@@ -120,7 +120,7 @@ class Table(Sums):
     def keep_rows(self, rows: npt.NDArray[np.intp]) -> None:
         """Keep only these rows and renumber them 0, 1, …; for ordered tables, which have no free rows."""
         block = self._new_block(self.space.width, self.capacity)
-        block[:, : len(rows)] = self._block[:, rows]
+        block[:, : len(rows)] = self.block[:, rows]
         self._lay_out(block, self.space.width)
         for name in self._others:
             old = getattr(self, name)
@@ -129,14 +129,9 @@ class Table(Sums):
             self._set(name, kept)
         self.n = len(rows)
 
-    @property
-    def block(self) -> FloatArray:
-        """All float columns, in the order of `rows`; column of the table by row of the table."""
-        return self._block
-
     def vector(self, amounts: Mapping[str, Mapping[int, float]], numbers: Mapping[str, float]) -> FloatArray:
-        """What adds these amounts (column name -> resource -> amount) and numbers to a row of `rows`."""
-        vector = np.zeros(len(self._block))
+        """What adds these amounts (column name -> resource -> amount) and numbers to a row in `block`."""
+        vector = np.zeros(len(self.block))
         for place, name in enumerate(self.AMOUNTS):
             for column, amount in amounts.get(name, {}).items():
                 vector[place * self.space.width + column] = amount
@@ -152,9 +147,8 @@ class Table(Sums):
 
     def _lay_out(self, block: FloatArray, width: int) -> None:
         """Switch to another block and create all views of it."""
-        self._block = block
-        self.rows: list[FloatArray] = list(block.T)
-        """Each row as one array: the columns of `AMOUNTS` one after the other, then the float numbers."""
+        self.block = block
+        """All float columns, [column, row]: those of `AMOUNTS` one after the other, then the float numbers."""
         for place, name in enumerate(self.AMOUNTS):
             self._set(name, block[place * width : (place + 1) * width])
         for place, name in enumerate(self._floats, start=len(self.AMOUNTS) * width):
@@ -167,16 +161,16 @@ class Table(Sums):
 
     def _widen(self, width: int) -> None:
         block = self._new_block(width, self.capacity)
-        before = (len(self._block) - len(self._floats)) // max(1, len(self.AMOUNTS))
+        before = (len(self.block) - len(self._floats)) // max(1, len(self.AMOUNTS))
         for place in range(len(self.AMOUNTS)):
-            block[place * width : place * width + before] = self._block[place * before : (place + 1) * before]
-        block[len(self.AMOUNTS) * width :] = self._block[len(self.AMOUNTS) * before :]
+            block[place * width : place * width + before] = self.block[place * before : (place + 1) * before]
+        block[len(self.AMOUNTS) * width :] = self.block[len(self.AMOUNTS) * before :]
         self._lay_out(block, width)
 
     def _lengthen(self, capacity: int) -> None:
         before, self.capacity = self.capacity, capacity
         block = self._new_block(self.space.width, capacity)
-        block[:, :before] = self._block
+        block[:, :before] = self.block
         self._lay_out(block, self.space.width)
         for name in self._others:
             old = getattr(self, name)

@@ -159,8 +159,10 @@ def job_queue(ssn: Session, refused: Sequence[tuple[Ground, Line[Job]]] = ()) ->
     """A queue of jobs, for actions that change a job only while it is popped. Thousands may wait unchanged since they
     were `refused`, so their order is kept from session to session, and a line is left when its ground has closed."""
     key = ssn.job_order.sort_key()
-    waiting: Waiting[Job] = LiveQueue(partial(job_less, ssn))
-    if key is not None:
+    waiting: Waiting[Job]
+    if key is None:
+        waiting = LiveQueue(partial(job_less, ssn))
+    else:
 
         def place(job: Job) -> tuple[Any, ...]:
             last: tuple[Any, ...] = job.created, job.key

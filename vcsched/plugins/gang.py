@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from vcsched.columns.sparse import shrink
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.rule_points import Manner
 from vcsched.kube.keys import (
@@ -90,6 +91,7 @@ class Gang(Plugin):
             self._unready.pop(key, None)
         for job in ssn.touched.values():
             self._record(ssn, job)
+        shrink(self._unready)
         ssn.metrics.jobs.set_unscheduled_jobs(len(self._unready))
         if not ssn.compat.pieces_hold_room:
             self._give_back(ssn)

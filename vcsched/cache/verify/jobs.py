@@ -162,10 +162,12 @@ def _verify_indexes(picture: Picture) -> None:
 def _verify_passed_over(picture: Picture) -> None:
     """A job that has changed counts as it was until the next session begins."""
     passed_over = picture.passed_over
-    same("passed over", "who is counted", set(passed_over.counted), set(passed_over.jobs))
-    asked: Counter[tuple[int, str]] = Counter()
     for key, job in passed_over.jobs.items():
         same("index sets", f"passed over: {key}", (picture.jobs.get(key), job.phase), (job, "Inqueue"))
+    counted = passed_over.jobs if passed_over.is_counted else {}
+    same("passed over", "who is counted", set(passed_over.counted), set(counted))
+    asked: Counter[tuple[int, str]] = Counter()
+    for key, job in counted.items():
         priority, minimum = passed_over.counted[key]
         if key not in picture.stale_contributions:
             now = job.priority, admission_minimum(job, picture.job_table)

@@ -75,7 +75,7 @@ class Evictor:
         )
         self.ledger.latest.append(entry)
         task.assumed = True
-        task.write = number = self._outbox.number(self._ended, task, task.job, entry, whom, self._readiness(task))
+        task.write = number = self._outbox.number(self._ended, (task, task.job, entry, whom, self._readiness(task)))
         conditions = (
             Condition(POD_READY, "False", REASON_EVICT, message),
             Condition(
@@ -97,9 +97,8 @@ class Evictor:
         self.sent += 1
         log.log(_V3, "evicting pod %s of queue %s: %s%s", task.key, entry.queue, reason, whom)
 
-    def _ended(
-        self, task: Task, loser: Job | None, entry: Evicted, whom: str, was_ready: PodCondition | None, wrote: Wrote
-    ) -> None:
+    def _ended(self, about: tuple[Task, Job | None, Evicted, str, PodCondition | None], wrote: Wrote) -> None:
+        task, loser, entry, whom, was_ready = about
         if wrote.ok:
             self._deleted(task, loser, entry, entry.reason + whom)
         else:
@@ -150,7 +149,7 @@ class Evictor:
             conditions.append(Condition(POD_READY, was_ready.status, was_ready.reason, was_ready.message))
         self._outbox.send(
             PodStatus(
-                no=self._outbox.number(lambda wrote: None),  # the kubelet says whether it is ready anyway
+                no=self._outbox.number(lambda task, wrote: None, task),  # the kubelet says whether it is ready anyway
                 namespace=task.namespace,
                 name=task.name,
                 uid=task.uid,

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeVar
 
+from vcsched.columns.sparse import shrink
 from vcsched.kube.link import Link, Outbound, Wrote
+
+T = TypeVar("T")
 
 _MANY = 64  # messages that are handed over while a session is running
 
@@ -16,10 +19,10 @@ class Outbox:
     def __init__(self, link: Link) -> None:
         self._link = link
         self._messages: list[Outbound] = []
-        self._waiting: dict[int, tuple[Callable[..., None], tuple[Any, ...]]] = {}
+        self._waiting: dict[int, tuple[Callable[[Any, Wrote], None], Any]] = {}
         self._last_no = 0
 
-    def number(self, when_done: Callable[..., None], *about: Any) -> int:
+    def number(self, when_done: Callable[[T, Wrote], None], about: T) -> int:
         """A number for a write; `when_done` is called in a later drain, with what the write is `about` and its
         result."""
         self._last_no += 1
@@ -35,6 +38,7 @@ class Outbox:
         if self._messages:
             messages, self._messages = self._messages, []
             self._link.send(messages)
+            shrink(self._waiting)
 
     def flush_if_many(self) -> None:
         """Hand over the messages in the middle of a session, if there are many."""
@@ -46,7 +50,7 @@ class Outbox:
         waits = self._waiting.pop(message.no, None)
         if waits is not None:
             when_done, about = waits
-            when_done(*about, message)
+            when_done(about, message)
 
     def detach(self, link: Link) -> None:
         """Send what follows elsewhere; what has not left yet is forgotten."""

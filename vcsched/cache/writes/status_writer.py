@@ -87,7 +87,7 @@ class StatusWriter:
         self._clearing.add(task.uid)
         if (said := task.marked) is not None:
             task.marked = Mark(said.reason, said.text, said.obstacle, "")
-        number = self._outbox.number(lambda wrote: self._clearing.discard(task.uid))
+        number = self._outbox.number(lambda uid, wrote: self._clearing.discard(uid), task.uid)
         self._outbox.send(
             PodStatus(
                 no=number, namespace=task.namespace, name=task.name, uid=task.uid, conditions=(), nominated=""
@@ -113,7 +113,7 @@ class StatusWriter:
         if said_before or hypernode != job.obj.metadata.annotations.get(JOB_ALLOCATED_HYPERNODE, ""):
             annotations = {JOB_ALLOCATED_HYPERNODE: hypernode}
         version = job.obj.metadata.resource_version
-        job.status_write = number = self._outbox.number(self._job_written, job, version)
+        job.status_write = number = self._outbox.number(self._job_written, (job, version))
         job.status_sent, job.conditions_sent = status, said
         self._outbox.send(
             PodGroupStatus(
@@ -128,9 +128,10 @@ class StatusWriter:
             )  # fmt: skip
         )
 
-    def _job_written(self, job: Job, version: str, wrote: Wrote) -> None:
+    def _job_written(self, about: tuple[Job, str], wrote: Wrote) -> None:
         """The last status was written, or the write failed. Unless the API shows what was written, or has yet to show
         it, the job is compared with its status once more."""
+        job, version = about
         if job.status_write != wrote.no:
             return
         sent = job.status_sent
@@ -148,11 +149,12 @@ class StatusWriter:
     def queue_status(self, queue: Queue, allocated: dict[str, str]) -> None:
         """Write what a queue's jobs hold."""
         queue.status_sent = allocated
-        number = self._outbox.number(self._queue_written, queue, queue.obj, allocated)
+        number = self._outbox.number(self._queue_written, (queue, queue.obj, allocated))
         self._outbox.send(QueueStatus(no=number, name=queue.name, allocated=allocated))
 
-    def _queue_written(self, queue: Queue, before: QueueObject, allocated: dict[str, str], wrote: Wrote) -> None:
+    def _queue_written(self, about: tuple[Queue, QueueObject, dict[str, str]], wrote: Wrote) -> None:
         """The queue is compared once more if the write failed, or if somebody else has written since."""
+        queue, before, allocated = about
         if queue.status_sent is allocated:
             queue.status_sent = None
         if wrote.ok and (queue.obj is before or queue.obj.status.allocated == allocated):

@@ -98,13 +98,14 @@ class VolumeBinds:
             choice.is_written = claim.selected_node == choice.node
         if choice.is_written:
             return
-        number = self._outbox.number(self._wrote, claim, choice)
+        number = self._outbox.number(self._wrote, (claim, choice))
         if volume is not None:
             self._outbox.send(KeepVolume(number, volume.name, volume.uid, namespace, claim.name, claim.uid))
         else:
             self._outbox.send(SelectNode(number, namespace, claim.name, claim.uid, choice.node))
 
-    def _wrote(self, claim: Claim, choice: Choice, wrote: Wrote) -> None:
+    def _wrote(self, about: tuple[Claim, Choice], wrote: Wrote) -> None:
+        claim, choice = about
         choice.is_written = wrote.ok
         for user in claim.users if claim.choice is choice else ():
             held = self._held.get(user.job_key, {}).get(user.uid)

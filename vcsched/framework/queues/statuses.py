@@ -43,6 +43,7 @@ class _Status:
     written: dict[str, str] | None = None  # what was written last
     rests_until: float = 0.0  # after that; 0: no longer
     is_due: bool = False  # the queue may hold something else than its status says
+    has_moved: bool = True  # or than was written
 
 
 class QueueStatuses:
@@ -61,10 +62,13 @@ class QueueStatuses:
         that were touched, where it says something new."""
         if ssn.cache.options.is_silent:
             return
-        rows = [queue.row for queue in ssn.picture.touched_queues.values()] + self._changed(ssn)
+        moved = [status for row in self._changed(ssn) if (status := self._at[row]) is not None]
         if ssn.cache.options.is_part:
             return
-        statuses = [status for row in rows if (status := self._at[row]) is not None]
+        touched = [status for queue in ssn.picture.touched_queues.values() if (status := self._at[queue.row])]
+        for status in moved:
+            status.has_moved = True
+        statuses = touched + moved
         for status in statuses:
             status.is_due = True
         resting = self._resting
@@ -99,16 +103,19 @@ class QueueStatuses:
 
     def _write(self, ssn: Session, status: _Status) -> None:
         queue = status.queue
+        said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
+        is_ours = said is not None and said == status.written
+        if is_ours and not status.has_moved:
+            return
         news: dict[str, str] = {}
         for column, name, unit in self._columns:
             amount = self._sums.at(queue.row, column)
             if amount != 0.0 or column <= MEMORY:
                 news[name] = render(amount, unit)
-        said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
-        is_ours = said is not None and said == status.written
         if news == said or (not is_ours and _same(said, ssn.space.names, self.held(queue))):
+            status.has_moved = not is_ours
             return  # others may write the same amounts in other words
-        status.written, status.rests_until = news, ssn.steady + REST_S
+        status.written, status.has_moved, status.rests_until = news, False, ssn.steady + REST_S
         self._resting.append(status)
         ssn.cache.status_writer.queue_status(queue, news)
 

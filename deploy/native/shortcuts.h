@@ -9,6 +9,12 @@
 #define NPY_NO_DEPRECATED_API NPY_API_VERSION
 #include <numpy/ndarraytypes.h>
 
+/* A third of mypyc's code deals with errors. Told that these are rare, gcc puts it aside. */
+extern __typeof__(CPy_AddTraceback) CPy_AddTraceback __attribute__((cold));
+extern __typeof__(CPy_AttributeError) CPy_AttributeError __attribute__((cold));
+extern __typeof__(CPy_TypeErrorTraceback) CPy_TypeErrorTraceback __attribute__((cold));
+extern __typeof__(CPy_TypeError) CPy_TypeError __attribute__((cold));
+
 /* ---------------------------------------------------------------- cells */
 
 /* Where `column[row]` lies, if that is a cell of a memoryview which may be written to; else NULL. */

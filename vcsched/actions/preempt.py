@@ -236,4 +236,6 @@ class Preempt:
 
 
 def _takes_part(ssn: Session, job: Job) -> bool:
-    return is_starving(ssn, job) and job.topology is None and all(sub.topology is None for sub in job.subjobs.values())
+    if not is_starving(ssn, job) or job.topology is not None:
+        return False
+    return not job.policies or all(sub.topology is None for sub in job.subjobs.values())

@@ -6,6 +6,7 @@ A job exists from its first pod or PodGroup until both are gone. Its derived val
 
 from __future__ import annotations
 
+from sys import intern
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
@@ -78,7 +79,7 @@ class Groups:
         if policies_changed or minimum_changed:
             self.rebuild_subjobs(job)
         if not job.status_write:
-            job.phase = obj.status.phase
+            job.phase = intern(obj.status.phase)  # often compared, and then not far away
         queue = job.queue
         self.place_in_queue(job, spec.queue or self._default_queue)
         if job.queue is queue:  # otherwise attaching the job has done this

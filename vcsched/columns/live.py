@@ -100,10 +100,13 @@ class KeyedQueue(Generic[T]):
 
     def push(self, item: T) -> None:
         entry = (self._key(item), item)
-        if self._is_sorted:
-            insort(self._items, entry, lo=self._first, key=_KEY)
-        else:
+        if not self._is_sorted:
             self._items.append(entry)
+        elif self._first and (self._first == len(self._items) or entry[0] < self._items[self._first][0]):
+            self._first -= 1  # who was first often still is
+            self._items[self._first] = entry
+        else:
+            insort(self._items, entry, lo=self._first, key=_KEY)
 
     def first(self) -> tuple[Any, T]:
         """The first item with its key; IndexError when empty."""

@@ -13,12 +13,14 @@ from vcsched.columns.table import Cells, FloatArray, cells
 
 
 class TreeSums:
-    """`ways` has, for each row, the rows that it counts for: itself and those above it. `total` is float64[rows, C]."""
+    """`ways` has, for each row, the rows that it counts for: itself and those above it. `total` is float64[rows, C],
+    `of_all` has by column what all rows have together."""
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
         self._width, rows = len(own), own.shape[1]
         self._ways = [tuple(ways.get(row, ())) for row in range(rows)]
         self.total: FloatArray = np.zeros((rows, self._width))
+        self.of_all: memoryview[float] = cells(np.zeros(self._width))
         self._total: memoryview[float] = cells(self.total.reshape(-1))
         self._own: memoryview[float] = cells(np.zeros(own.size))
         self.update(list(range(rows)), [cells(column) for column in own])
@@ -38,6 +40,7 @@ class TreeSums:
                 change = amount - before[row * width + column]
                 if change != 0.0:
                     before[row * width + column] = amount
+                    self.of_all[column] = self.of_all[column] + change
                     way = self._ways[row]
                     for each in way:
                         total[each * width + column] = total[each * width + column] + change

@@ -72,10 +72,7 @@ class Hunt:
     def allowed(self, tasks: Iterable[Task]) -> list[Task]:
         """Those of the tasks that the plugins let go. Plugins that count let go as many as may go of those that they
         see first, so they are asked in the order in which the tasks would go."""
-        if self.ssn.care.whole_gangs:
-            candidates = self._sparing(self._sorted(tasks))
-        else:
-            candidates = sorted(tasks, key=lambda task: (task.created, task.uid))
+        candidates = self._sparing(self._sorted(tasks)) if self.ssn.care.whole_gangs else sorted(tasks, key=orders.age)
         return self.vote(self.ask.task, candidates)
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:

@@ -7,11 +7,12 @@ others. What a ground is: `model.waiting.blocked`.
 from __future__ import annotations
 
 import math
-from collections.abc import Hashable, Iterable
-from typing import TYPE_CHECKING
+from collections.abc import Collection, Hashable, Iterable
+from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from vcsched.columns.live import Line
+from vcsched.model.queue import Queues, rows_of
 from vcsched.model.waiting.blocked import RETRY_S, Blocked, Ground, Lack
 
 if TYPE_CHECKING:
@@ -19,37 +20,68 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
 
-Waiting = dict["Queue", Line["Job"]]
-"""Jobs, by the queue in which they were refused."""
+
+class Lines:
+    """The jobs that wait on one ground, `of` the queue in which they were refused; `rows` as those of `Queues`."""
+
+    def __init__(self) -> None:
+        self.of: dict[Queue, Line[Job]] = {}
+        self.rows = 0
+
+    def add(self, queue: Queue, job: Job) -> None:
+        line = self.of.get(queue)
+        if line is None:
+            line = self.of[queue] = Line()
+            self.rows |= 1 << queue.row
+        line.add(job)
+
+    def discard(self, queue: Queue, job: Job) -> None:
+        line = self.of.get(queue)
+        if line is not None:
+            line.discard(job)
+            if not line:
+                del self.of[queue]
+                self.rows ^= 1 << queue.row
 
 
 class Chances:
     """Jobs that an action may have something for: those about which nothing is known, and those that were refused and
     wait on a ground that has given way. There may be thousands of these, so they are looked at queue by queue."""
 
-    def __init__(self, untried: list[Job], in_pieces: list[Job], given_way: dict[Ground, Waiting]) -> None:
+    def __init__(self, untried: list[Job], in_pieces: list[Job], given_way: dict[Ground, Lines]) -> None:
         self.untried = untried
         self.in_pieces = in_pieces  # gangs that were refused, and hold room that is of no use until they are whole
         self.given_way = given_way
-        self._of_several: list[Ground] = []
-        self._of_one: dict[Queue, list[Ground]] = {}  # each of hundreds of queues may have grounds of its own
-        for ground, waiting in given_way.items():
-            (self._of_one.setdefault(next(iter(waiting)), []) if len(waiting) == 1 else self._of_several).append(ground)
+        self._of_several: list[tuple[Ground, Lines]] = []
+        self._of_one: dict[Queue, list[tuple[Ground, Lines]]] = {}  # each of hundreds of queues may have its own
+        for ground, lines in given_way.items():
+            listed = self._of_one.setdefault(next(iter(lines.of)), []) if len(lines.of) == 1 else self._of_several
+            listed.append((ground, lines))
+
+    def queues(self, others: dict[Queue, Any]) -> Queues:
+        """These, and those in which jobs were refused."""
+        parts: list[Collection[Queue]] = [others]
+        rows = rows_of(others)
+        for lines in self.given_way.values():
+            parts.append(lines.of)
+            rows |= lines.rows
+        return Queues(parts, rows)
 
     def refused(self, queue: Queue) -> list[tuple[Ground, Line[Job]]]:
         """The jobs of a queue that were refused, by ground, if that has not closed since; one may stand in several
         lines."""
+        own = self._of_one.get(queue)
         return [
-            (ground, self.given_way[ground][queue])
-            for ground in self._of_several + self._of_one.get(queue, [])
-            if queue in self.given_way[ground] and ground.measure() >= ground.needed
+            (ground, line)
+            for ground, lines in (self._of_several + own if own else self._of_several)
+            if (line := lines.of.get(queue)) is not None and ground.measure() >= ground.needed
         ]
 
     def jobs(self) -> list[Job]:
         """All of them."""
         found = dict.fromkeys(self.untried)
-        for waiting in self.given_way.values():
-            for jobs in waiting.values():
+        for lines in self.given_way.values():
+            for jobs in lines.of.values():
                 found.update(dict.fromkeys(jobs))
         return list(found)
 
@@ -61,7 +93,7 @@ class Grounds:
         self._picture = picture
         self._now = 0.0
         self._world: tuple[object, int] = (None, 0)
-        self._waiting: dict[str, dict[Ground, Waiting]] = {}  # by action
+        self._waiting: dict[str, dict[Ground, Lines]] = {}  # by action
         self._in_pieces: dict[Job, None] = {}
         self._shared: WeakValueDictionary[Hashable, Ground] = WeakValueDictionary()
         self._sorted_by: object = None  # None: no line has been put in order yet
@@ -77,7 +109,7 @@ class Grounds:
         if world != self._world:
             self._world = world
             for grounds in self._waiting.values():
-                for job in [job for waiting in grounds.values() for jobs in waiting.values() for job in jobs]:
+                for job in [job for lines in grounds.values() for jobs in lines.of.values() for job in jobs]:
                     untried[job] = None
                     job.blocked = None
             self._waiting.clear()
@@ -92,7 +124,7 @@ class Grounds:
     def chances(self, action: str) -> Chances:
         """Who is worth trying now."""
         grounds = self._waiting.get(action, {})
-        given_way = {ground: waiting for ground, waiting in grounds.items() if ground.measure() >= ground.needed}
+        given_way = {ground: lines for ground, lines in grounds.items() if ground.measure() >= ground.needed}
         in_pieces = [job for job in self._in_pieces if job.blocked is not None and not job.blocked.stands()]
         return Chances(list(self._picture.untried), in_pieces, given_way)
 
@@ -104,10 +136,9 @@ class Grounds:
         known = self._waiting.setdefault(action, {})
         for ground in grounds:
             ground.refused()
-            waiting = known.setdefault(ground, {})
-            if queue not in waiting:
-                waiting[queue] = Line()
-            waiting[queue].add(job)
+            if ground not in known:
+                known[ground] = Lines()
+            known[ground].add(queue, job)
         if job.torn:
             self._in_pieces[job] = None
         job.blocked = Blocked(action, queue, tuple(grounds), may_be_bad_luck)
@@ -120,14 +151,10 @@ class Grounds:
         self._in_pieces.pop(job, None)
         known, queue = self._waiting.get(job.blocked.action, {}), job.blocked.queue
         for ground in job.blocked.grounds:
-            waiting = known.get(ground, {})
-            line = waiting.get(queue)
-            if line is not None:
-                line.discard(job)
-            if not line:
-                waiting.pop(queue, None)
-                if not waiting:
-                    known.pop(ground, None)
+            if (lines := known.get(ground)) is not None:
+                lines.discard(queue, job)
+                if not lines.of:
+                    del known[ground]
         job.blocked = None
         self._picture.untried[job] = None
 
@@ -135,8 +162,8 @@ class Grounds:
         """All places in lines rest on this now; on something else they would be others."""
         if self._sorted_by not in (None, basis):
             for grounds in self._waiting.values():
-                for waiting in grounds.values():
-                    for line in waiting.values():
+                for lines in grounds.values():
+                    for line in lines.of.values():
                         line.forget_order()
         self._sorted_by = basis
 
@@ -148,7 +175,7 @@ class Grounds:
             if job.blocked is not None:
                 known = self._waiting.get(job.blocked.action, {})
                 for ground in job.blocked.grounds:
-                    if (line := known.get(ground, {}).get(job.blocked.queue)) is not None:
+                    if ground in known and (line := known[ground].of.get(job.blocked.queue)) is not None:
                         line.renew(job)
 
     # ------------------------------------------------------------------ grounds

@@ -130,12 +130,8 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
     return (a.created, a.name) < (b.created, b.name)
 
 
-def queue_of_queues(points: Points, *parts: dict[Queue, Any], all_move: bool = False) -> Waiting[Queue]:
-    """The queues of all parts. Under most actions the place of a queue changes only when it is its turn; `all_move`:
-    also while it waits."""
-    queues: dict[Queue, Any] = {}
-    for part in parts:
-        queues.update(part)
+def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
+    """Under most actions the place of a queue changes only when it is its turn; `all_move`: also while it waits."""
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None

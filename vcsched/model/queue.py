@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable, Iterator
+from itertools import chain
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -56,3 +58,33 @@ class Queue:
 
     def __repr__(self) -> str:
         return f"Queue({self.name})"
+
+
+class Queues:
+    """The queues of several parts, each once. `rows` has a bit for the row of each: of hundreds that wait few may get a
+    turn, and that tells where they are without a look at any."""
+
+    __slots__ = ("_parts", "rows")
+
+    def __init__(self, parts: list[Collection[Queue]], rows: int) -> None:
+        self._parts = parts
+        self.rows = rows
+
+    def __len__(self) -> int:
+        return self.rows.bit_count()
+
+    def __iter__(self) -> Iterator[Queue]:
+        return iter(dict.fromkeys(chain(*self._parts)))
+
+    def __contains__(self, queue: object) -> bool:
+        return any(queue in part for part in self._parts)
+
+
+def rows_of(queues: Iterable[Queue]) -> int:
+    """A bit for the row of each."""
+    if isinstance(queues, Queues):
+        return queues.rows
+    rows = 0
+    for queue in queues:
+        rows |= 1 << queue.row
+    return rows

@@ -45,7 +45,7 @@ class Turns:
             voters = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
             ssn.grounds.sorted_by((voters, ssn.total.tobytes()))  # shares are parts of what nodes offer
             ssn.grounds.changed(ssn.touched.values())
-        self._queues = orders.queue_of_queues(ssn, self._listed, *chances.given_way.values())
+        self._queues = orders.queue_of_queues(ssn, chances.queues(self._listed))
 
     def next_queue(self) -> Queue | None:
         """The queue with jobs whose turn it is; None when nobody is left who could be given something."""

@@ -47,6 +47,8 @@ class Sampling:
 
     def begin(self, nodes: NodeSums) -> None:
         """A session begins. These nodes are there until it ends."""
+        if not self.is_on:
+            return
         alive, self._places = nodes.alive[: nodes.n], None
         self._nodes: IntArray | None = None if alive.all() else np.flatnonzero(alive)
         self._count = nodes.n if self._nodes is None else len(self._nodes)

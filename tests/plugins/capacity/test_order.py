@@ -12,7 +12,7 @@ from tests.generators.effort import examples
 from tests.plugins.capacity.worlds import world_of
 from vcsched.columns.live import LiveQueue
 from vcsched.framework.orders import queue_less, queue_of_queues
-from vcsched.plugins.capacity.tree_queue import FEW
+from vcsched.model.queue import Queues, rows_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -48,7 +48,7 @@ def test_each_turn_is_found_from_the_root_down(shape: list[Any] | None, data: st
     for lost in ("lost-0", "lost-1"):
         world.queue(lost, parent="nowhere")
     left = {name: data.draw(st.integers(0, 3)) for name in ["lost-0", "lost-1", *_leaves(shape, "root")]}
-    for more in range(data.draw(st.sampled_from([0, FEW + 1]))):  # among many they are found in another way
+    for more in range(data.draw(st.sampled_from([0, 65]))):  # more rows than a word has bits
         world.queue(f"more-{more}", parent="nowhere")
         left[f"more-{more}"] = 1
     for name, turns in left.items():
@@ -56,7 +56,7 @@ def test_each_turn_is_found_from_the_root_down(shape: list[Any] | None, data: st
             world.gang(f"{name}-{turn}", pods=1, cpu=turn, queue=name, phase="Inqueue")
     ssn = world.open()
     parts = [dict.fromkeys(q for q in ssn.queues.values() if left.get(q.name) and q.row % 2 == part) for part in (0, 1)]
-    queues = queue_of_queues(ssn, *parts)
+    queues = queue_of_queues(ssn, Queues(list(parts), rows_of(parts[0]) | rows_of(parts[1])))
 
     while queues:
         queue = queues.pop()

@@ -8,7 +8,7 @@ memory only and the oldest entries are dropped first, which costs one more attem
 
 from __future__ import annotations
 
-from collections import deque
+from collections import OrderedDict, deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -67,7 +67,8 @@ class EvictionLedger:
         self.latest: deque[Evicted] = deque(maxlen=_SHOWN)
         self.refusals: dict[str, Refusal] = {}
         self._ended: list[Evicted] = []
-        self._won: dict[str, dict[str, Truce]] = {}  # origin of a job -> queues that lost its room
+        # origin of a job -> queues that lost its room; to find the oldest, a plain dict walks over all that have gone
+        self._won: dict[str, dict[str, Truce]] = OrderedDict()
 
     def end(self, entry: Evicted, outcome: str) -> None:
         """Record the answer of the API server."""

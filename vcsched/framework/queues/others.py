@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 if TYPE_CHECKING:
-    from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
 
 
-def left_by_others(ssn: Session) -> FloatArray:
-    """float64[C]: what is free and what queues hold; all of the cluster where the reference's sums are asked for."""
+def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
+    """By column what is free and what queues hold; all of the cluster where the reference's sums are asked for. Who
+    knows what all queues hold together says so."""
+    total: list[float] = ssn.total.tolist()
     if ssn.compat.others_hold_nothing:
-        return ssn.total
-    held = np.add.reduce(ssn.queue_table.alloc, axis=1)
-    free = np.maximum(ssn.picture.total("future") + held, 0.0)  # below 0 where nodes have shrunk
-    left: FloatArray = np.minimum(free, ssn.total)
-    return left
+        return total
+    if held is None:
+        held = ssn.queue_table.alloc.sum(axis=1).tolist()
+    future: list[float] = ssn.picture.total("future").tolist()  # below 0 where nodes have shrunk
+    return [min(max(free + ours, 0.0), most) for free, ours, most in zip(future, held, total, strict=True)]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import NamedTuple
 
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR
@@ -26,6 +27,11 @@ ANY = "any"
 """The cause of an obstacle that stays the same whatever its sentence says."""
 
 
+@lru_cache(maxsize=1024)  # all who wait for the same are told the same
+def _without_numbers(sentence: str) -> str:
+    return _NUMBERS.sub("#", sentence)
+
+
 @dataclass(slots=True)
 class Why:
     """The first obstacle: a short stage name and the sentence; both empty where nothing holds a job back. `cause` tells
@@ -39,7 +45,7 @@ class Why:
     @property
     def obstacle(self) -> str:
         """The same as long as only numbers change."""
-        return f"{self.stage}: {self.cause or _NUMBERS.sub('#', self.sentence)}"
+        return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}"
 
     @property
     def is_lack_of_nodes(self) -> bool:

@@ -59,7 +59,7 @@ class Capacity(Plugin):
     _tree: Tree
     _written: Limits
     _limits: Limits
-    _left: FloatArray
+    _tolerance: FloatArray
     _limit_cells: LimitCells
     _books: Books
     _held: Held | None  # None: without a hierarchy the queue table has it
@@ -73,6 +73,7 @@ class Capacity(Plugin):
             args.silent(key, "devices are not counted by their class yet")
         self._grown_for: object = None  # what the tree was made from
         self._seen: object = None  # what the limits were computed from
+        self._left: list[float] | None = None  # what they were cut to
         self._told: frozenset[str] = frozenset()
         self._gauges = QueueGauges()
         self._lacks = Lacks()
@@ -81,11 +82,13 @@ class Capacity(Plugin):
         self._ssn = ssn
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._column = ssn.space.index
-        self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._renew(ssn)
         self._stopped = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
         if self._held is not None:
             self._held.begin(ssn)
+        left = left_by_others(ssn, self._held.of_all() if self._held is not None else None)
+        if left != self._left:
+            self._share_out(ssn, left)
         books = self._books = Books(ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance)
         if books.ledger is not None:
             ssn.ledgers.add(self, books.ledger)
@@ -125,15 +128,13 @@ class Capacity(Plugin):
 
     def _renew(self, ssn: Session) -> None:
         """Compute tree and limits again, if something they depend on has changed."""
-        left = left_by_others(ssn)
         table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.configuration.is_hierarchical(self.name)
         grown_for = (table.n, ssn.space.width, ssn.cluster.upheavals)
         seen = (ssn.total.tolist(), grown_for)
         if seen == self._seen:
-            if left.tolist() != self._left.tolist():
-                self._share_out(ssn, left)
             return
-        self._seen = seen
+        self._seen, self._left = seen, None
+        self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         if grown_for != self._grown_for:
             self._grown_for = grown_for
             self._tree = grow(queues) if is_tree else flat(queues)
@@ -142,18 +143,17 @@ class Capacity(Plugin):
             self._written = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
         else:
             self._written = flat_limits(ssn, queues.values(), self._tolerance)
-        self._share_out(ssn, left)
         told = frozenset(self._tree.faults.values())
         for sentence in sorted(told - self._told):
             log.warning("plugin capacity: %s; the jobs of the queues concerned wait", sentence)
         self._told = told
 
-    def _share_out(self, ssn: Session, left: FloatArray) -> None:
+    def _share_out(self, ssn: Session, left: list[float]) -> None:
         """Cut what queues deserve to what pods of other schedulers leave."""
         levels = self._tree.levels
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
         self._left = left
-        self._limits = self._written.within(left, ssn.total, top)
+        self._limits = self._written.within(np.array(left), ssn.total, top)
         self.deserved = self._limits.deserved
         self._limit_cells = LimitCells.of(self._limits)
         if self._held is not None:

@@ -53,6 +53,10 @@ class Held(Ledger):
                 self.claims[column][row] = sums.at(row, width + column) - sums.at(row, 2 * width + column)
         self.moved.clear()
 
+    def of_all(self) -> list[float]:
+        """What all queues held together when the session opened."""
+        return [self._sums.of_all[column] for column in range(len(self.cells))]
+
     def forget_shares(self) -> None:
         """Queues deserve something else now."""
         np.asarray(self.shares).fill(UNKNOWN)

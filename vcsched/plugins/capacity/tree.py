@@ -7,14 +7,14 @@ works as usual (design-notes §7 row 16). Amounts are in `limits` and `sums`.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import NamedTuple
 
 import numpy as np
 
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.columns.tree_sums import TreeSums
-from vcsched.model.queue import ROOT, Queue
+from vcsched.model.queue import ROOT, Queue, rows_of
 
 Path = tuple[int, ...]
 
@@ -39,10 +39,12 @@ class Tree:
         self.ways: dict[str, Path] = {}
         self.faults: dict[str, str] = {}  # queue -> why it is faulty
         self.below: dict[int, Children] = {}
-        self.above: dict[Queue, Queue] = {}
+        self.rows_below: dict[int, int] = {}  # a bit for each queue that may have jobs, there or below
         self.jobless: set[Queue] = set()  # that may have no jobs, since they are faulty or have queues below them
+        self.jobless_rows = 0
         self.has_ranks = False  # queues differ in priority
         self.name_of: dict[int, str] = {}
+        self.at: dict[int, Queue] = {}  # by row, in a hierarchy
         self.levels: list[tuple[IntArray, IntArray]] = []  # top first: (rows, their parents' rows)
 
     def ancestor(self, queue: Queue, level: int) -> int | None:
@@ -58,17 +60,14 @@ class Tree:
         """What each queue has together with its descendants; a faulty one stands alone."""
         return TreeSums({row: self.paths.get(name, (row,)) for row, name in self.name_of.items()}, own)
 
-    def cut_to(self, queues: Iterable[Queue]) -> dict[int, list[Queue]]:
-        """The children of each row, as far as they lead to those of these queues that may have jobs."""
-        below: dict[int, list[Queue]] = {}
-        for queue in queues:
-            parent = None if queue in self.jobless else self.above.get(queue)
-            while parent is not None and parent.row not in below:
-                below[parent.row] = [queue]
-                queue, parent = parent, self.above.get(parent)
-            if parent is not None:
-                below[parent.row].append(queue)
-        return below
+    def queues_at(self, rows: int) -> list[Queue]:
+        """Those of the rows whose bits are set."""
+        found = []
+        while rows:
+            row = rows.bit_length() - 1
+            found.append(self.at[row])
+            rows ^= 1 << row
+        return found
 
     def siblings(self, row: int) -> dict[str, int]:
         """Name -> row of the other queues below the same parent."""
@@ -89,6 +88,7 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
     """The tree that `spec.parent` of the queues describes."""
     tree = Tree()
     tree.name_of = {queue.row: queue.name for queue in queues.values()}
+    tree.at = {queue.row: queue for queue in queues.values()}
     if ROOT in queues:
         tree.paths[ROOT] = (queues[ROOT].row,)
     for queue in queues.values():
@@ -103,11 +103,14 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
                 by_depth.append([])
             by_depth[depth - 1].append(path[-1])
     for row, listed in children.items():
-        tree.above |= dict.fromkeys(listed, queues[tree.name_of[row]])
         leaves = {queue for queue in listed if queue.row not in children}
         tree.below[row] = Children([queue for queue in listed if queue not in leaves], leaves)
     tree.ways = {name: path[::-1] for name, path in tree.paths.items() if path[-1] not in tree.below}
     tree.jobless = {queue for queue in queues.values() if queue.name not in tree.ways}
+    tree.jobless_rows = rows_of(tree.jobless)
+    for way in tree.ways.values():
+        for row in way:
+            tree.rows_below[row] = tree.rows_below.get(row, 0) | 1 << way[0]
     tree.has_ranks = len({queue.priority for queue in queues.values()}) > 1
     parent = {path[-1]: path[-2] for path in tree.paths.values() if len(path) > 1}
     tree.levels = [(np.array(rows), np.array([parent[row] for row in rows])) for rows in by_depth]

@@ -11,6 +11,8 @@ from collections.abc import Collection
 from heapq import heapify, heappop, heappush, heapreplace
 from typing import TYPE_CHECKING, Any
 
+from vcsched.model.queue import rows_of
+
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.plugins.capacity.books import Books
@@ -22,9 +24,6 @@ SHARE = 2
 QUEUE = 6
 IS_BRANCH = 7
 
-FEW = 64
-"""So many queues are sooner followed up to the root than searched for from there."""
-
 
 class TreeQueue:
     """Only the queue that was popped last may be pushed. Queues that may have no jobs, since they are faulty or have
@@ -33,11 +32,10 @@ class TreeQueue:
     def __init__(self, books: Books, root: Queue | None, waiting: Collection[Queue]) -> None:
         self._books = books
         self._tree = books.tree
-        self._waiting = set(waiting)
-        self._few = self._tree.cut_to(waiting) if len(waiting) <= FEW else None
+        self._waiting = rows_of(waiting)
         self._branches: dict[int, list[Entry]] = {}  # heaps of children, by row
-        top = [self._entry(queue) for queue in self._tree.jobless & self._waiting]
-        if root is not None and self._has_jobs(root):
+        top = [self._entry(queue) for queue in self._tree.queues_at(self._waiting & self._tree.jobless_rows)]
+        if root is not None and self._waiting & self._tree.rows_below[root.row]:
             top.append(self._entry(root, is_branch=root.row in self._tree.below))
         heapify(top)
         self._way = [top]
@@ -86,31 +84,20 @@ class TreeQueue:
     def _branch(self, row: int) -> list[Entry]:
         heap = self._branches.get(row)
         if heap is None:
-            heap = [self._entry(queue, is_branch=queue in self._tree.jobless) for queue in self._children(row)]
+            heap = self._children(row)
             heapify(heap)
             self._branches[row] = heap
         return heap
 
-    def _children(self, row: int) -> list[Queue]:
+    def _children(self, row: int) -> list[Entry]:
         """Those where somebody waits, or below which somebody does."""
-        if self._few is not None:
-            return self._few[row]
-        inner, leaves = self._tree.below[row]
-        return [*(leaves & self._waiting), *[queue for queue in inner if self._has_jobs(queue)]]
-
-    def _has_jobs(self, queue: Queue) -> bool:
-        """Whether somebody waits there or below."""
-        children = self._tree.below.get(queue.row)
-        if children is None:
-            return queue in self._waiting
-        if self._few is not None:
-            return queue.row in self._few
-        if not children.leaves.isdisjoint(self._waiting):
-            return True
-        for inner in children.inner:  # noqa: SIM110 (asked for every branching: a loop costs half of any())
-            if self._has_jobs(inner):
-                return True
-        return False
+        tree, inner = self._tree, []
+        left = self._waiting & tree.rows_below[row]
+        for queue in tree.below[row].inner:
+            if below := left & tree.rows_below[queue.row]:
+                inner.append(self._entry(queue, is_branch=True))
+                left ^= below
+        return inner + [self._entry(queue) for queue in tree.queues_at(left)]
 
     def _entry(self, queue: Queue, *, is_branch: bool = False) -> Entry:
         row, books = queue.row, self._books

@@ -102,7 +102,7 @@ class Proportion(Plugin):
         table, n = ssn.queue_table, ssn.queue_table.n
         alive = table.alive[:n]
         inputs = (
-            left_by_others(ssn), ssn.total, alive, alive & (table.jobs[:n] > 0), table.weight[:n],
+            np.array(left_by_others(ssn)), ssn.total, alive, alive & (table.jobs[:n] > 0), table.weight[:n],
             table.requested[:, :n], table.capability[:, :n], table.guarantee[:, :n],
         )  # fmt: skip
         if len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs)):

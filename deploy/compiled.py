@@ -29,7 +29,6 @@ ROOMS = (
 
 LEFT_OUT = {
     "cache/tables.py": "what a cell is differs from table to table",
-    "cache/writes/evictor.py": "the tests look on while it evicts",
     "columns/table.py": "tables are classes made of it",
     "framework/scheduler.py": "the watchdog finds the session in its frames",
     "metrics/kinds.py": "classes made of the client library's",

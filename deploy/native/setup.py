@@ -10,8 +10,16 @@ from pathlib import Path
 
 import numpy as np
 from mypyc.build import mypycify
-from mypyc.ir.ops import ERR_MAGIC, ERR_MAGIC_OVERLAPPING
-from mypyc.ir.rtypes import c_int_rprimitive, float_rprimitive, int_rprimitive, is_tagged, object_rprimitive
+from mypyc.ir.ops import ERR_MAGIC, ERR_MAGIC_OVERLAPPING, ERR_NEVER
+from mypyc.ir.rtypes import (
+    bool_rprimitive,
+    c_int_rprimitive,
+    float_rprimitive,
+    int_rprimitive,
+    is_tagged,
+    object_rprimitive,
+    str_rprimitive,
+)
 from mypyc.irbuild.specialize import specialize_dunder, specialize_function
 from mypyc.primitives.registry import ERR_NEG_INT, custom_op, method_call_ops, method_op
 from setuptools import setup
@@ -29,6 +37,7 @@ for name in ("__getitem__", "__setitem__"):
 method_op("__getitem__", [OBJECT, INT], OBJECT, "get_item", ERR_MAGIC, priority=-1)
 method_op("__setitem__", [OBJECT, INT, OBJECT], STATUS, "set_item", ERR_NEG_INT, priority=-1)
 method_op("__setitem__", [OBJECT, INT, FLOAT], STATUS, "set_float", ERR_NEG_INT, priority=0)
+method_op("isprintable", [str_rprimitive], bool_rprimitive, "is_printable", ERR_NEVER, priority=2)
 
 
 @specialize_dunder("__getitem__", OBJECT)

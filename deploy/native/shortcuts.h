@@ -107,6 +107,19 @@ static int add_vector(PyObject *block, CPyTagged row, PyObject *vector, double s
     return 0;
 }
 
+/* ---------------------------------------------------------------- texts */
+
+/* With one dash in a sentence, mypyc would ask Unicode's tables about each of its letters. */
+static char is_printable(PyObject *text) {
+    int kind = PyUnicode_KIND(text);
+    const void *data = PyUnicode_DATA(text);
+    for (Py_ssize_t place = 0, count = PyUnicode_GET_LENGTH(text); place < count; place++) {
+        Py_UCS4 character = PyUnicode_READ(kind, data, place);
+        if (unlikely(character - ' ' > '~' - ' ') && !Py_UNICODE_ISPRINTABLE(character)) return 0;
+    }
+    return 1;
+}
+
 /* ---------------------------------------------------------------- names */
 
 /* Each place in the code remembers what it found under a name while the dict has not changed, as the interpreter does.

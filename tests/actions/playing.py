@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import copy
 import datetime
+from collections import deque
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -44,6 +45,18 @@ class Round(NamedTuple):
         return not self.binds and not self.evictions
 
 
+class _Watched(deque[Evicted]):
+    """Tells of each eviction at the moment when it is sent; no method of machine code can be replaced."""
+
+    def __init__(self, tell: Callable[[Evicted], None], maxlen: int | None) -> None:
+        super().__init__(maxlen=maxlen)
+        self._tell = tell
+
+    def append(self, entry: Evicted) -> None:
+        self._tell(entry)
+        super().append(entry)
+
+
 class LiveWorld(SessionWorld):
     """`rounds` are the sessions played so far; `leave_after` and `come_back` may be changed at any time."""
 
@@ -65,16 +78,18 @@ class LiveWorld(SessionWorld):
 
     def _know_nothing(self) -> None:
         super()._know_nothing()
-        self._evict = self.cache.evictor.evict
-        self.cache.evictor.evict = self._note_and_evict  # type: ignore[method-assign]
+        ledger = self.cache.evictor.ledger
+        ledger.latest = _Watched(self._note, ledger.latest.maxlen)
 
-    def _note_and_evict(self, task: Task, reason: str, beneficiary: str = "") -> None:
-        if task.job is not None and task.job.queue is not None:
-            self.held_at[task.uid] = self.cache.picture.queue_table.amounts_of("charged", task.job.queue.row)
-            mine = self.cache.picture.jobs[beneficiary].queue if beneficiary else None
-            if mine is not None and not self._may_hold(mine, task) and not self._may_hold(task.job.queue, task):
+    def _note(self, entry: Evicted) -> None:
+        picture = self.cache.picture
+        job = picture.jobs.get(entry.job)
+        if job is not None and job.queue is not None:
+            task = next(task for task in job.tasks.values() if task.key == entry.pod and task.hidden)
+            self.held_at[task.uid] = picture.queue_table.amounts_of("charged", job.queue.row)
+            mine = picture.jobs[entry.beneficiary].queue if entry.beneficiary else None
+            if mine is not None and not self._may_hold(mine, task) and not self._may_hold(job.queue, task):
                 self.made_way.add(task.uid)
-        self._evict(task, reason, beneficiary)
 
     def _may_hold(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may hold the task besides what it holds and was promised."""

@@ -35,11 +35,12 @@ class TreeSums:
         above: dict[int, None] = {}
         for row in rows:
             way: tuple[int, ...] = ()
+            first = row * width
             for column in range(width):  # few cells of few rows change: arrays would take longer
                 amount = own[column][row]
-                change = amount - before[row * width + column]
+                change = amount - before[first + column]
                 if change != 0.0:
-                    before[row * width + column] = amount
+                    before[first + column] = amount
                     self.of_all[column] = self.of_all[column] + change
                     way = self._ways[row]
                     for each in way:

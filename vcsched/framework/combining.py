@@ -208,6 +208,17 @@ class FirstFailure(Point[Callable[..., Any]]):
         return None
 
 
+class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
+    """The same about one job or task. All that wait are asked about, and `*args` costs more than most answers."""
+
+    def __call__(self, subject: T) -> Any:
+        for function in self.functions:
+            answer = function(subject)
+            if answer is not None:
+                return answer
+        return None
+
+
 class First(Point[Callable[..., Any]]):
     def __call__(self, *args: Any) -> Any:
         return self.registered[0].function(*args) if self.registered else None

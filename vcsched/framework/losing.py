@@ -78,9 +78,13 @@ def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) ->
     for queue in queues:
         tasks = by_queue[queue]
         if len(tasks) > 1:
-            keys = {task.job: job_key(task.job) for task in tasks if task.job is not None}
-            last = orders.number_and_age if numbered else orders.age
-            places = [(keys[task.job], task_key(task), last(task), task) for task in tasks if task.job is not None]
+            places: list[Any] = []
+            for task in tasks:
+                if not places or task.job is not job:  # pods of a job mostly stand together
+                    job = task.job
+                    assert job is not None
+                    of_job = job_key(job)
+                places.append((of_job, task_key(task), task.index if numbered else 0, task.created, task.uid, task))
             places.sort(reverse=True)
             tasks = [place[-1] for place in places]
         ordered += tasks

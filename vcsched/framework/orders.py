@@ -211,11 +211,12 @@ def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
     if len(listed) < 2:
         return listed
     by_index = all(task.index is not None for task in listed)
-    last = number_and_age if by_index else age
     key = points.task_order.sort_key()
     if key is not None:
-        listed.sort(key=(lambda t: (key(t), last(t))) if points.task_order else last)
-        return listed
+        places: list[Any] = [(key(t), t.index if by_index else 0, t.created, t.uid, t) for t in listed]
+        places.sort()
+        return [place[-1] for place in places]
+    last = number_and_age if by_index else age
 
     def compare(a: Task, b: Task) -> int:
         answer = points.task_order.compare(a, b)

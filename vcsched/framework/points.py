@@ -58,6 +58,7 @@ from vcsched.framework.combining import (
     First,
     FirstAnswer,
     FirstFailure,
+    FirstFlaw,
     TierAll,
     Turn,
     Vote,
@@ -93,13 +94,13 @@ class Points:
         self.task_order: Order[Task] = Order(turn, "enableTaskOrder")
         self.cluster_order: Order[Any] = Order(turn, "enabledClusterOrder")
         self.victim_queue_order = VictimQueueOrder(turn)
-        self.job_valid = FirstFailure(turn)
+        self.job_valid: FirstFlaw[Job] = FirstFlaw(turn)
         self.job_enqueueable: Vote[Job] = Vote(turn, "enableJobEnqueued")
         self.job_enqueued = Each(turn, "enableJobEnqueued")
         self.limited = FirstFailure(turn)
         self.overused = AnyOf(turn, "enabledOverused")
         self.allocatable = All(turn, "enabledAllocatable")
-        self.pre_predicate = FirstFailure(turn, "enablePredicate")
+        self.pre_predicate: FirstFlaw[Task] = FirstFlaw(turn, "enablePredicate")
         self.predicate = Filters(turn, "enablePredicate")
         self.node_order = Scores(turn, "enableNodeOrder", batch=False)
         self.batch_node_order = Scores(turn, "enableNodeOrder", batch=True)

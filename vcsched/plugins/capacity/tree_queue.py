@@ -96,6 +96,8 @@ class TreeQueue:
         for queue in tree.below[row].inner:
             if below := left & tree.rows_below[queue.row]:
                 inner.append(self._entry(queue, is_branch=True))
+                if below == left:
+                    return inner
                 left ^= below
         return inner + [self._entry(queue) for queue in tree.queues_at(left)]
 

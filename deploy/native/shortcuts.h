@@ -2,18 +2,12 @@
  * object, a method, a name of a module, a vector added to a row. setup.py has mypyc call these.
  *
  * No rule of scheduling is here. Each shortcut checks that it has exactly the plain case before it, and leaves all
- * else, errors too, to the function that Python would have called. */
+ * else to the function that Python would have called, or refuses it. */
 
 #pragma once
 #include <CPy.h>
 #define NPY_NO_DEPRECATED_API NPY_API_VERSION
 #include <numpy/ndarraytypes.h>
-
-/* A third of mypyc's code deals with errors. Told that these are rare, gcc puts it aside. */
-extern __typeof__(CPy_AddTraceback) CPy_AddTraceback __attribute__((cold));
-extern __typeof__(CPy_AttributeError) CPy_AttributeError __attribute__((cold));
-extern __typeof__(CPy_TypeErrorTraceback) CPy_TypeErrorTraceback __attribute__((cold));
-extern __typeof__(CPy_TypeError) CPy_TypeError __attribute__((cold));
 
 /* ---------------------------------------------------------------- cells */
 

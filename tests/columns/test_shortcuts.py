@@ -1,5 +1,5 @@
-"""Machine code reads cells and fields in ways of its own (deploy/native). In `make compiled` these tests hold it to
-what Python does where the case is not the plain one."""
+"""Machine code finds cells, fields, methods and names in ways of its own (deploy/native). In `make compiled` these tests
+hold it to what Python does where the case is not the plain one."""
 
 from __future__ import annotations
 
@@ -8,7 +8,13 @@ from types import SimpleNamespace
 import numpy as np
 import pytest
 
+from vcsched.cache.deltas import add
 from vcsched.columns.journal import EVICT, Op
+from vcsched.columns.table import Sums
+from vcsched.kube.printable import printable
+from vcsched.model.amounts.reserve import admission_minimum
+from vcsched.model.job import Job
+from vcsched.model.waiting import notes
 from vcsched.search.best_node import TopRows
 from vcsched.search.nodes import Cell
 
@@ -57,3 +63,53 @@ def test_a_field_is_found_whatever_the_class_is_and_becomes() -> None:
     del tasks[1].status
     with pytest.raises(AttributeError):
         Op(EVICT, tasks[1], None)
+
+
+def test_a_method_is_found_whatever_the_class_is_and_becomes() -> None:
+    job = Job("a/b", 0)
+    job.min_resources, job.gated_count = {"cpu": 9.0}, 1
+
+    def gated(amount: float) -> object:
+        return lambda *_: {"cpu": amount}
+
+    def left(table: Sums) -> float:
+        return admission_minimum(job, table)["cpu"]
+
+    slotted = type("Slotted", (Sums,), {"__slots__": (), "amounts_of": gated(1.0)})
+    below, with_dict = type("Below", (slotted,), {"__slots__": ()})(), type("WithDict", (slotted,), {})()
+    assert [left(table) for table in (slotted(), below, below, with_dict)] == [8, 8, 8, 8]
+
+    with_dict.amounts_of = gated(2.0)
+    assert [left(with_dict), left(below)] == [7, 8]
+
+    slotted.amounts_of = gated(3.0)  # type: ignore[attr-defined]
+    assert left(below) == 6
+
+
+def test_a_name_of_a_module_is_found_whatever_it_becomes(monkeypatch: pytest.MonkeyPatch) -> None:
+    why = notes.Why("stage", "1 of 2")
+    assert [why.obstacle, why.obstacle] == 2 * ["stage: # of #"]
+
+    monkeypatch.setattr(notes, "_without_numbers", str.upper)
+    assert why.obstacle == "stage: 1 OF 2"
+
+    monkeypatch.delattr(notes, "_without_numbers")
+    with pytest.raises((NameError, KeyError)):
+        _ = why.obstacle
+
+
+@pytest.mark.parametrize("before", ["", "é", "—", "🙂"])
+def test_no_character_is_taken_for_printable_that_is_not(before: str) -> None:
+    for code in (0, 0x1F, 0x7F, 0x9F, 0x2028, 0xD800):
+        assert printable(f"{before} ~{chr(code)}") == f"{before} ~\\u{code:04x}"
+
+
+@pytest.mark.parametrize("order", ["C", "F"])
+def test_a_vector_is_added_to_one_row_however_the_table_lies(order: str) -> None:
+    block = np.zeros((3, 2), order=order)  # type: ignore[call-overload]
+    add(block, 1, np.arange(6.0)[::2], -1.0)
+    assert block.tolist() == [[0, 0], [0, -2], [0, -4]]
+
+    for row, vector in ((2, np.ones(3)), (0, np.ones(4))):
+        with pytest.raises((IndexError, ValueError)):
+            add(block, row, vector, 1.0)

@@ -20,3 +20,15 @@ def test_a_group_whose_last_pod_is_gone_does_not_count(world: SessionWorld) -> N
 
     assert world.bound("pair") == 0
     assert "Not enough valid subGroups" in world.why("pair")
+
+
+def test_a_topology_that_is_taken_off_a_group_is_gone_from_its_sub_group(world: SessionWorld) -> None:
+    gang = world.gang("gang", cpu=1)
+    gang.group["spec"]["networkTopology"] = {"mode": "soft", "highestTierAllowed": 1}
+    world.sync()
+    del gang.group["spec"]["networkTopology"]
+    world.upsert([gang.group])
+
+    world.session()
+
+    assert [sub.topology for sub in world.cache.picture.jobs["default/gang"].subjobs.values()] == [None]

@@ -1,5 +1,5 @@
-"""Machine code finds cells, fields, methods and names in ways of its own (deploy/native). In `make compiled` these tests
-hold it to what Python does where the case is not the plain one."""
+"""Machine code finds cells, fields, methods and names in ways of its own (deploy/native). In `make compiled` these
+tests hold it to what Python does where the case is not the plain one."""
 
 from __future__ import annotations
 

@@ -61,7 +61,7 @@ class Groups:
         job = self.job(f"{obj.metadata.namespace}/{obj.metadata.name}")
         meta, spec = obj.metadata, obj.spec
         first = job.obj is None
-        policies_changed = first or spec.sub_group_policy != job.policies
+        policies_changed = first or spec.sub_group_policy != job.policies or spec.network_topology != job.topology
         job.obj = obj
         job.bare = False
         job.uid = meta.uid

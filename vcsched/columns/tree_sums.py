@@ -6,15 +6,18 @@ Only rows that have changed are added up again, each along its way to the top.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from math import nan
 
 import numpy as np
 
 from vcsched.columns.table import Cells, FloatArray, cells
 
+EXACT = 2.0**53
+
 
 class TreeSums:
     """`ways` has, for each row, the rows that it counts for: itself and those above it. `total` is float64[rows, C],
-    `of_all` has by column what all rows have together."""
+    `of_all` has by column what all rows have together; NaN once that was too much to be counted exactly."""
 
     def __init__(self, ways: Mapping[int, Sequence[int]], own: FloatArray) -> None:
         self._width, rows = len(own), own.shape[1]
@@ -41,7 +44,8 @@ class TreeSums:
                 change = amount - before[first + column]
                 if change != 0.0:
                     before[first + column] = amount
-                    self.of_all[column] = self.of_all[column] + change
+                    together = self.of_all[column] + change
+                    self.of_all[column] = together if together < EXACT else nan
                     way = self._ways[row]
                     for each in way:
                         total[each * width + column] = total[each * width + column] + change

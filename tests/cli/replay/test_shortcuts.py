@@ -7,7 +7,7 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace as with_fields
 
@@ -81,6 +81,7 @@ def test_what_a_replay_leaves_out_changes_no_decision() -> None:
     happened: Counter[str] = Counter()
 
     @examples(20)
+    @example(106, BUILT_IN)  # one that had begun while nobody waited was still counted as admitted
     @given(st.integers(0, 10**6), st.sampled_from((BUILT_IN, SHIPPED, EVICTING)))
     def is_the_same(number: int, conf: str) -> None:
         work = workload(random.Random(number))

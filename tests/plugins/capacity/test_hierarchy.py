@@ -10,6 +10,8 @@ import pytest
 from tests.harness import SessionWorld
 from tests.plugins.asking import tasks
 from tests.plugins.capacity.worlds import GPU, firm, world_of
+from vcsched.columns.space import CPU
+from vcsched.plugins.capacity.plugin import Capacity
 from vcsched.plugins.capacity.sums import Held
 from vcsched.plugins.capacity.tree import grow
 
@@ -216,3 +218,22 @@ def test_kept_sums_equal_fresh_ones_after_any_doing_and_undoing(seed: int) -> No
             statements.pop(rng.randrange(len(statements))).rollback()
         statements.append(statement)
         assert np.array_equal(held.amounts, tree.sums(table.charged[:, :n]).total.T)
+
+
+def test_absurd_pods_of_one_queue_leave_no_trace_in_what_others_deserve() -> None:
+    world = world_of(tree=True)
+    world.nodes(1, cpu=8)
+    family(world, a={"deserved": {"cpu": 4}}, b={"deserved": {"cpu": 4}})
+    world.running("odd", on="n-0", cpu="3001m", queue="b")
+    world.session()
+    absurd = world.running("absurd", on="gone", pods=9, cpu="1125899906842", queue="a")
+    world.sync()
+    world.scheduler.run_once()  # no check of sums, which are not exact now
+    for pod in absurd.pods:
+        world.delete(pod)
+    world.sync()
+
+    world.scheduler.run_once()
+
+    [capacity] = [plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Capacity)]
+    assert capacity.deserved[CPU, world.cache.picture.queues["b"].row] == 4000

@@ -81,7 +81,7 @@ class Course:
         self._ends: list[tuple[float, int, int, bool]] = []  # (when, number, its run, whether its pods go)
         self._of: dict[int, _Job] = {}
         self._came = self._changed = 0
-        self._has_ended = False  # some job, since the last session
+        self._is_owed = False  # a session, since some job has ended, or has begun and still counts as admitted
         self._put = self.cache.link.put
         for obj in workload.cluster:
             self._put(Upsert(obj))
@@ -130,8 +130,8 @@ class Course:
     # ------------------------------------------------------------------ parts
 
     def _is_worth_it(self) -> bool:
-        """Whether a session could decide anything, or learn how long a job ran."""
-        return self._has_ended or self._waits() or not ONLY_PLACE.issuperset(self.scheduler.configuration.actions)
+        """Whether a session could decide anything, learn how long a job ran, or free what was reserved for one."""
+        return self._is_owed or self._waits() or not ONLY_PLACE.issuperset(self.scheduler.configuration.actions)
 
     def _waits(self) -> bool:
         """Whether anybody waits for admission or for a node."""
@@ -145,7 +145,7 @@ class Course:
 
     def _session(self) -> list[Bind | Evict]:
         """One session, and what it did to pods."""
-        self._has_ended = False
+        self._is_owed = False
         self.scheduler.run_once()
         self.cache.come_true()
         written = self.cache.link.take()
@@ -181,6 +181,8 @@ class Course:
             if not job.waiting or len(job.placed) == len(pods):
                 job.begun += 1
                 heapq.heappush(self._ends, (self.now_s + job.arrival.runs_s, number, job.begun, False))
+            if job.arrival.group is not None and job.arrival.group.spec.min_resources:
+                self._is_owed = True
             self.started_s.setdefault(number, self.now_s)
             yield Moved(self.now_s, number, tuple(pods), 1)
 
@@ -212,7 +214,7 @@ class Course:
                 self._put(Deleted(PodGroup, key_of(job.arrival.group), job.arrival.group.metadata.uid))
         else:
             self.ended_s[number] = self.now_s
-            self._has_ended = True
+            self._is_owed = True
             for uid, pod in job.waiting.items():  # it is done without them
                 del self._jobs[uid]
                 self._put(Deleted(Pod, key_of(pod), uid))

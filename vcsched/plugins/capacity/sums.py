@@ -6,6 +6,7 @@ a session opens, those of queues that changed are brought up to date; then each 
 
 from __future__ import annotations
 
+from math import isnan
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -53,9 +54,10 @@ class Held(Ledger):
                 self.claims[column][row] = sums.at(row, width + column) - sums.at(row, 2 * width + column)
         self.moved.clear()
 
-    def of_all(self) -> list[float]:
-        """What all queues held together when the session opened."""
-        return [self._sums.of_all[column] for column in range(len(self.cells))]
+    def of_all(self) -> list[float] | None:
+        """What all queues held together when the session opened; None if it has to be added up."""
+        held = [self._sums.of_all[column] for column in range(len(self.cells))]
+        return None if isnan(sum(held)) else held
 
     def forget_shares(self) -> None:
         """Queues deserve something else now."""

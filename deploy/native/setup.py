@@ -1,8 +1,8 @@
 """Builds the copy that deploy/compiled.py has made; modules.txt has what is compiled.
 
 mypyc knows lists and dicts, but neither memoryviews nor objects of other libraries: to read one cell it makes two
-objects. Here it is taught `shortcuts.h`. Its tables are no public interface, so this goes with the version of mypy in
-pyproject.toml.
+objects. Here it is taught `shortcuts.h` and `arrays.h`. Its tables are no public interface, so this goes with the
+version of mypy in pyproject.toml.
 """
 
 import re
@@ -14,12 +14,14 @@ from mypyc.ir.ops import ERR_MAGIC, ERR_MAGIC_OVERLAPPING, ERR_NEVER
 from mypyc.ir.rtypes import (
     bool_rprimitive,
     c_int_rprimitive,
+    dict_rprimitive,
     float_rprimitive,
     int_rprimitive,
     is_tagged,
     object_rprimitive,
     str_rprimitive,
 )
+from mypyc.irbuild.ast_helpers import is_borrow_friendly_expr
 from mypyc.irbuild.specialize import specialize_dunder, specialize_function
 from mypyc.primitives.registry import ERR_NEG_INT, custom_op, method_call_ops, method_op
 from setuptools import setup
@@ -30,13 +32,14 @@ GET_FLOAT = custom_op([OBJECT, INT], FLOAT, "get_float", ERR_MAGIC_OVERLAPPING)
 ADD_VECTOR = custom_op([OBJECT, INT, OBJECT, FLOAT], STATUS, "add_vector", ERR_NEG_INT)
 
 # Ours come after mypyc's ways for the classes that it knows, and before those for any object.
-for name in ("__getitem__", "__setitem__"):
+for name, function in (("__getitem__", "get_some"), ("__setitem__", "PyObject_SetItem")):
     [general] = [op for op in method_call_ops[name] if op.priority == 0]
     method_call_ops[name].remove(general)
-    method_op(name, general.arg_types, general.return_type, general.c_function_name, general.error_kind, priority=-2)
+    method_op(name, general.arg_types, general.return_type, function, general.error_kind, priority=-2)
 method_op("__getitem__", [OBJECT, INT], OBJECT, "get_item", ERR_MAGIC, priority=-1)
 method_op("__setitem__", [OBJECT, INT, OBJECT], STATUS, "set_item", ERR_NEG_INT, priority=-1)
 method_op("__setitem__", [OBJECT, INT, FLOAT], STATUS, "set_float", ERR_NEG_INT, priority=0)
+method_op("pop", [dict_rprimitive, OBJECT, OBJECT], OBJECT, "pop_item", ERR_MAGIC)
 method_op("isprintable", [str_rprimitive], bool_rprimitive, "is_printable", ERR_NEVER, priority=2)
 
 
@@ -44,7 +47,8 @@ method_op("isprintable", [str_rprimitive], bool_rprimitive, "is_printable", ERR_
 def get_float(builder, column, args, whole):
     if builder.node_type(whole) != FLOAT or not is_tagged(builder.node_type(args[0])):
         return None
-    return builder.call_c(GET_FLOAT, [builder.accept(column), builder.accept(args[0])], whole.line)
+    lent = builder.accept(column, can_borrow=is_borrow_friendly_expr(builder, args[0]))
+    return builder.call_c(GET_FLOAT, [lent, builder.accept(args[0], can_borrow=True)], whole.line)
 
 
 @specialize_function("vcsched.cache.deltas.add")
@@ -64,7 +68,7 @@ library = modules[0]  # has all the code; the others only import it
 remember_names(Path(library.sources[0]))
 library.include_dirs = [*library.include_dirs, np.get_include()]
 # In one file of 700,000 lines gcc's look for misleading indentation takes minutes.
-flags = ["-include", "shortcuts.h", "-flto", "-Wno-misleading-indentation"]
+flags = ["-include", "arrays.h", "-flto", "-Wno-misleading-indentation"]
 library.extra_compile_args = [*library.extra_compile_args, *flags]
 library.extra_link_args = ["-flto=auto", "-O2", "-g0"]  # what is left to the linker is done on every core
 setup(ext_modules=modules)

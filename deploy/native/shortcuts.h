@@ -1,23 +1,24 @@
 /* What sessions do most, without the way through Python's general functions: a cell of a column, a field of an API
- * object, a method, a name of a module, a vector added to a row. setup.py has mypyc call these.
+ * object, a method, a name of a module. setup.py has mypyc call these.
  *
  * No rule of scheduling is here. Each shortcut checks that it has exactly the plain case before it, and leaves all
  * else to the function that Python would have called, or refuses it. */
 
 #pragma once
 #include <CPy.h>
-#define NPY_NO_DEPRECATED_API NPY_API_VERSION
-#include <numpy/ndarraytypes.h>
+
+/* What is seldom needed stands in a function of its own, so that the plain case saves no registers for it. */
+#define SELDOM static __attribute__((noinline, cold))
 
 /* ---------------------------------------------------------------- cells */
 
 /* Where `column[row]` lies, if that is a cell of a memoryview which may be written to; else NULL. */
 static inline char *address_of(PyObject *column, CPyTagged row) {
-    if (!PyMemoryView_Check(column) || !CPyTagged_CheckShort(row)) return NULL;
-    if (((PyMemoryViewObject *)column)->flags & _Py_MEMORYVIEW_RELEASED) return NULL;
+    if (unlikely(!PyMemoryView_Check(column) || !CPyTagged_CheckShort(row))) return NULL;
+    if (unlikely(((PyMemoryViewObject *)column)->flags & (_Py_MEMORYVIEW_RELEASED | _Py_MEMORYVIEW_PIL))) return NULL;
     Py_buffer *view = PyMemoryView_GET_BUFFER(column);
-    Py_ssize_t index = CPyTagged_ShortAsSsize_t(row);
-    if (view->ndim != 1 || view->readonly || view->suboffsets || index < 0 || index >= view->shape[0]) return NULL;
+    size_t index = row >> 1; /* one below 0 is beyond the end */
+    if (unlikely(view->ndim != 1 || view->readonly || index >= (size_t)view->shape[0])) return NULL;
     return (char *)view->buf + index * view->strides[0];
 }
 
@@ -40,14 +41,22 @@ static PyObject *get_item(PyObject *column, CPyTagged row) {
     return item;
 }
 
-static double get_float(PyObject *column, CPyTagged row) {
-    char *cell = address_of(column, row);
-    if (likely(cell && format_of(column) == 'd')) return *(double *)cell;
+static inline int has_floats(PyObject *column) {
+    const char *format = PyMemoryView_GET_BUFFER(column)->format;
+    return likely(format[0] == 'd') && likely(!format[1]);
+}
+
+SELDOM double get_any_float(PyObject *column, CPyTagged row) {
     PyObject *item = get_item(column, row);
     if (!item) return CPY_FLOAT_ERROR;
     double amount = PyFloat_AsDouble(item);
     Py_DECREF(item);
     return amount == -1.0 && PyErr_Occurred() ? CPY_FLOAT_ERROR : amount;
+}
+
+static double get_float(PyObject *column, CPyTagged row) {
+    char *cell = address_of(column, row);
+    return likely(cell != NULL) && has_floats(column) ? *(double *)cell : get_any_float(column, row);
 }
 
 static int set_item(PyObject *column, CPyTagged row, PyObject *item) {
@@ -62,54 +71,51 @@ static int set_item(PyObject *column, CPyTagged row, PyObject *item) {
     return status;
 }
 
-static int set_float(PyObject *column, CPyTagged row, double amount) {
-    char *cell = address_of(column, row);
-    if (likely(cell && format_of(column) == 'd')) {
-        *(double *)cell = amount;
-        return 0;
-    }
+SELDOM int set_any_float(PyObject *column, CPyTagged row, double amount) {
     PyObject *item = PyFloat_FromDouble(amount);
     int status = item ? set_item(column, row, item) : -1;
     Py_XDECREF(item);
     return status;
 }
 
-/* ---------------------------------------------------------------- rows */
-
-static inline int is_array(PyObject *object, int dimensions) {
-    static PyTypeObject *ndarray;
-    if (!ndarray && !strcmp(Py_TYPE(object)->tp_name, "numpy.ndarray")) ndarray = Py_TYPE(object);
-    PyArrayObject *array = (PyArrayObject *)object;
-    return Py_TYPE(object) == ndarray && PyArray_NDIM(array) == dimensions && PyArray_TYPE(array) == NPY_DOUBLE
-        && PyArray_ISBEHAVED(array);
+static int set_float(PyObject *column, CPyTagged row, double amount) {
+    char *cell = address_of(column, row);
+    if (unlikely(cell == NULL) || !has_floats(column)) return set_any_float(column, row, amount);
+    *(double *)cell = amount;
+    return 0;
 }
 
-/* `cache.deltas.add`. The cells of a node lie far apart, so those that stay as they are are not touched. */
-static int add_vector(PyObject *block, CPyTagged row, PyObject *vector, double sign) {
-    PyArrayObject *sums = (PyArrayObject *)block, *amounts = (PyArrayObject *)vector;
-    if (!is_array(block, 2) || !is_array(vector, 1) || PyArray_DIM(sums, 0) != PyArray_DIM(amounts, 0)
-        || !CPyTagged_CheckShort(row) || row >> 1 >= (CPyTagged)PyArray_DIM(sums, 1)) {
-        PyErr_SetString(PyExc_ValueError, "the table has no such row, or the vector is not one of its");
-        return -1;
-    }
-    char *first = PyArray_BYTES(sums) + (row >> 1) * PyArray_STRIDE(sums, 1), *given = PyArray_BYTES(amounts);
-    npy_intp count = PyArray_DIM(sums, 0), step = PyArray_STRIDE(sums, 0), given_step = PyArray_STRIDE(amounts, 0);
-    for (npy_intp place = 0; place < count; place++) {
-        double amount = *(double *)(given + place * given_step);
-        if (amount != 0) *(double *)(first + place * step) += sign * amount;
-    }
-    return 0;
+/* ---------------------------------------------------------------- dicts */
+
+/* `pop` with a default. After Python 3.12 the function for it has another name. */
+static PyObject *pop_item(PyObject *dict, PyObject *key, PyObject *otherwise) {
+#if PY_VERSION_HEX < 0x030D0000
+    if (likely(PyDict_CheckExact(dict))) return _PyDict_Pop(dict, key, otherwise);
+#endif
+    return PyObject_CallMethod(dict, "pop", "OO", key, otherwise);
 }
 
 /* ---------------------------------------------------------------- texts */
 
-/* With one dash in a sentence, mypyc would ask Unicode's tables about each of its letters. */
+static inline int is_plain(Py_UCS4 character) {
+    return character - ' ' <= '~' - ' ';
+}
+
+/* With one dash in a sentence, mypyc would ask Unicode's tables about each of its letters. Most are plain, which the
+ * machine finds out about sixteen at once. */
 static char is_printable(PyObject *text) {
     int kind = PyUnicode_KIND(text);
     const void *data = PyUnicode_DATA(text);
-    for (Py_ssize_t place = 0, count = PyUnicode_GET_LENGTH(text); place < count; place++) {
-        Py_UCS4 character = PyUnicode_READ(kind, data, place);
-        if (unlikely(character - ' ' > '~' - ' ') && !Py_UNICODE_ISPRINTABLE(character)) return 0;
+    for (Py_ssize_t first = 0, count = PyUnicode_GET_LENGTH(text); first < count; first += 16) {
+        Py_UCS2 odd = first + 16 > count || kind == PyUnicode_4BYTE_KIND;
+        if (!odd && kind == PyUnicode_1BYTE_KIND)
+            for (int place = 0; place < 16; place++) odd |= !is_plain(((Py_UCS1 *)data)[first + place]);
+        else if (!odd)
+            for (int place = 0; place < 16; place++) odd |= !is_plain(((Py_UCS2 *)data)[first + place]);
+        for (Py_ssize_t place = first; odd && place < count && place < first + 16; place++) {
+            Py_UCS4 character = PyUnicode_READ(kind, data, place);
+            if (!is_plain(character) && !Py_UNICODE_ISPRINTABLE(character)) return 0;
+        }
     }
     return 1;
 }
@@ -123,18 +129,23 @@ typedef struct {
     PyObject *found; /* the dict holds it */
 } Named;
 
-static __attribute__((noinline)) PyObject *get_named(PyObject *names, PyObject *name, Named *named) {
 #if PY_VERSION_HEX < 0x030C0000
-    if (likely(PyDict_CheckExact(names))) {
-        uint64_t version = ((PyDictObject *)names)->ma_version_tag;
-        if (unlikely(named->version != version)) *named = (Named){version, PyDict_GetItem(names, name)};
-        if (likely(named->found != NULL)) return Py_NewRef(named->found);
-    }
-#endif
-    return CPyDict_GetItem(names, name);
+SELDOM PyObject *find_named(PyObject *names, PyObject *name, Named *named) {
+    PyObject *found = CPyDict_GetItem(names, name);
+    if (found && PyDict_CheckExact(names)) *named = (Named){((PyDictObject *)names)->ma_version_tag, found};
+    return found;
+}
+
+static __attribute__((noinline)) PyObject *get_named(PyObject *names, PyObject *name, Named *named) {
+    if (likely(PyDict_CheckExact(names) && named->version == ((PyDictObject *)names)->ma_version_tag && named->found))
+        return Py_NewRef(named->found);
+    return find_named(names, name, named);
 }
 
 #define GET_NAMED(names, name) ({ static Named named; get_named(names, name, &named); })
+#else
+#define GET_NAMED CPyDict_GetItem
+#endif
 
 /* ---------------------------------------------------------------- fields */
 
@@ -157,13 +168,17 @@ static Slot slot_of(PyTypeObject *type, PyObject *name) {
     return slot;
 }
 
+SELDOM PyObject *find_field(PyObject *object, PyObject *name, Slot *slot) {
+    Py_XDECREF(slot->name);
+    *slot = slot_of(Py_TYPE(object), name);
+    return PyObject_GetAttr(object, name);
+}
+
 static __attribute__((noinline)) PyObject *get_field(PyObject *object, PyObject *name, Slot *slot) {
-    if (unlikely(slot->version != Py_TYPE(object)->tp_version_tag || slot->name != name)) {
-        Py_XDECREF(slot->name);
-        *slot = slot_of(Py_TYPE(object), name);
-    }
-    PyObject *field = slot->offset ? *(PyObject **)((char *)object + slot->offset) : NULL;
-    return field ? Py_NewRef(field) : PyObject_GetAttr(object, name);
+    if (unlikely(slot->version != Py_TYPE(object)->tp_version_tag || slot->name != name))
+        return find_field(object, name, slot);
+    PyObject *field = likely(slot->offset) ? *(PyObject **)((char *)object + slot->offset) : NULL;
+    return likely(field != NULL) ? Py_NewRef(field) : PyObject_GetAttr(object, name);
 }
 
 #undef CPyObject_GetAttr
@@ -177,7 +192,7 @@ typedef struct {
     PyObject *function; /* the class holds it; NULL: it is no such method */
 } Method;
 
-static Method method_of(PyTypeObject *type, PyObject *name) {
+SELDOM Method method_of(PyTypeObject *type, PyObject *name) {
     PyObject *found = _PyType_Lookup(type, name);
     int is_plain = type->tp_version_tag && type->tp_getattro == PyObject_GenericGetAttr && !type->tp_dictoffset
         && !PyType_HasFeature(type, Py_TPFLAGS_MANAGED_DICT) && found

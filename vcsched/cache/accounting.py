@@ -93,8 +93,8 @@ class Accounting:
     def _recount(self, job: Job, task: Task, old: int, new: int) -> None:
         """A task of a job changed its status: counts, sums of job and queue, index sets."""
         for tally in task.tallies:
-            tally[old] -= 1
-            tally[new] += 1
+            tally[old] = tally[old] - 1  # in machine code -= would work on objects
+            tally[new] = tally[new] + 1
         if old == PENDING:
             del job.pending[task.uid]
             self._pending(job, task, -1)

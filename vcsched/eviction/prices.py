@@ -190,7 +190,7 @@ class Prices:
         self._node_changed = state.node.changed
         self._refused, self._refused_cells = state.node.refused, state.node.refused_cells
         opened = ssn.search.openable(ask)
-        if state.openable is None or state.openable[0] != state.node.changed:
+        if state.openable is None or state.openable.changed != state.node.changed:
             opened = np.arange(n)  # else what is closed stays so until its node object changes
         self.of = np.full(n, self.nobody, dtype=np.int8)
         self.of[opened] = self.at(ssn, opened)

@@ -193,7 +193,7 @@ def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
     where searches are sampled, as who remembers what was in vain must have looked everywhere."""
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
-    return rows[~closed_for_good(ssn, ask.task)[rows]] if record is not None else rows
+    return rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
 
 
 def closed_for_good(ssn: Session, task: Task) -> BoolArray:

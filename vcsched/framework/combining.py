@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Protocol, TypeVar
 
 if TYPE_CHECKING:
     from vcsched.model.waiting.blocked import Lack
@@ -47,7 +47,8 @@ class Registered:
     function: Any
 
 
-class Opening(NamedTuple):
+@dataclass(slots=True)
+class Opening:
     """The plugin entry that is being opened: its name, its tier, and whether a switch is on."""
 
     plugin: str
@@ -77,8 +78,8 @@ class Point(Generic[F]):
         opening = self._opening(plugin)
         if opening is None:
             return
-        entry = Registered(opening.plugin, opening.tier, function)
-        self.registered = [r for r in self.registered if r.plugin != opening.plugin] + [entry]
+        self.registered = [r for r in self.registered if r.plugin != opening.plugin]
+        self.registered.append(Registered(opening.plugin, opening.tier, function))
         self.functions = [r.function for r in self.registered]
 
     def _opening(self, plugin: Named) -> Opening | None:
@@ -195,8 +196,12 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
 
 class TierAll(Point[Callable[[T], bool]], Generic[T]):
     def __call__(self, subject: T) -> bool:
-        first = self.registered[0].tier if self.registered else -1
-        return bool(self.registered) and all(r.function(subject) for r in self.registered if r.tier == first)
+        for entry in self.registered:
+            if entry.tier != self.registered[0].tier:
+                break
+            if not entry.function(subject):
+                return False
+        return bool(self.registered)
 
 
 class FirstFailure(Point[Callable[..., Any]]):

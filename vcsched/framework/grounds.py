@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from vcsched.columns.live import Line
+from vcsched.columns.weak import alive
 from vcsched.model.queue import Queues, rows_of
 from vcsched.model.waiting.blocked import RETRY_S, Blocked, Ground, Lack
 
@@ -183,7 +184,7 @@ class Grounds:
     def shared(self, lack: Lack, times: int = 1) -> Ground:
         """The ground of all who lack the same and need so many times as much."""
         needed = lack.needed * times
-        ground = self._shared.get((lack.name, needed))
+        ground = alive(self._shared, (lack.name, needed))
         if ground is None:
             ground = self._shared[lack.name, needed] = Ground(lack.measure, needed)
         return ground

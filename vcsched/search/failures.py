@@ -6,6 +6,7 @@ eviction can help (spec 03 §7.6).
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from itertools import groupby
 from typing import TYPE_CHECKING
 
@@ -40,47 +41,61 @@ def tolerable(picture: Picture, state: ShapeState, *, room: bool) -> BoolArray:
     return fits
 
 
-def openable(picture: Picture, state: ShapeState) -> tuple[int, IntArray]:
+@dataclass(slots=True)
+class Openable:
     """The rows that an eviction could open, and for which state of the nodes they stand: -1 if they follow from more
     than the node objects, so that they have to be found anew each time."""
+
+    rows: IntArray
+    changed: int
+    steps: memoryview[int] | None = None  # `Sampling.steps`, once they were needed
+
+
+def openable(picture: Picture, state: ShapeState) -> Openable:
+    """Found from columns that are up to date."""
     rows = np.flatnonzero(tolerable(picture, state, room=False))
     follows = not state.live.looks_far and not any((kept.codes > UNSCHEDULABLE).any() for kept in state.room.filters)
-    return state.node.changed if follows else -1, rows
+    return Openable(rows, state.node.changed if follows else -1)
 
 
 def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
     """The reasons of all rows (or of `rows`), counted."""
-    nodes, n = picture.nodes, state.n
-    waiting = nodes.alive[:n].copy()
+    examined = picture.nodes.alive[: state.n]
     if rows is not None:
-        waiting = only(waiting, rows)
-    examined = waiting.copy()
-    counts: dict[str, int] = {}
-    unresolvable = np.zeros(n, dtype=np.bool_)
-    if room:
-        short = waiting & ~state.future_ok
-        waiting &= state.future_ok
-        for resource, amount in state.shape.request.items:
-            lacking = short & (nodes.future[resource, :n] <= amount - EPSILON)
-            count = int(np.count_nonzero(lacking))
-            if count:
-                counts[f"{INSUFFICIENT}{picture.space.names[resource]}"] = count
-                short &= ~lacking
+        examined = only(examined, rows)
+    counts = _lacking(picture, state, examined & ~state.future_ok) if room else {}
+    waiting = (examined & state.future_ok if room else examined).nonzero()[0]  # few, where the cluster is full
+    unresolvable = np.zeros(state.n, dtype=np.bool_)
     for columns in _by_plugin(state.filters):
-        failed = np.zeros(n, dtype=np.bool_)
-        stopped = np.zeros(n, dtype=np.bool_)
+        failed = np.zeros(len(waiting), dtype=np.bool_)
+        stopped = failed.copy()
         for column in columns:
-            hit = waiting & ~stopped & (column.codes != 0)
+            codes = column.codes[waiting]
+            hit = (codes != 0) & ~stopped
             if not np.count_nonzero(hit):
                 continue
-            for number, text in enumerate(column.texts, start=1):
-                if count := int(np.count_nonzero(hit & (column.reasons == number))):
-                    counts[text] = counts.get(text, 0) + count
+            for number, count in enumerate(np.bincount(column.reasons[waiting[hit]]).tolist()):
+                if number and count:
+                    counts[column.texts[number - 1]] = counts.get(column.texts[number - 1], 0) + count
             failed |= hit
-            stopped |= hit & (column.codes != UNSCHEDULABLE)
-            unresolvable |= hit & (column.codes == UNRESOLVABLE)
-        waiting &= ~failed
-    return FitRecord(int(np.count_nonzero(examined & ~waiting)), counts, unresolvable)
+            stopped |= hit & (codes != UNSCHEDULABLE)
+            unresolvable[waiting[hit & (codes == UNRESOLVABLE)]] = True
+        waiting = waiting[~failed]
+    return FitRecord(int(np.count_nonzero(examined)) - len(waiting), counts, unresolvable)
+
+
+def _lacking(picture: Picture, state: ShapeState, short: BoolArray) -> dict[str, int]:
+    """How many of the rows that are `short` of room lack which resource first."""
+    counts: dict[str, int] = {}
+    left = int(np.count_nonzero(short))
+    for resource, amount in state.shape.request.items:
+        if not left:
+            break
+        short &= picture.nodes.future[resource, : state.n] > amount - EPSILON
+        if count := left - int(np.count_nonzero(short)):
+            counts[f"{INSUFFICIENT}{picture.space.names[resource]}"] = count
+            left -= count
+    return counts
 
 
 def passes(state: ShapeState, row: int) -> bool:

@@ -16,6 +16,7 @@ from weakref import WeakValueDictionary
 
 import numpy as np
 
+from vcsched.columns.weak import alive
 from vcsched.search import failures
 from vcsched.search.summary import EPSILON
 
@@ -208,7 +209,7 @@ class Full:
 
     def is_kept_from(self, ask: Ask) -> bool:
         """Whether it is known that what room there is for the shape is kept from this job."""
-        openings = self.openings.get(ask.shape)
+        openings = alive(self.openings, ask.shape)
         lack = openings.left_for(ask) if openings is not None else None
         return lack is not None and lack.measure() < 1
 
@@ -230,11 +231,11 @@ class Full:
         else:
             record = failures.record(state.picture, state, room=room, rows=None)
         self._refused[ask.shape] = _Refused(self._session, state.changed, room, record)
-        openings = self.openings.get(ask.shape)
+        openings = alive(self.openings, ask.shape)
         if room and openings is not None and (lack := openings.left_for(ask)) is not None:
             self._of_jobs[lack.name] = record
         return record
 
     def _since_refused(self, shape: Shape) -> Openings | None:
         refused = self._refused.get(shape)
-        return self.openings.get(shape) if refused is not None and refused.session == self._session else None
+        return alive(self.openings, shape) if refused is not None and refused.session == self._session else None

@@ -7,14 +7,12 @@ one, so that all nodes are used.
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from dataclasses import dataclass
-from weakref import WeakValueDictionary
 
 import numpy as np
 
 from vcsched.cache.tables import NodeSums
-from vcsched.columns.table import BoolArray, IntArray
+from vcsched.columns.table import BoolArray, IntArray, cells
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,9 +31,6 @@ class Sampling:
         self._flags = flags
         self.is_on = adaptive or 0 < flags.percentage < 100
         self._cursor = 0
-        self._places: IntArray | None = None  # the feasible ones of the last search, if that moved the cursor
-        self._next = 0  # the first of them from the cursor on
-        self._shared: WeakValueDictionary[bytes, IntArray] = WeakValueDictionary()
 
     def wanted(self, count: int) -> int:
         """How many feasible nodes a search over `count` nodes is to find."""
@@ -49,7 +44,7 @@ class Sampling:
         """A session begins. These nodes are there until it ends."""
         if not self.is_on:
             return
-        alive, self._places = nodes.alive[: nodes.n], None
+        alive = nodes.alive[: nodes.n]
         self._nodes: IntArray | None = None if alive.all() else np.flatnonzero(alive)
         self._count = nodes.n if self._nodes is None else len(self._nodes)
 
@@ -65,7 +60,7 @@ class Sampling:
 
     def begin_at_front(self) -> None:
         """A search has looked at a single node, after which the next one begins with the first."""
-        self._cursor, self._places = 0, None
+        self._cursor = 0
 
     def reached(self, rows: IntArray) -> IntArray:
         """Those of these feasible rows, which ascend, that a search through all nodes would reach."""
@@ -75,35 +70,29 @@ class Sampling:
             return self._found(rows, self._count)
         return self._nodes[self._found(self._nodes.searchsorted(rows), self._count)]
 
-    def shared(self, rows: IntArray) -> IntArray:
-        """One array for all who keep these rows: a search through the same as the last one knows where it begins."""
-        return self._shared.setdefault(rows.tobytes(), rows) if self.is_on else rows
+    def steps(self, rows: IntArray) -> memoryview[int]:
+        """Where the next search begins, by where one through all nodes does to which these rows are feasible; they
+        ascend."""
+        places, count = rows if self._nodes is None else self._nodes.searchsorted(rows), self._count
+        after, wanted = np.arange(count), self.wanted(count)
+        if len(places) > wanted:
+            after = (places.take(places.searchsorted(after) + wanted, mode="wrap") + 1) % count
+        steps: memoryview[int] = cells(after)
+        return steps
 
-    def move(self, rows: IntArray) -> None:
-        """The same where nobody asks which ones: only the next search begins elsewhere."""
-        self._move(rows if self._nodes is None else self._nodes.searchsorted(rows), self._count)
+    def step(self, steps: memoryview[int]) -> None:
+        """Such a search where nobody asks what it finds: only the next one begins elsewhere."""
+        if self._count:
+            self._cursor = steps[self._cursor % self._count]
 
     def _found(self, places: IntArray, count: int) -> IntArray:
-        """Those of the feasible places among `count` that are reached; both ascend."""
-        first, end = self._move(places, count)
-        if end <= len(places):
-            return places if end - first == len(places) else places[first:end]
-        return np.concatenate((places[: end - len(places)], places[first:]))
-
-    def _move(self, places: IntArray, count: int) -> tuple[int, int]:
-        """Search once: from which to which feasible place, beyond the last one from the front again."""
+        """Search once: those of the feasible places among `count` that are reached; both ascend."""
         feasible, wanted = len(places), self.wanted(count)
         if count:
             self._cursor %= count
         if feasible <= wanted:
-            self._places = None
-            return 0, feasible
-        if places is self._places:
-            first = self._next
-        else:
-            self._cells: memoryview[int] = places.data
-            first = bisect_left(self._cells, self._cursor)
-        last = (first + wanted) % feasible
-        self._cursor = (self._cells[last] + 1) % count
-        self._places, self._next = places, last + 1 if self._cursor else 0
-        return first, first + wanted
+            return places
+        first = int(places.searchsorted(self._cursor))
+        end = first + wanted
+        self._cursor = (places.item(end % feasible) + 1) % count
+        return places[first:end] if end <= feasible else np.concatenate((places[: end - feasible], places[first:]))

@@ -17,6 +17,7 @@ import numpy as np
 
 from vcsched.cache.affinity.counters import SWEEP_EVERY
 from vcsched.columns.table import FloatArray, IntArray
+from vcsched.columns.weak import alive
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
@@ -244,16 +245,23 @@ class NodeSearch:
     def pass_over(self, ask: Ask) -> None:
         """Such a search would be in vain: where searches are sampled, the next one begins where it would have ended."""
         if self._sampling.is_on:
-            self._sampling.move(self.openable(ask))
+            openable = self._openable(ask)
+            if openable.steps is None:
+                openable.steps = self._sampling.steps(openable.rows)
+            self._sampling.step(openable.steps)
 
     def openable(self, ask: Ask) -> IntArray:
         """The same of all nodes, also where searches are sampled."""
-        state = self.state_at(ask, ())
-        if state.openable is None or state.openable[0] != state.node.changed:
+        return self._openable(ask).rows
+
+    def _openable(self, ask: Ask) -> failures.Openable:
+        state = self._states.get(ask.shape)
+        if state is None or not state.is_near():
             state = self.state(ask)
-            changed, rows = failures.openable(self.picture, state)
-            state.openable = changed, rows if changed < 0 else self._sampling.shared(rows)
-        return state.openable[1]
+        if state.openable is None or state.openable.changed != state.node.changed:
+            state = self.state(ask)
+            state.openable = failures.openable(self.picture, state)
+        return state.openable
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
         """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""
@@ -263,7 +271,7 @@ class NodeSearch:
 
     def openings(self, ask: Ask) -> Openings | None:
         """How often room was freed for the task; None where more than room and its node decides whether it fits."""
-        openings = self.full.openings.get(ask.shape)
+        openings = alive(self.full.openings, ask.shape)
         if openings is None and can_be_counted((state := self.state(ask)).live):
             openings = self.full.openings[ask.shape] = Openings(state, self._states)
         return openings

@@ -30,6 +30,7 @@ from vcsched.search.summary import ONE_BY_ONE, Summary, Totals
 if TYPE_CHECKING:
     from vcsched.columns.distinct_rows import Numbers
     from vcsched.model.form import Shape
+    from vcsched.search.failures import Openable
 
 OWN_BYTES, ANSWER_BYTES = 12 << 10, 250  # what a state holds beside its columns, and for each remembered answer
 MOVE_LIMIT, MANY = 256, 8  # so many changed rows are moved one by one; where one in so many has changed, all are asked
@@ -59,7 +60,7 @@ class ShapeState:
         self.needs_candidates = False  # some score must be computed on the candidates each time
         self.counted = self.used = 0  # the search's notes: bytes that it has counted, and the last round it asked
         self.summary = Summary(shape.request)
-        self.openable: tuple[int, IntArray] | None = None  # the search's note, see `failures.openable`
+        self.openable: Openable | None = None  # the search's note, too
         self.changed = 0  # counts changes, so that a frozen fit record knows whether it still holds
 
     @property

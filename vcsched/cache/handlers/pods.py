@@ -137,8 +137,8 @@ def _forget_group(task: Task) -> None:
 
 def _same_spec(cache: SchedulerCache, old: Pod, new: Pod) -> bool:
     """Whether the pod asks for the same. That it has a node says nothing new, but to plugins that read pods."""
-    if new.spec == old.spec:
-        return True
+    if new.spec.node_name == old.spec.node_name:
+        return new.spec == old.spec
     return not cache.forms.shape_keys and new.spec == replace(old.spec, node_name=new.spec.node_name)
 
 

@@ -40,7 +40,7 @@ class _Status:
     """That of one queue."""
 
     queue: Queue
-    written: dict[str, str] | None = None  # what was written last
+    written: Mapping[str, object] | None = None  # what was written last
     rests_until: float = 0.0  # after that; 0: no longer
     is_due: bool = False  # the queue may hold something else than its status says
     has_moved: bool = True  # or than was written
@@ -104,7 +104,9 @@ class QueueStatuses:
     def _write(self, ssn: Session, status: _Status) -> None:
         queue = status.queue
         said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
-        is_ours = said is not None and said == status.written
+        is_ours = said is not None and (said is status.written or said == status.written)
+        if is_ours:
+            status.written = said  # so that it need not be read again
         if is_ours and not status.has_moved:
             return
         news: dict[str, str] = {}

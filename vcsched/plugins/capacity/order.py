@@ -29,7 +29,7 @@ class QueueOrder:
         self._below = books.tree.below
         # by the parents of two queues which of these comes first, where that stands until the session ends
         self._apart: dict[Path, int] | None = {} if books.has_standing else None
-        self._places: dict[Path, Place] = {}  # of the queues above others
+        self._places: dict[int, Place] = {}  # of the queues above others, by row
         self._are_sorted: bool | None = None  # not known before somebody asks
 
     def first(self, a: Queue, b: Queue) -> int:
@@ -128,10 +128,11 @@ class QueueOrder:
         is_inner = queue.row in self._below
         if is_inner:
             return -queue.priority, is_inner, own, queue.created, queue.name
-        parents = self._paths[queue.name][:-1]
-        above = self._places.get(parents)
+        path = self._paths[queue.name]
+        parent = path[-2] if len(path) > 1 else -1
+        above = self._places.get(parent)
         if above is None:
-            above = self._places[parents] = tuple([each for row in parents for each in self._part(row)])
+            above = self._places[parent] = tuple([each for row in path[:-1] for each in self._part(row)])
         return -queue.priority, is_inner, above + own, queue.created, queue.name
 
     def _part(self, row: int) -> tuple[float, bool]:
@@ -157,9 +158,7 @@ class QueueOrder:
 
 def _common(a: Path, b: Path) -> int:
     """How many ancestors two queues share."""
-    count = 0
-    for mine, other in zip(a[:-1], b[:-1], strict=False):
-        if mine != other:
-            break
+    count, most = 0, min(len(a), len(b)) - 1
+    while count < most and a[count] == b[count]:
         count += 1
     return count

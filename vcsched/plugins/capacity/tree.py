@@ -39,7 +39,7 @@ class Tree:
         self.ways: dict[str, Path] = {}
         self.faults: dict[str, str] = {}  # queue -> why it is faulty
         self.below: dict[int, Children] = {}
-        self.rows_below: dict[int, int] = {}  # a bit for each queue that may have jobs, there or below
+        self.rows_below: list[int] = []  # by row a bit for each queue that may have jobs, there or below
         self.jobless: set[Queue] = set()  # that may have no jobs, since they are faulty or have queues below them
         self.jobless_rows = 0
         self.has_ranks = False  # queues differ in priority
@@ -108,9 +108,10 @@ def grow(queues: Mapping[str, Queue]) -> Tree:
     tree.ways = {name: path[::-1] for name, path in tree.paths.items() if path[-1] not in tree.below}
     tree.jobless = {queue for queue in queues.values() if queue.name not in tree.ways}
     tree.jobless_rows = rows_of(tree.jobless)
+    tree.rows_below = [0] * (max(tree.at, default=0) + 1)
     for way in tree.ways.values():
         for row in way:
-            tree.rows_below[row] = tree.rows_below.get(row, 0) | 1 << way[0]
+            tree.rows_below[row] |= 1 << way[0]
     tree.has_ranks = len({queue.priority for queue in queues.values()}) > 1
     parent = {path[-1]: path[-2] for path in tree.paths.values() if len(path) > 1}
     tree.levels = [(np.array(rows), np.array([parent[row] for row in rows])) for rows in by_depth]

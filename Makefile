@@ -32,7 +32,7 @@ lint: $(READY) ## Check style, types, and the floors and sizes of the house
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports "python tests/house.py"; do \
 		echo "$$check"; $(BIN)/$$check || status=1; done; exit $$status
 
-native: $(READY) ## Make machine code of the sessions, as it is in the image, in build/compiled
+native: $(READY) ## Make machine code of the sessions in build/compiled; trained as in the image: TRAINED_ON=$PWD
 	$(BIN)/python deploy/compiled.py build/compiled
 	cd build/compiled && ../../$(BIN)/python setup.py --quiet build_ext --inplace --parallel 2
 	ln -s ../../benchmarks ../../docs ../../deploy ../../examples build/compiled
@@ -62,6 +62,7 @@ bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.j
 bench-full: $(READY) ## Measure at full size
 	$(BIN)/python -m benchmarks full
 
+bench-campus: export TRAINED_ON = $(CURDIR)
 bench-campus: native ## Measure a cluster as people have it, on machine code as in the image (ONLY=capacity)
 	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
 

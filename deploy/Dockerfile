@@ -23,9 +23,11 @@ COPY vcsched ./vcsched
 COPY deploy/first ./deploy/first
 COPY deploy/compiled.py ./deploy/
 COPY deploy/native ./deploy/native
+COPY deploy/volcano-scheduler.conf ./deploy/
+COPY benchmarks ./benchmarks
 # As machine code sessions take half the time. Without symbols it is half as large.
 RUN python deploy/compiled.py /compiled \
-    && LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp /compiled \
+    && TRAINED_ON=/src LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp /compiled \
     && pip --python /opt/vcsched/bin/python install --no-deps --no-index /tmp/vcsched-*.whl
 
 FROM ${BASE}

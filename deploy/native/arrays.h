@@ -85,7 +85,7 @@ static inline PyObject *where_set(PyArrayObject *column, PyArrayObject *mask, si
 }
 
 /* `object[key]`. numpy is ready for any key, and takes three times as long for these two. */
-static __attribute__((noinline)) PyObject *get_some(PyObject *object, PyObject *key) {
+OFTEN PyObject *get_some(PyObject *object, PyObject *key) {
     PyArrayObject *column = (PyArrayObject *)object, *some = (PyArrayObject *)key;
     if (!is_column(key) || !is_column(object) || !PyArray_ISNUMBER(column)) return PyObject_GetItem(object, key);
     int is_mask = PyArray_TYPE(some) == NPY_BOOL && PyArray_DIM(some, 0) == PyArray_DIM(column, 0);

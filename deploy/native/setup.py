@@ -3,10 +3,18 @@
 mypyc knows lists and dicts, but neither memoryviews nor objects of other libraries: to read one cell it makes two
 objects. Here it is taught `shortcuts.h` and `arrays.h`. Its tables are no public interface, so this goes with the
 version of mypy in pyproject.toml.
+
+With TRAINED_ON=<a checkout> it is built twice, which takes three times as long: the first one counts which ways the
+sessions of `benchmarks.campus.training` take, and gcc lays out the second for these.
 """
 
+import os
 import re
+import subprocess
+import sys
 from pathlib import Path
+from shutil import copytree
+from tempfile import TemporaryDirectory
 
 import numpy as np
 from mypyc.build import mypycify
@@ -25,6 +33,7 @@ from mypyc.irbuild.ast_helpers import is_borrow_friendly_expr
 from mypyc.irbuild.specialize import specialize_dunder, specialize_function
 from mypyc.primitives.registry import ERR_NEG_INT, custom_op, method_call_ops, method_op
 from setuptools import setup
+from setuptools.command.build_ext import build_ext
 
 OBJECT, INT, FLOAT, STATUS = object_rprimitive, int_rprimitive, float_rprimitive, c_int_rprimitive
 
@@ -63,12 +72,31 @@ def remember_names(source):
     source.write_text(re.sub(asked, r"\1GET_NAMED\3", source.read_text()))
 
 
+class Trained(build_ext):
+    def build_extensions(self):
+        self.force = True
+        self.build_with("-fprofile-generate")
+        with TemporaryDirectory() as first:
+            copytree("vcsched", Path(first, "vcsched"))
+            copytree(self.build_lib, first, dirs_exist_ok=True)
+            env = {**os.environ, "PYTHONPATH": os.environ["TRAINED_ON"], "PYTHONHASHSEED": "0"}
+            subprocess.run([sys.executable, "-m", "benchmarks.campus.training"], cwd=first, env=env, check=True)
+        # What the training did not reach is compiled as ever, and not to be small.
+        self.build_with("-fprofile-use", "-fprofile-partial-training", "-Werror=missing-profile")
+
+    def build_with(self, *flags):
+        plain = library.extra_compile_args, library.extra_link_args
+        library.extra_compile_args, library.extra_link_args = ([*each, "-DTRAINED", *flags] for each in plain)
+        super().build_extensions()
+        library.extra_compile_args, library.extra_link_args = plain
+
+
 modules = mypycify(Path("modules.txt").read_text().split(), opt_level="2", debug_level="0")
 library = modules[0]  # has all the code; the others only import it
 remember_names(Path(library.sources[0]))
 library.include_dirs = [*library.include_dirs, np.get_include()]
 # In one file of 700,000 lines gcc's look for misleading indentation takes minutes.
-flags = ["-include", "arrays.h", "-flto", "-Wno-misleading-indentation"]
+flags = ["-include", "arrays.h", "-flto", "-fno-plt", "-Wno-misleading-indentation"]
 library.extra_compile_args = [*library.extra_compile_args, *flags]
 library.extra_link_args = ["-flto=auto", "-O2", "-g0"]  # what is left to the linker is done on every core
-setup(ext_modules=modules)
+setup(ext_modules=modules, cmdclass={"build_ext": Trained} if os.environ.get("TRAINED_ON") else {})

@@ -10,6 +10,13 @@
 /* What is seldom needed stands in a function of its own, so that the plain case saves no registers for it. */
 #define SELDOM static __attribute__((noinline, cold))
 
+/* What is called from thousands of places is written out only where gcc knows that it pays. */
+#ifdef TRAINED
+#define OFTEN static inline
+#else
+#define OFTEN static __attribute__((noinline))
+#endif
+
 /* ---------------------------------------------------------------- cells */
 
 /* Where `column[row]` lies, if that is a cell of a memoryview which may be written to; else NULL. */
@@ -136,7 +143,7 @@ SELDOM PyObject *find_named(PyObject *names, PyObject *name, Named *named) {
     return found;
 }
 
-static __attribute__((noinline)) PyObject *get_named(PyObject *names, PyObject *name, Named *named) {
+OFTEN PyObject *get_named(PyObject *names, PyObject *name, Named *named) {
     if (likely(PyDict_CheckExact(names) && named->version == ((PyDictObject *)names)->ma_version_tag && named->found))
         return Py_NewRef(named->found);
     return find_named(names, name, named);
@@ -174,7 +181,7 @@ SELDOM PyObject *find_field(PyObject *object, PyObject *name, Slot *slot) {
     return PyObject_GetAttr(object, name);
 }
 
-static __attribute__((noinline)) PyObject *get_field(PyObject *object, PyObject *name, Slot *slot) {
+OFTEN PyObject *get_field(PyObject *object, PyObject *name, Slot *slot) {
     if (unlikely(slot->version != Py_TYPE(object)->tp_version_tag || slot->name != name))
         return find_field(object, name, slot);
     PyObject *field = likely(slot->offset) ? *(PyObject **)((char *)object + slot->offset) : NULL;
@@ -200,7 +207,7 @@ SELDOM Method method_of(PyTypeObject *type, PyObject *name) {
     return (Method){type->tp_version_tag, is_plain ? found : NULL};
 }
 
-static __attribute__((noinline)) PyObject *call_method(
+OFTEN PyObject *call_method(
     PyObject *name, PyObject *const *arguments, size_t count, PyObject *keywords, Method *method
 ) {
     PyTypeObject *type = Py_TYPE(arguments[0]);

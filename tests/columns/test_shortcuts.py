@@ -3,15 +3,22 @@ tests hold it to what Python does where the case is not the plain one."""
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from types import SimpleNamespace
+from typing import Any
 
 import numpy as np
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from hypothesis.extra.numpy import arrays
 
 from vcsched.cache.deltas import add
+from vcsched.columns.intern import InternColumn
 from vcsched.columns.journal import EVICT, Op
 from vcsched.columns.table import Sums
 from vcsched.kube.printable import printable
+from vcsched.metrics.waiting import WaitingGangs
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.job import Job
 from vcsched.model.waiting import notes
@@ -101,7 +108,9 @@ def test_a_name_of_a_module_is_found_whatever_it_becomes(monkeypatch: pytest.Mon
 @pytest.mark.parametrize("before", ["", "é", "—", "🙂"])
 def test_no_character_is_taken_for_printable_that_is_not(before: str) -> None:
     for code in (0, 0x1F, 0x7F, 0x9F, 0x2028, 0xD800):
-        assert printable(f"{before} ~{chr(code)}") == f"{before} ~\\u{code:04x}"
+        for place in range(40):  # sixteen are looked at together
+            head, tail = before + "~" * place, " " * (39 - place)
+            assert printable(f"{head}{chr(code)}{tail}") == f"{head}\\u{code:04x}{tail}"
 
 
 @pytest.mark.parametrize("order", ["C", "F"])
@@ -113,3 +122,52 @@ def test_a_vector_is_added_to_one_row_however_the_table_lies(order: str) -> None
     for row, vector in ((2, np.ones(3)), (0, np.ones(4))):
         with pytest.raises((IndexError, ValueError)):
             add(block, row, vector, 1.0)
+
+
+KINDS = st.sampled_from(["float64", ">f8", "int64", "int32", "uint8", "bool", "complex64", "datetime64[s]", "S8"])
+STEPS = st.sampled_from([1, 1, 2, -1])
+
+
+def selected(column: Any, rows: Any) -> Any:
+    """`column[rows]`, as machine code does it."""
+    interned: InternColumn[str] = InternColumn(0)
+    interned.ids = column
+    return interned.select(rows).ids
+
+
+@given(arrays(KINDS, st.integers(0, 9)), STEPS, STEPS, st.data())
+def test_rows_of_a_column_are_those_that_numpy_gives(column: Any, step: int, other: int, data: st.DataObject) -> None:
+    column = column[::step]
+    near = st.integers(-len(column) - 1, len(column))
+    numbers = arrays(st.sampled_from(["int64", ">i8", "int32"]), st.integers(0, 5), elements=near)
+    masks = arrays("bool", st.sampled_from([len(column), len(column), len(column) + 1]))
+    rows = data.draw(numbers | masks)[::other]
+
+    try:
+        expected = column[rows]
+    except IndexError:
+        with pytest.raises(IndexError):
+            selected(column, rows)
+        return
+    found = selected(column, rows)
+    assert (found.dtype, found.shape, found.tobytes()) == (expected.dtype, expected.shape, expected.tobytes())
+    assert found.flags.writeable
+    assert not np.shares_memory(found, column)
+
+
+def test_arrays_that_are_not_plain_columns_are_left_to_numpy() -> None:
+    rows = np.array([1, 0])
+    assert selected(np.arange(4).reshape(2, 2), rows).tolist() == [[2, 3], [0, 1]]
+    assert selected(np.arange(2), rows.reshape(1, 2)).tolist() == [[1, 0]]
+    assert selected(np.ma.masked_equal([5, 6], 5), rows).tolist() == [6, None]
+    assert selected(np.array([[], None], dtype=object), rows).tolist() == [None, []]
+    assert selected(np.arange(3), np.array([2, 0, 255], dtype=np.uint8).view(np.bool_)).tolist() == [0, 2]
+
+
+def test_a_dict_of_another_kind_is_asked_to_pop_by_itself() -> None:
+    gangs = WaitingGangs()
+    waits = gangs._waits = OrderedDict()
+    gangs.waits("a/b", "q", "no room", 0.0)
+    gangs.over("a/b")
+    gangs.over("a/b")
+    assert list(waits) == []

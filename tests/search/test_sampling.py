@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
+from vcsched.cache.tables import NodeTable
+from vcsched.columns.space import Space
 from vcsched.search.sampling import Sampling, SamplingFlags
 
 
@@ -42,3 +46,23 @@ def test_a_search_that_finds_too_few_keeps_its_start() -> None:
 
     assert sampling.found(fits, np.arange(10)).tolist() == [7]
     assert sampling.found(np.ones(10, dtype=np.bool_), np.arange(10)).tolist() == [0, 1, 2, 3, 4]
+
+
+@given(st.lists(st.booleans(), max_size=24), st.integers(1, 6), st.data())
+def test_a_search_that_is_passed_over_moves_the_start_as_one_that_is_made(
+    alive: list[bool], wanted: int, data: st.DataObject
+) -> None:
+    nodes = NodeTable(Space())
+    for is_alive in alive:
+        nodes.alive[nodes.new_row()] = is_alive
+    everywhere = np.flatnonzero(alive)
+    made, passed = (Sampling(SamplingFlags(minimum_nodes=wanted, percentage=1), adaptive=False) for _ in range(2))
+    made.begin(nodes)
+    passed.begin(nodes)
+
+    for _ in range(4):
+        fits = data.draw(st.lists(st.booleans(), min_size=len(everywhere), max_size=len(everywhere)))
+        rows = everywhere[np.array(fits, dtype=np.bool_)]
+        made.reached(rows)
+        passed.step(passed.steps(rows))
+        assert passed.reached(everywhere).tolist() == made.reached(everywhere).tolist()

@@ -60,28 +60,31 @@ def openable(picture: Picture, state: ShapeState) -> Openable:
 
 def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
     """The reasons of all rows (or of `rows`), counted."""
-    examined = picture.nodes.alive[: state.n]
+    nodes, n = picture.nodes, state.n
+    waiting = nodes.alive[:n].copy()
     if rows is not None:
-        examined = only(examined, rows)
-    counts = _lacking(picture, state, examined & ~state.future_ok) if room else {}
-    waiting = (examined & state.future_ok if room else examined).nonzero()[0]  # few, where the cluster is full
-    unresolvable = np.zeros(state.n, dtype=np.bool_)
+        waiting = only(waiting, rows)
+    examined = waiting.copy()
+    counts: dict[str, int] = {}
+    unresolvable = np.zeros(n, dtype=np.bool_)
+    if room:
+        counts = _lacking(picture, state, waiting & ~state.future_ok)
+        waiting &= state.future_ok
     for columns in _by_plugin(state.filters):
-        failed = np.zeros(len(waiting), dtype=np.bool_)
-        stopped = failed.copy()
+        failed = np.zeros(n, dtype=np.bool_)
+        stopped = np.zeros(n, dtype=np.bool_)
         for column in columns:
-            codes = column.codes[waiting]
-            hit = (codes != 0) & ~stopped
+            hit = waiting & ~stopped & (column.codes != 0)
             if not np.count_nonzero(hit):
                 continue
-            for number, count in enumerate(np.bincount(column.reasons[waiting[hit]]).tolist()):
-                if number and count:
-                    counts[column.texts[number - 1]] = counts.get(column.texts[number - 1], 0) + count
+            for number, text in enumerate(column.texts, start=1):
+                if count := int(np.count_nonzero(hit & (column.reasons == number))):
+                    counts[text] = counts.get(text, 0) + count
             failed |= hit
-            stopped |= hit & (codes != UNSCHEDULABLE)
-            unresolvable[waiting[hit & (codes == UNRESOLVABLE)]] = True
-        waiting = waiting[~failed]
-    return FitRecord(int(np.count_nonzero(examined)) - len(waiting), counts, unresolvable)
+            stopped |= hit & (column.codes != UNSCHEDULABLE)
+            unresolvable |= hit & (column.codes == UNRESOLVABLE)
+        waiting &= ~failed
+    return FitRecord(int(np.count_nonzero(examined & ~waiting)), counts, unresolvable)
 
 
 def _lacking(picture: Picture, state: ShapeState, short: BoolArray) -> dict[str, int]:

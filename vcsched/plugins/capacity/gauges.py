@@ -19,8 +19,7 @@ if TYPE_CHECKING:
 def numbers_of(ssn: Session, tree: Tree, limits: Limits, tolerance: FloatArray) -> Callable[[], QueueNumbers]:
     """Copies what sessions change, and reckons when it is called."""
     table, n = ssn.queue_table, ssn.queue_table.n
-    own = table.charged, table.requested, table.inqueue
-    charged, requested, inqueue = [amounts[:, :n].copy(order="K") for amounts in own]  # as they lie
+    charged, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))
 
     def numbers() -> QueueNumbers:
         held = tree.sums(charged).total.T

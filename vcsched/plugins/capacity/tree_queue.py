@@ -72,7 +72,8 @@ class TreeQueue:
                 heappop(way[-1])
                 continue
             queue: Queue = way[-1][0][QUEUE]
-            if self._tree.has_ranks or self._books.share(queue.row) != way[-1][0][SHARE]:
+            share: float = way[-1][0][SHARE]
+            if self._tree.has_ranks or self._books.share(queue.row) != share:
                 heapreplace(way[-1], self._entry(queue, is_branch=True))
 
     def _go_down(self) -> None:

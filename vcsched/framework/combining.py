@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
 
 if TYPE_CHECKING:
     from vcsched.model.waiting.blocked import Lack
@@ -47,8 +47,7 @@ class Registered:
     function: Any
 
 
-@dataclass(slots=True)
-class Opening:
+class Opening(NamedTuple):
     """The plugin entry that is being opened: its name, its tier, and whether a switch is on."""
 
     plugin: str

@@ -244,11 +244,15 @@ class NodeSearch:
 
     def pass_over(self, ask: Ask) -> None:
         """Such a search would be in vain: where searches are sampled, the next one begins where it would have ended."""
-        if self._sampling.is_on:
-            openable = self._openable(ask)
-            if openable.steps is None:
-                openable.steps = self._sampling.steps(openable.rows)
-            self._sampling.step(openable.steps)
+        if not self._sampling.is_on:
+            return
+        openable = self._openable(ask)
+        if openable.changed < 0:  # a table of steps would serve only once
+            self._sampling.reached(openable.rows)
+            return
+        if openable.steps is None:
+            openable.steps = self._sampling.steps(openable.rows)
+        self._sampling.step(openable.steps)
 
     def openable(self, ask: Ask) -> IntArray:
         """The same of all nodes, also where searches are sampled."""

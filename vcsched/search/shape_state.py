@@ -59,14 +59,15 @@ class ShapeState:
         self._picks = False  # the best row follows from `tops` alone
         self.needs_candidates = False  # some score must be computed on the candidates each time
         self.counted = self.used = 0  # the search's notes: bytes that it has counted, and the last round it asked
+        self.openable: Openable | None = None  # one more of them
         self.summary = Summary(shape.request)
-        self.openable: Openable | None = None  # the search's note, too
         self.changed = 0  # counts changes, so that a frozen fit record knows whether it still holds
 
     @property
     def bytes(self) -> int:
         """About what the state holds."""
-        return OWN_BYTES + self._column_bytes + ANSWER_BYTES * (self.room.remembered + self.tops.remembered)
+        answers = ANSWER_BYTES * (self.room.remembered + self.tops.remembered)
+        return OWN_BYTES + self._column_bytes + answers + (0 if self.openable is None else 16 * self.n)
 
     # ------------------------------------------------------------------ upkeep
 
@@ -143,9 +144,8 @@ class ShapeState:
 
     def _build(self, ask: Ask) -> None:
         """Create all columns, for the filters and scores that apply to the shape."""
-        picture = self.picture
-        n = self.n = picture.nodes.n
-        self._epoch = picture.epoch
+        picture, n = self.picture, self.picture.nodes.n
+        self.n, self._epoch = n, picture.epoch
         filters = [f for f in self._all_filters if f.applies is None or f.applies(ask)]
         scores = [(s, batch) for s, batch in self._all_scores if s.applies is None or s.applies(ask)]
         node = self.node = self._node_parts.part(

@@ -4,7 +4,7 @@
 # Without Docker: buildah bud --ignorefile deploy/Dockerfile.dockerignore -f deploy/Dockerfile, and the same arguments.
 # It adds 187 MB to its base.
 #
-# The base is named by its digest (amd64 and arm64), so that the same source gives the same image. A newer one:
+# The base is named by its digest (amd64 and arm64), so that the same source is built on the same. A newer one:
 #     docker buildx imagetools inspect python:3.11-slim
 ARG BASE=python:3.11.14-slim@sha256:c8271b1f627d0068857dce5b53e14a9558603b527e46f1f901722f935b786a39
 

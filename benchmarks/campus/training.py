@@ -2,8 +2,8 @@
 
     python -m benchmarks.campus.training
 
-Nothing is measured here. A quiet session runs most of its code only a few times, and waits for that code more than for
-its data: so there are many of these beside the one that fills the cluster.
+Nothing is measured here. A quiet session runs most of its code only a few times, so there are many of these beside the
+one that fills the cluster.
 """
 
 from __future__ import annotations

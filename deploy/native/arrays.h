@@ -84,7 +84,7 @@ static inline PyObject *where_set(PyArrayObject *column, PyArrayObject *mask, si
     return (PyObject *)found;
 }
 
-/* `object[key]`. numpy is ready for any key, and takes three times as long for these two. */
+/* `object[key]`. numpy is ready for any key; for these two a plain loop is enough. */
 OFTEN PyObject *get_some(PyObject *object, PyObject *key) {
     PyArrayObject *column = (PyArrayObject *)object, *some = (PyArrayObject *)key;
     if (!is_column(key) || !is_column(object) || !PyArray_ISNUMBER(column)) return PyObject_GetItem(object, key);

@@ -84,7 +84,7 @@ class Scheduler:
                 except FAULTS:
                     log.exception("plugin %s could not be made; it is left out", entry.name)
                     continue
-                plugins.append((Opening(entry.name, number, entry.enabled.__getitem__), plugin))
+                plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))
         self.configuration = configuration
         self._care = Care.of(configuration.compatibility)
         self.plugins = plugins

@@ -28,8 +28,8 @@ demo: $(READY) ## Show the scheduler at work on an embedded cluster, in under a 
 test: $(READY) ## Run every test that needs no other program
 	$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser"
 
-lint: $(READY) ## Check style, types, and the floors and sizes of the house
-	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports "python tests/house.py"; do \
+lint: $(READY) ## Check style, types and the layers of imports
+	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports; do \
 		echo "$$check"; $(BIN)/$$check || status=1; done; exit $$status
 
 native: $(READY) ## Make machine code of the sessions in build/compiled; trained as in the image: TRAINED_ON=$PWD

@@ -92,7 +92,7 @@ class Stage:
         """What was written since the last call, each answered as by an API server that does as it is told."""
         taken = self.link.take()
         for message in taken:
-            if (wrote := answer(self.cache.picture, message)) is not None:
+            if (wrote := answer(self.cache.cluster_state, message)) is not None:
                 self.link.put(wrote)
         return taken
 

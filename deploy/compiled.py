@@ -19,8 +19,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOMS = (
-    "actions", "cache", "cache/affinity", "cache/handlers", "cache/writes", "columns", "conf/care.py", "eviction",
-    "eviction/waiting", "framework", "framework/queues", "framework/telling", "kube/printable.py",
+    "actions", "cache", "cache/affinity", "cache/handlers", "cache/writes", "columns", "conf/eviction_policy.py",
+    "eviction",
+    "eviction/waiting", "framework", "framework/queues", "framework/reporting", "kube/printable.py",
     "metrics", "model", "model/amounts", "model/waiting", "placement", "plugins",
     "plugins/capacity", "plugins/drf", "plugins/nodeorder", "plugins/predicates", "plugins/proportion",
     "plugins/reservation", "search",

@@ -12,9 +12,9 @@ from tests.harness import SessionWorld
 
 # No property fails because the machine is slow. The gate tries the same situations each time, so that it says
 # something about the change; a developer's runs and `make fuzz` look for new ones.
-settings.register_profile("house", deadline=None, suppress_health_check=[HealthCheck.too_slow])
-settings.register_profile("gate", settings.get_profile("house"), derandomize=True)
-settings.load_profile("gate" if os.environ.get("CI") else "house")
+settings.register_profile("local", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile("gate", settings.get_profile("local"), derandomize=True)
+settings.load_profile("gate" if os.environ.get("CI") else "local")
 os.environ.setdefault("SEED", "1" if os.environ.get("CI") else str(random.randrange(1, 10**6)))  # also for xdist
 
 pytest_plugins = ["tests.cases.reporting"]  # options and summary of the recorded cases

@@ -62,7 +62,7 @@ class SessionWorld(World):
         """Another scheduler takes over, and knows what the API server has."""
         self._know_nothing()
         self.sync()
-        self.scheduler.cache.successors.find_torn()
+        self.scheduler.cache.successors.find_partially_bound()
 
     @property
     def scheduler(self) -> Scheduler:
@@ -149,10 +149,10 @@ class SessionWorld(World):
         return {f"{m.namespace}/{m.name}": m for m in self.of_type(PodGroupStatus)}
 
     def job(self, name: str, namespace: str = "default") -> Job:
-        return self.cache.picture.jobs[f"{namespace}/{name}"]
+        return self.cache.cluster_state.jobs[f"{namespace}/{name}"]
 
     def task(self, name: str, namespace: str = "default") -> Task:
-        return next(t for t in self.cache.picture.tasks.values() if t.key == f"{namespace}/{name}")
+        return next(t for t in self.cache.cluster_state.tasks.values() if t.key == f"{namespace}/{name}")
 
     def why(self, name: str, namespace: str = "default") -> str:
         """Our sentence about why a gang waits."""

@@ -143,7 +143,7 @@ def _coming_and_going(life: Life, *, at_most_ms: float | None) -> Figure:
         life.come(life.campus.newcomers(0, COMING))
         started += life.session(busy)[0]
         life.stage.pause()
-    note = f"{started} started, {len(life.stage.cache.picture.who_waits()):,} jobs wait"
+    note = f"{started} started, {len(life.stage.cache.cluster_state.pending_jobs()):,} jobs wait"
     return duration(f"{COMING} pods come and go", busy.laps, at_most_ms=at_most_ms, note=note)
 
 
@@ -210,7 +210,7 @@ class Life:
 
     def withdraw(self, *, but: int) -> None:
         """Jobs that wait and hold nothing are deleted by chance, until so many wait."""
-        waiting = self.stage.cache.picture.who_waits().values()
+        waiting = self.stage.cache.cluster_state.pending_jobs().values()
         unstarted = [job for job in waiting if job.is_all_pending()]
         for job in random.Random(1).sample(unstarted, len(waiting) - but):
             for task in job.tasks.values():

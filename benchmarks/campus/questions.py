@@ -48,7 +48,7 @@ def _figures(scale: float) -> list[Figure]:
     life.settle()
     use_huge_pages()  # as the kernel does it for the daemon within some minutes
     asker, after, alone = _Asker(life), Watch(), Watch()
-    waiting = [job for job in life.stage.cache.picture.placeable.values() if not job.is_ready()]
+    waiting = [job for job in life.stage.cache.cluster_state.placeable.values() if not job.is_ready()]
     for job in waiting[:: len(waiting) // TIMES][:TIMES]:
         pod = next(iter(job.tasks.values()))
         for kind, key in (("podgroup", job.key), ("pod", pod.key), ("job", job.key), ("queue", job.queue_name)):

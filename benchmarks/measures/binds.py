@@ -95,7 +95,7 @@ class _Sessions:
     def run(self) -> None:
         started = time.perf_counter()
         while time.perf_counter() - started < SESSION_S:
-            self._stage.cache.picture.changes += 1  # as an event that might help would
+            self._stage.cache.cluster_state.changes += 1  # as an event that might help would
             self._stage.session()
         self._stage.writes()
         self.took_s.append(time.perf_counter() - started)

@@ -1,6 +1,6 @@
 """What must hold while a cluster is played, said from outside the scheduler (issue: victims and queues).
 
-`Laws` looks at the picture before and after each session and at what was evicted for whom in it.
+`Laws` looks at the cluster state before and after each session and at what was evicted for whom in it.
 """
 
 from __future__ import annotations
@@ -47,12 +47,12 @@ class Laws:
         world = self.world
         world.sync()
         world.now += 1.0
-        picture = world.cache.picture
+        cluster_state = world.cache.cluster_state
         before = _Before(world)
         world.session()
         done = world.rounds[-1]
         number = len(world.rounds)
-        tasks = {task.key: task for task in picture.tasks.values()}
+        tasks = {task.key: task for task in cluster_state.tasks.values()}
         self._bound(number, done.binds)
         if done.evictions:
             self._lawful(number, done.evictions, tasks, before)
@@ -82,7 +82,7 @@ class Laws:
                 self._beyond_share(queue.name, _units(lost, {e.job for e in own if "gang" in e.reason}), before)
 
     def _job(self, key: str) -> Job:
-        return self.world.cache.picture.jobs[key]
+        return self.world.cache.cluster_state.jobs[key]
 
     def _preempted(self, e: Evicted, victim: Task, job: Job, mine: Job) -> None:
         if job.queue is not mine.queue:
@@ -111,7 +111,7 @@ class Laws:
             self.fail(f"{names} go, but queue {queue} has {left} left and deserves {deserved}")
 
     def _whole(self, e: Evicted, before: _Before) -> None:
-        job = self.world.cache.picture.jobs[e.job]
+        job = self.world.cache.cluster_state.jobs[e.job]
         was = before.ready[e.job]
         if was < job.min_available or job.min_available < 2 or e.job == e.beneficiary:
             return
@@ -122,7 +122,7 @@ class Laws:
     def _promised(self, job_key: str, evictions: list[Evicted], tasks: dict[str, Task]) -> None:
         """Every node that lost a pod for the job, gangs aside, is promised to some pod of it; or the pod made way where
         a limit had no room for both. That is judged as it goes, with all that the queue was promised by then."""
-        job = self.world.cache.picture.jobs[job_key]
+        job = self.world.cache.cluster_state.jobs[job_key]
         promised = {task.pod.status.nominated_node_name for task in job.pending.values()}
         whole = {e.job for e in evictions if "gang" in e.reason}  # its surplus has gone first
         for e in evictions:
@@ -133,10 +133,10 @@ class Laws:
 
     def _bound(self, number: int, binds: dict[str, str]) -> None:
         world = self.world
-        there = set(world.cache.picture.tasks)
+        there = set(world.cache.cluster_state.tasks)
         left = []
         for session, job, uids in self.owed:
-            if any(world.cache.picture.tasks[_uid(world, pod)].job_key == job for pod in binds):
+            if any(world.cache.cluster_state.tasks[_uid(world, pod)].job_key == job for pod in binds):
                 continue
             if not uids & there and number > session + world.leave_after + 2:
                 self.fail(f"{job} did not get the room that was made for it in session {session}")
@@ -164,21 +164,21 @@ def _each_is_over(order: tuple[list[Task], ...], left: dict[str, float], deserve
 
 
 def _uid(world: LiveWorld, key: str) -> str:
-    return next(t.uid for t in world.cache.picture.tasks.values() if t.key == key)
+    return next(t.uid for t in world.cache.cluster_state.tasks.values() if t.key == key)
 
 
 class _Before:
-    """The picture when a session begins."""
+    """The cluster state when a session begins."""
 
     def __init__(self, world: LiveWorld) -> None:
-        picture = world.cache.picture
+        cluster_state = world.cache.cluster_state
         self.world = world
-        self.ready = {job.key: readiness.ready(job.counts) for job in picture.jobs.values()}
+        self.ready = {job.key: readiness.ready(job.counts) for job in cluster_state.jobs.values()}
 
     def deserved(self, queue: str) -> dict[str, float] | None:
         """What the share plugin in force says a queue deserves; None without one."""
         for _, plugin in self.world.scheduler.plugins:
-            row, space = self.world.cache.picture.queues[queue].row, self.world.cache.picture.space
+            row, space = self.world.cache.cluster_state.queues[queue].row, self.world.cache.cluster_state.space
             if plugin.name == "proportion":
                 return {n: float(plugin.deserved[c, row]) for c, n in enumerate(space.names[: len(plugin.deserved)])}
             if plugin.name == "capacity":

@@ -46,7 +46,7 @@ class Round(NamedTuple):
 
 
 class _Watched(deque[Evicted]):
-    """Tells of each eviction at the moment when it is sent; no method of machine code can be replaced."""
+    """Tells of each eviction at the moment when it is sent; no method of compiled code can be replaced."""
 
     def __init__(self, tell: Callable[[Evicted], None], maxlen: int | None) -> None:
         super().__init__(maxlen=maxlen)
@@ -82,12 +82,12 @@ class LiveWorld(SessionWorld):
         ledger.latest = _Watched(self._note, ledger.latest.maxlen)
 
     def _note(self, entry: Evicted) -> None:
-        picture = self.cache.picture
-        job = picture.jobs.get(entry.job)
+        cluster_state = self.cache.cluster_state
+        job = cluster_state.jobs.get(entry.job)
         if job is not None and job.queue is not None:
             task = next(task for task in job.tasks.values() if task.key == entry.pod and task.hidden)
-            self.held_at[task.uid] = picture.queue_table.amounts_of("charged", job.queue.row)
-            mine = picture.jobs[entry.beneficiary].queue if entry.beneficiary else None
+            self.held_at[task.uid] = cluster_state.queue_table.amounts_of("charged", job.queue.row)
+            mine = cluster_state.jobs[entry.beneficiary].queue if entry.beneficiary else None
             if mine is not None and not self._may_hold(mine, task) and not self._may_hold(job.queue, task):
                 self.made_way.add(task.uid)
 
@@ -208,7 +208,7 @@ class LiveWorld(SessionWorld):
         self.show(obj)
 
     def vanish(self, pod: str) -> None:
-        """The pod is gone at once; nobody makes it anew."""
+        """The pod is gone at once; nobody makes it again."""
         self.take("Pod", pod)
 
     def take(self, kind: str, name: str) -> None:

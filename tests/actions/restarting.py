@@ -27,7 +27,7 @@ class RestartingWorld(LiveWorld):
         super().__init__(conf, **options)
         self.phases: dict[str, str] = {}
         self._groups: dict[str, Obj] = {}
-        self._pods: dict[str, list[Obj]] = {}  # to make them anew
+        self._pods: dict[str, list[Obj]] = {}  # to make them again
         self._gone_at: dict[str, float] = {}  # when the controller sees that the PodGroup has gone
         self._runs = 0
 

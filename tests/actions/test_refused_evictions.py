@@ -146,7 +146,7 @@ def test_the_dump_says_who_was_refused_why_and_until_when() -> None:
     world.refused = {"low0-0"}
     world.play(2)
 
-    shown = beyond(world.cache, Resources(world.cache.picture.space))
+    shown = beyond(world.cache, Resources(world.cache.cluster_state.space))
 
     assert [each["Outcome"] for each in shown["Evictions"]] == [REFUSAL, REFUSAL]
     assert shown["EvictionsRefused"] == {"default/low0-0": {"Times": 2, "ForSeconds": 2.0, "Reason": REFUSAL}}

@@ -1,7 +1,7 @@
 """A job that could run after evictions but for a rule evicts nobody, whether it preempts or reclaims.
 
 Each situation is the same: a node where lower pods would make room, beside one pod that may not go, and a second
-node full of such pods. Without a rule one pod goes; under one that no eviction mends, none does.
+node full of such pods. Without a rule one pod goes; under one that no eviction fixes, none does.
 """
 
 from __future__ import annotations

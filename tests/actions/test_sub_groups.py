@@ -31,4 +31,4 @@ def test_a_topology_that_is_taken_off_a_group_is_gone_from_its_sub_group(world: 
 
     world.session()
 
-    assert [sub.topology for sub in world.cache.picture.jobs["default/gang"].subjobs.values()] == [None]
+    assert [sub.topology for sub in world.cache.cluster_state.jobs["default/gang"].subjobs.values()] == [None]

@@ -86,7 +86,7 @@ def test_evictions_are_in_the_dump_with_who_and_for_whom(conf: str) -> None:
     world.gang("urgent", pods=1, cpu=1, priority_class="high", min_resources=None)
     world.play()
 
-    (shown,) = beyond(world.cache, Resources(world.cache.picture.space))["Evictions"]
+    (shown,) = beyond(world.cache, Resources(world.cache.cluster_state.space))["Evictions"]
 
     assert shown["Job"] == "default/low"
     assert (shown["Reason"], shown["For"]) == ("preempt", "default/urgent")

@@ -46,8 +46,8 @@ def test_nothing_is_counted_while_no_pod_has_to_do_with_another() -> None:
     stage.add(node("n1", zone="a"), pod("a", on="n1", labels=WEB), pod("b", labels=WEB, affinity=only_nodes))
     stage.move("ns1/b", "n1")
 
-    assert not stage.picture.counters.active
-    assert stage.picture.counters.match(stage.task("ns1/b")) is NOTHING
+    assert not stage.cluster_state.counters.active
+    assert stage.cluster_state.counters.match(stage.task("ns1/b")) is NOTHING
 
 
 def test_a_counter_that_is_first_asked_for_late_knows_the_pods_that_stand() -> None:
@@ -55,7 +55,7 @@ def test_a_counter_that_is_first_asked_for_late_knows_the_pods_that_stand() -> N
     stage.add(node("n1"), pod("a", on="n1", labels=WEB), pod("b", affinity=affinity(term("host", WEB))))
 
     assert stage.reasons("ns1/b") == {"n1": []}
-    assert stage.picture.counters.active
+    assert stage.cluster_state.counters.active
 
 
 def test_pods_whose_labels_matter_to_nobody_have_the_same_match() -> None:
@@ -130,7 +130,7 @@ def test_a_pod_with_constraints_of_its_own_is_not_spread_by_default() -> None:
 
 def test_counters_that_nobody_asked_for_lately_are_let_go() -> None:
     stage = Stage()
-    counters = stage.picture.counters
+    counters = stage.cluster_state.counters
     stage.add(node("n1"), pod("stays", affinity=affinity(term("host", WEB), anti=True)))
     for number in range(8):
         wish = affinity(term("host", {"app": f"a{number}"}), anti=True)

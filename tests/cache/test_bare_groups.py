@@ -69,7 +69,7 @@ def test_what_has_run_keeps_its_room_after_a_restart_though_pods_were_lost(world
     runs["spec"]["nodeName"], runs["status"] = "n-0", {"phase": "Running"}
     world.sync()
 
-    assert [job.name for job in world.cache.successors.find_torn()] == [f"podgroup-{web['metadata']['uid']}"]
+    assert [job.name for job in world.cache.successors.find_partially_bound()] == [f"podgroup-{web['metadata']['uid']}"]
     for _ in range(3):
         world.now += 301
         world.session()

@@ -23,7 +23,7 @@ def sums(world: SessionWorld) -> dict[str, float]:
     """Milli-cpu of each sum of the queue `default`."""
     world.sync()
     world.cache.begin_session()
-    table, queue = world.cache.picture.queue_table, world.cache.picture.queues["default"]
+    table, queue = world.cache.cluster_state.queue_table, world.cache.cluster_state.queues["default"]
     return {name: float(getattr(table, name)[0, queue.row]) for name in SUMS}
 
 
@@ -76,7 +76,7 @@ def test_each_resource_lacks_or_is_elastic_by_itself(minimum: dict[str, int], pl
     gang = world.gang("job", pods=4, cpu=2, memory="3", phase="Inqueue", on=["n-0"] * placed, min_resources=minimum)
     gang.pods[-1]["spec"]["schedulingGates"] = [{"name": "wait"}] * is_gated
     sums(world)
-    table, row = world.cache.picture.queue_table, world.cache.picture.queues["default"].row
+    table, row = world.cache.cluster_state.queue_table, world.cache.cluster_state.queues["default"].row
 
     for column, (name, each, unit) in enumerate([("cpu", 2, 1000), ("memory", 3, 1), ("pods", 1, 1)]):
         least, held, gated = minimum.get(name, 0), placed * each, is_gated * each

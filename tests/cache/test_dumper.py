@@ -1,4 +1,4 @@
-"""The dump of the picture: six documents under the reference's names, ours behind them (spec 02 §19)."""
+"""The dump of the cluster state: six documents under Volcano's names, ours behind them (spec 02 §19)."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_six_documents_of_the_reference_stand_first_one_a_line(world: SessionWor
     nodes, by_tier, tiers, real, hypernodes, jobs, _ = documents(path)
     assert sorted(nodes) == ["n-0", "n-1"]
     assert (by_tier, tiers, real, hypernodes) == ({}, {}, {}, {})
-    assert set(jobs) == set(world.cache.picture.attached)
+    assert set(jobs) == set(world.cache.cluster_state.attached)
     assert {"default/fits", "default/too-big"} < set(jobs)
 
 

@@ -160,9 +160,9 @@ def test_a_senseless_report_is_one_warning_with_the_name_of_the_node(
 def test_a_dump_shows_what_is_reported_and_what_is_left() -> None:
     world = NumaWorld()
     (pod, _) = bound(world)
-    picture = world.cache.picture
+    cluster_state = world.cache.cluster_state
 
-    fields = node_document(picture, picture.nodes_by_name["n-0"], Resources(picture.space), Counter())
+    fields = node_document(cluster_state, cluster_state.nodes_by_name["n-0"], Resources(cluster_state.space), Counter())
 
     assert fields["NumaInfo"]["NumaResMap"] == {"cpu": {"Allocatable": "0-7", "Capacity": 8}}
     assert fields["NumaSchedulerInfo"]["NumaResMap"] == {"cpu": {"Allocatable": "4-7", "Capacity": 8}}

@@ -28,7 +28,7 @@ def test_a_node_is_ours_while_one_of_the_labels_says_so() -> None:
     shared["metadata"]["labels"]["shared"] = ""
     world.upsert([ours, shared])
 
-    assert not world.cache.picture.nodes_by_name
+    assert not world.cache.cluster_state.nodes_by_name
 
 
 def test_pods_of_several_names_are_placed() -> None:

@@ -100,7 +100,7 @@ def test_a_gang_that_an_earlier_scheduler_left_in_pieces_gives_its_room_back_unl
     world.nodes(1, cpu=4)
     world.gang("torn", pods=pods, min_member=4, cpu=2, on=["n-0"], phase=phase)
     world.sync()
-    world.cache.successors.find_torn()
+    world.cache.successors.find_partially_bound()
     world.session(3)
     assert world.evicted() == []
     world.now += 301

@@ -1,4 +1,4 @@
-"""Recorded decisions of the reference, run through the whole path of the product and compared.
+"""Recorded decisions of Volcano, run through the whole path of the product and compared.
 
     pytest tests/cases                       every case of ../shared/cases, or of the copy in data/ without it
     pytest tests/cases --cases DIR           another folder of the same format
@@ -7,5 +7,5 @@
 A failing case prints its nodes, queues and jobs as tables, expected and actual, and why each pending task is
 pending. `not-yet.toml` says which plugins, actions and kinds are not built: cases that need them are left out
 and counted. `deliberate.toml` says which cases come out differently under the default profile, by row of
-design-notes §7; `defects.toml` lists cases that rest on a defect of the reference we do not follow.
+design-notes §7; `defects.toml` lists cases that rest on a defect of Volcano we do not follow.
 """

@@ -1,6 +1,6 @@
 """Copy the generated and targeted cases into the project, packed: `python -m tests.cases.copy_data`.
 
-The folder `unit/` is re-expressed from the reference's own tests and is never copied.
+The folder `unit/` is re-expressed from Volcano's own tests and is never copied.
 """
 
 from __future__ import annotations

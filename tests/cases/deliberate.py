@@ -1,8 +1,8 @@
 """Which cases come out differently under the default profile, and which row of design-notes §7 explains each.
 
-A case is explained by a row if, with that row's switch alone set as in the reference, it comes out as
+A case is explained by a row if, with that row's switch alone set as in Volcano, it comes out as
 recorded; some need the switches of several rows together. `python -m tests.cases.deliberate` finds the rows and
-writes deliberate.toml anew; the counts there are then reviewed like any expected value.
+writes deliberate.toml again; the counts there are then reviewed like any expected value.
 """
 
 from __future__ import annotations
@@ -103,7 +103,7 @@ def by_any_row(case: Case) -> str | None:
 
 
 def comes_out_with(case: Case, keys: Collection[str]) -> bool:
-    """Whether the case comes out as recorded with these switches as in the reference."""
+    """Whether the case comes out as recorded with these switches as in Volcano."""
     reference = {switch.key: switch.reference for switch in SWITCHES}
     outcome = product.run(case, profile="default", switches={key: reference[key] for key in keys})
     return not differences(case.expect, outcome)

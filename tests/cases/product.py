@@ -139,7 +139,7 @@ class InMemory:
         outcome.binds_per_hyper_node = binds_per_hyper_node(self.case, outcome.binds)
         for key, phase in outcome.phases.items():
             # recorded before gang's close hook marked its jobs, so that Unknown does not show
-            now = self.cache.picture.jobs[key].phase
+            now = self.cache.cluster_state.jobs[key].phase
             outcome.phases[key] = phase if now == "Unknown" else now
         return outcome
 

@@ -1,4 +1,4 @@
-"""Every recorded case of a built subject comes out as in the reference, or differs where we mean it to."""
+"""Every recorded case of a built subject comes out as in Volcano, or differs where we mean it to."""
 
 from __future__ import annotations
 

@@ -129,7 +129,7 @@ STEPS = st.sampled_from([1, 1, 2, -1])
 
 
 def selected(column: Any, rows: Any) -> Any:
-    """`column[rows]`, as machine code does it."""
+    """`column[rows]`, as compiled code does it."""
     interned: InternColumn[str] = InternColumn(0)
     interned.ids = column
     return interned.select(rows).ids

@@ -1,4 +1,4 @@
-"""Plain scalars mean what they mean to the reference, and places are kept."""
+"""Plain scalars mean what they mean to Volcano, and places are kept."""
 
 from __future__ import annotations
 

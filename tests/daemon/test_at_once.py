@@ -8,7 +8,7 @@ from vcsched.daemon.at_once import APART_S, GATHER_S, REST, AtOnce
 
 def due(world: SessionWorld, clock: AtOnce, now: float) -> float | None:
     world.sync()
-    return clock.due(world.cache.picture.untried, now)
+    return clock.due(world.cache.cluster_state.untried, now)
 
 
 def test_a_whole_gang_is_due_once_its_pods_had_time_to_arrive(world: SessionWorld) -> None:

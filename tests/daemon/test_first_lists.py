@@ -1,4 +1,4 @@
-"""No decision on half a picture: nodes and pods are waited for, the rest for a while."""
+"""No decision on half a cluster state: nodes and pods are waited for, the rest for a while."""
 
 from __future__ import annotations
 

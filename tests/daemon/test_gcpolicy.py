@@ -41,9 +41,9 @@ def test_the_old_generation_is_never_collected_by_itself(policy: GcPolicy) -> No
 
 
 def test_the_picture_is_frozen_once_complete(policy: GcPolicy) -> None:
-    picture = [[i] for i in range(10_000)]
+    cluster_state = [[i] for i in range(10_000)]
     policy.synced()
-    assert gc.get_freeze_count() >= len(picture)
+    assert gc.get_freeze_count() >= len(cluster_state)
 
 
 def test_what_a_session_leaves_is_freed_in_the_pause(policy: GcPolicy) -> None:

@@ -130,7 +130,7 @@ def test_who_asks_gets_the_answer_or_why_there_is_none(world: SessionWorld, capl
     loop = loop_of(
         world,
         answers={
-            "jobs": lambda cache, scheduler, args: [*cache.picture.jobs][: args["most"]],
+            "jobs": lambda cache, scheduler, args: [*cache.cluster_state.jobs][: args["most"]],
             "broken": lambda cache, scheduler, args: args["nothing"],
         },
     )

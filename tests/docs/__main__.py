@@ -1,4 +1,4 @@
-"""`make docs`: writes the generated parts of the pages anew."""
+"""`make docs`: writes the generated parts of the pages again."""
 
 from tests.docs.generated import FILES, PARTS, ROOT, renewed
 

@@ -49,7 +49,7 @@ def kubectl(control_plane: ControlPlane) -> Kubectl:
 
 @pytest.fixture(scope="session")
 def installed(control_plane: ControlPlane, kubectl: Kubectl) -> ControlPlane:
-    """The control plane with everything in deploy/ applied, and the account and role of the reference."""
+    """The control plane with everything in deploy/ applied, and the account and role of Volcano."""
     install(control_plane.admin)
     kubectl("apply", "-f", str(Path(__file__).with_name("reference-role.yaml")))
     return control_plane

@@ -23,7 +23,7 @@ STEADY_S = 1.0  # ten sessions: what has not happened then does not happen
 
 
 class Owner:
-    """Makes the pods of a World anew, under their names, when they have been deleted."""
+    """Makes the pods of a World again, under their names, when they have been deleted."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -32,7 +32,7 @@ class Owner:
         self.lost: list[str] = []
 
     def look(self) -> None:
-        """Make anew whatever is missing."""
+        """Make again whatever is missing."""
         for pod in list(self._cluster.of("Pod")):
             name = pod["metadata"]["name"]
             if (self._home, name) in self._cluster.kubelet.pods:
@@ -43,7 +43,7 @@ class Owner:
                 self._cluster.api.create([copy.deepcopy(pod)])
 
     def wait(self, until: Callable[[], object]) -> None:
-        """Wait for something while pods are made anew."""
+        """Wait for something while pods are made again."""
 
         def now() -> object:
             self.look()

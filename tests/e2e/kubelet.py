@@ -1,7 +1,7 @@
-"""A picture of all pods, and a stand-in for the kubelets of a control plane that has none.
+"""A cluster state of all pods, and a stand-in for the kubelets of a control plane that has none.
 
 Bound pods become Running, end when their World said so (`run_seconds`, `exit_code`), and go when they are
-deleted. The picture is what the API server's watch showed, never what was asked for.
+deleted. The cluster state is what the API server's watch showed, never what was asked for.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class Kubelet:
             self.pods = {_key(pod): pod for pod in listed["items"]}
             for pod in listed["items"]:
                 self._look_after(pod)
-            # A cut connection or an expired version: list anew.
+            # A cut connection or an expired version: list again.
             with contextlib.suppress(aiohttp.ClientError):
                 await self._watch(listed["metadata"]["resourceVersion"])
 
@@ -125,7 +125,7 @@ class Kubelet:
 
 
 async def _unless_gone(work: Any) -> None:
-    """A pod that was deleted or made anew meanwhile needs nothing more."""
+    """A pod that was deleted or made again meanwhile needs nothing more."""
     try:
         await work
     except ApiError as error:

@@ -1,4 +1,4 @@
-"""Preempt, seen from the API server: the rows of spec 08 §10.2, with pods that are made anew."""
+"""Preempt, seen from the API server: the rows of spec 08 §10.2, with pods that are made again."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reclaim, seen from the API server: the rows of spec 08 §10.2, with pods that are made anew."""
+"""Reclaim, seen from the API server: the rows of spec 08 §10.2, with pods that are made again."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ def test_a_job_that_fits_no_node_is_admitted_and_reclaims_nothing(cluster: Clust
 
 
 def test_reclaim_takes_one_pod_of_each_queue_that_has_two(cluster: Cluster, daemon: StartDaemon) -> None:
-    """As in the reference's own test, pods of another scheduler hold most of each node."""
+    """As in Volcano's own test, pods of another scheduler hold most of each node."""
     classes(cluster)
     for node in cluster.nodes(4, cpu=4):
         name = node["metadata"]["name"]

@@ -1,6 +1,6 @@
 """Every kind of write through `vcsched.kube`, on a real API server, under either role.
 
-The role of the reference has no patch on PodGroups, Queue status and pod status and no get on PodGroups
+The role of Volcano has no patch on PodGroups, Queue status and pod status and no get on PodGroups
 (spec 08 §8.1): the same result has to come about the longer way.
 """
 

@@ -7,16 +7,16 @@ from hypothesis import HealthCheck, given, settings
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CONFIGURATIONS, Gang, Situation, situations
-from tests.eviction.test_in_vain import PREEMPT
+from tests.eviction.test_failed_searches import PREEMPT
 from tests.generators.effort import examples, play_until
 from vcsched.actions.preempt import ENOUGH_NODES, Preempt
 from vcsched.actions.reclaim import Reclaim
 from vcsched.columns.journal import EVICT
 from vcsched.columns.table import IntArray
-from vcsched.eviction.freeable import Freeable, Price
+from vcsched.eviction.freeable import EvictionCost, Freeable
 from vcsched.eviction.offers import Offers
 from vcsched.eviction.on_node import Eviction
-from vcsched.eviction.victims import Hunt
+from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.statement import Statement
 from vcsched.model.task import Task
 from vcsched.search.rules import Ask
@@ -43,38 +43,38 @@ class Judged(Reclaim):
         self.searches = 0
         self.worse: list[str] = []
 
-    def _on_cheapest_node(self, hunt: Hunt, rows: IntArray, parent: Statement) -> bool:
+    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, parent: Statement) -> bool:
         kinds = {
             task.uid: self._offers.kinds.of(task.job, task.request)
-            for node in hunt.ssn.nodes.values()
+            for node in ctx.ssn.nodes.values()
             for task in node.tasks.values()
             if task.job is not None and task.job.queue is not None
         }
-        least = min((cost for row in rows if (cost := self._tried(hunt, int(row), kinds)) is not None), default=None)
+        least = min((cost for row in rows if (cost := self._tried(ctx, int(row), kinds)) is not None), default=None)
         # Asked about all pods of a node, plugins that count let the first go, and perhaps not the one that is enough.
-        tasks = [task for node in hunt.ssn.nodes.values() for task in hunt.candidates(node)] if least is None else []
-        alone = [[task] for task in tasks if hunt.allowed([task])]
+        tasks = [task for node in ctx.ssn.nodes.values() for task in ctx.candidates(node)] if least is None else []
+        alone = [[task] for task in tasks if ctx.allowed([task])]
         before = len(parent.ops)
-        found = super()._on_cheapest_node(hunt, rows, parent)
+        found = super()._on_cheapest_node(ctx, rows, parent)
         self.searches += 1
         was_none, self._offers.was_none = self._offers.was_none, False
         if was_none and found:
-            self.worse.append(f"{hunt.ask.task} would not have been tried")
+            self.worse.append(f"{ctx.ask.task} would not have been tried")
         gone = [op.task for op in parent.ops[before:] if op.kind == EVICT]
         priorities = [task.job.priority for task in gone if task.job is not None]
         cost = (len(gone), _alone(gone, kinds), max(priorities, default=0), sum(priorities))
         if found != (least is not None or gone in alone) or (least is not None and not least[0] and cost > least[1:]):
-            self.worse.append(f"{hunt.ask.task} takes {gone or 'nobody'}, at least {least}")
+            self.worse.append(f"{ctx.ask.task} takes {gone or 'nobody'}, at least {least}")
         return found
 
-    def _tried(self, hunt: Hunt, row: int, kinds: dict[str, int]) -> Cost | None:
-        trial = hunt.ssn.statement()
-        found = self._on_node(hunt, row, trial)
+    def _tried(self, ctx: PreemptionContext, row: int, kinds: dict[str, int]) -> Cost | None:
+        trial = ctx.ssn.statement()
+        found = self._on_node(ctx, row, trial)
         trial.rollback()
         if found is None:
             return None
         pods, *importance = found.cost
-        below = found.broken[1] > 0 and hunt.goes_below_share(found.victims)
+        below = found.broken[1] > 0 and ctx.goes_below_share(found.victims)
         return (below, pods, _alone(found.victims, kinds), *importance)
 
 
@@ -91,22 +91,20 @@ class JudgedPreempt(Preempt):
         self.searches = 0
         self.worse: list[str] = []
 
-    def _on_cheapest_node(self, hunt: Hunt, rows: IntArray, victims: Freeable, parent: Statement) -> bool:
-        least = min(
-            (price for row in rows if (price := self._tried(hunt, int(row), victims)) is not None), default=None
-        )
+    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, victims: Freeable, parent: Statement) -> bool:
+        least = min((price for row in rows if (price := self._tried(ctx, int(row), victims)) is not None), default=None)
         before = len(parent.ops)
-        found = super()._on_cheapest_node(hunt, rows, victims, parent)
+        found = super()._on_cheapest_node(ctx, rows, victims, parent)
         self.searches += 1
         gone = [op.task for op in parent.ops[before:] if op.kind == EVICT]
-        price = Eviction(hunt.ssn.nodes["n0"], [[task] for task in gone]).price
+        price = Eviction(ctx.ssn.nodes["n0"], [[task] for task in gone]).price
         if found != (least is not None) or (least is not None and not least[0] and price > least):
-            self.worse.append(f"{hunt.ask.task} takes {gone or 'nobody'}, at least {least}")
+            self.worse.append(f"{ctx.ask.task} takes {gone or 'nobody'}, at least {least}")
         return found
 
-    def _tried(self, hunt: Hunt, row: int, victims: Freeable) -> Price | None:
-        trial = hunt.ssn.statement()
-        found = self._on_node(hunt, row, victims, trial)
+    def _tried(self, ctx: PreemptionContext, row: int, victims: Freeable) -> EvictionCost | None:
+        trial = ctx.ssn.statement()
+        found = self._on_node(ctx, row, victims, trial)
         trial.rollback()
         return None if found is None else found.price
 

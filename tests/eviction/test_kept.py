@@ -1,4 +1,4 @@
-"""Who could go is kept from session to session, and is what is found anew, whatever happens to the cluster."""
+"""Who could go is kept from session to session, and is what is found again, whatever happens to the cluster."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from tests.actions.situations import HIERARCHICAL, LOOSE, ONE_TIER, SHIPPED
 from vcsched.actions import preempt, reclaim
 from vcsched.eviction.freeable import Freeable
 from vcsched.eviction.offers import Offers
-from vcsched.eviction.waiting.claimants import Preemptors
 from vcsched.eviction.waiting.lower import LowerJobs
+from vcsched.eviction.waiting.preemptors import Preemptors
 from vcsched.framework.session import Session
 from vcsched.kube.keys import HIERARCHY, HIERARCHY_WEIGHTS
 from vcsched.model.queue import Queue

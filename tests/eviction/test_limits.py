@@ -12,7 +12,7 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.columns.journal import EVICT
 from vcsched.eviction.limits import AT_ONCE, Counted
-from vcsched.eviction.victims import Hunt
+from vcsched.eviction.victims import PreemptionContext
 
 CONFS = {"capacity": CAPACITY, "proportion": SHIPPED, "topology-aware": TOPOLOGY_AWARE}
 
@@ -142,8 +142,10 @@ def test_who_holds_nothing_of_what_a_limit_lacks_is_in_nobodys_way() -> None:
 
 @pytest.mark.inside
 def test_of_a_queue_at_its_limit_only_the_first_pods_are_looked_at(monkeypatch: pytest.MonkeyPatch) -> None:
-    may_look_at, asked = Hunt.may_look_at, []
-    monkeypatch.setattr(Hunt, "may_look_at", lambda hunt, task: asked.append(task) or may_look_at(hunt, task))
+    may_look_at, asked = PreemptionContext.may_look_at, []
+    monkeypatch.setattr(
+        PreemptionContext, "may_look_at", lambda ctx, task: asked.append(task) or may_look_at(ctx, task)
+    )
     world = LiveWorld(SHIPPED)
     world.priority_class("high", 1)
     world.nodes(1, cpu=5 * AT_ONCE, pods=1000)
@@ -162,7 +164,7 @@ def test_pods_under_a_limit_come_as_if_all_were_sorted_however_far_others_have_l
     for number in range(8):
         world.running(f"g{number}", on="n-0", pods=5, queue="small", priority_class=rng.choice(["low", "high"]))
     world.sync()
-    tasks = list(world.cache.picture.tasks.values())
+    tasks = list(world.cache.cluster_state.tasks.values())
     for task in tasks:
         task.created = float(rng.randrange(3))
     rng.shuffle(tasks)

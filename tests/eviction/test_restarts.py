@@ -1,4 +1,4 @@
-"""While pods of a queue are made anew the others deserve more; nobody is evicted for that."""
+"""While pods of a queue are made again the others deserve more; nobody is evicted for that."""
 
 from __future__ import annotations
 

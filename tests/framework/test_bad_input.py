@@ -72,8 +72,8 @@ def test_an_absurd_pod_that_runs_already_takes_a_place_and_no_amounts(world: Ses
     pod["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "9E"
     world.session()
 
-    row = world.cache.picture.nodes_by_name["good-0"].row
-    assert world.cache.picture.nodes.amounts_of("used", row) == {"pods": 1.0}
+    row = world.cache.cluster_state.nodes_by_name["good-0"].row
+    assert world.cache.cluster_state.nodes.amounts_of("used", row) == {"pods": 1.0}
 
 
 @pytest.mark.parametrize("section", ["nodeAffinity", "podAffinity"])
@@ -135,12 +135,12 @@ def test_thousands_of_invented_resources_do_not_fill_the_tables(world: SessionWo
     world.gang("gpu", pods=2, cpu=1, requests={"nvidia.com/gpu": 1})
     world.session(2)
 
-    assert world.cache.picture.space.width == 36
+    assert world.cache.cluster_state.space.width == 36
     assert "example.com/r299 is offered by no node, and too many other resources" in message(world, "odd-299")
     assert world.bound("gpu") == 2
     world.node("odd", cpu=1, resources={"example.com/r299": 1})
     world.session(2)
-    assert world.cache.picture.space.width == 37
+    assert world.cache.cluster_state.space.width == 37
     assert "default/odd-299" in world.binds()
 
 
@@ -157,13 +157,13 @@ def test_an_object_that_names_hundreds_of_resources_costs_no_column_and_hears_wh
         world.queue("greedy", capability=amounts)
     world.session(2)
 
-    assert world.cache.picture.space.names == ["cpu", "memory", "pods"]
+    assert world.cache.cluster_state.space.names == ["cpu", "memory", "pods"]
     assert "kinds of resources are named; at most 100" in world.cache.refused[kind, key_of(kind, "greedy")]
 
 
 def test_the_resources_of_one_object_widen_the_tables_in_one_step(world: SessionWorld) -> None:
     widths: list[int] = []
-    world.cache.picture.space.on_growth(widths.append)
+    world.cache.cluster_state.space.on_growth(widths.append)
     world.pod("varied", cpu=1, requests={f"example.com/r{number}": 1 for number in range(20)})
     world.node("varied", cpu=1, resources={f"example.com/s{number}": 1 for number in range(50)})
     world.session()
@@ -256,13 +256,13 @@ def test_a_node_that_cannot_be_read_is_left_out_with_a_reason_until_it_changes(w
     bad = world.node("bad", cpu=64)
     bad["status"]["allocatable"]["memory"] = "plenty"
     world.session(2)
-    assert "bad" not in world.cache.picture.nodes_by_name
+    assert "bad" not in world.cache.cluster_state.nodes_by_name
     (text,) = told(world, "Node", "bad")
     assert text.startswith("status.allocatable: memory: 'plenty' is not a quantity")
 
     bad["status"]["allocatable"]["memory"] = "1Gi"
     world.upsert([bad])
-    assert "bad" in world.cache.picture.nodes_by_name
+    assert "bad" in world.cache.cluster_state.nodes_by_name
     assert world.cache.refused == {}
 
 

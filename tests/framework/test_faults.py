@@ -87,10 +87,10 @@ def test_only_the_pods_that_a_plugin_fails_for_wait_and_it_is_named(world: Sessi
     assert world.bound("good") == 2
     assert world.bound("bad") == 0
     assert "plugin broken" in world.why("bad")
-    assert world.cache.picture.total("used")[CPU] == 4000
+    assert world.cache.cluster_state.total("used")[CPU] == 4000
 
     world.scheduler.plugins.remove(broken)
-    world.cache.picture.changes += 1
+    world.cache.cluster_state.changes += 1
     world.session()
     assert world.bound("bad") == 2, world.why("bad")
 

@@ -67,7 +67,7 @@ def test_a_plugin_that_cannot_judge_one_job_leaves_nothing_tentative_behind(worl
 
     world.session(2)
 
-    assert not any(t.status in (ALLOCATED, PIPELINED) for t in world.cache.picture.tasks.values())
+    assert not any(t.status in (ALLOCATED, PIPELINED) for t in world.cache.cluster_state.tasks.values())
     moody.fails_at = ""
     world.session()
     assert world.bound("good") == 1
@@ -104,7 +104,7 @@ def test_what_a_plugin_says_is_one_line_of_text_whatever_it_gives(world: Session
 
 
 def seconds_of_tries(world: SessionWorld, clock_off_s: float = 0.0) -> list[int]:
-    """When a pod is tried to be bound while every bind fails; the clock is set anew after the third try."""
+    """When a pod is tried to be bound while every bind fails; the clock is set again after the third try."""
     world.nodes(1, cpu=1)
     world.gang("g", pods=1, cpu=1)
     tries = []

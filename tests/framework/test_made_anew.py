@@ -1,4 +1,4 @@
-"""Jobs that are deleted and made anew under their name between two sessions, as by `kubectl replace --force`."""
+"""Jobs that are deleted and made again under their name between two sessions, as by `kubectl replace --force`."""
 
 from __future__ import annotations
 

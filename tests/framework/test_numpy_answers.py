@@ -1,4 +1,4 @@
-"""A plugin may answer with numpy's numbers and bools, also where sessions are machine code, which checks types."""
+"""A plugin may answer with numpy's numbers and bools, also where sessions are compiled code, which checks types."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
 from tests.framework.test_isolation import with_plugin
-from vcsched.framework.api import Manner, Plugin, Session
+from vcsched.framework.api import Plugin, Session, VictimPolicyTraits
 
 YES, ONE = np.bool_(True), np.int64(1)
 
@@ -41,7 +41,7 @@ PLACES: dict[str, Callable[[Any, Session], None]] = {
     ),
     "domains": lambda plugin, ssn: ssn.gradient_for_job.add(plugin, lambda job, name, purpose: ((name,),)),
     "victims": lambda plugin, ssn: ssn.preemptable.add(
-        plugin, lambda task, others: (others, ONE), Manner(could_lose=lambda job: YES)
+        plugin, lambda task, others: (others, ONE), VictimPolicyTraits(could_lose=lambda job: YES)
     ),
 }
 

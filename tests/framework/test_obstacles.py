@@ -48,7 +48,7 @@ class Waiting:
             self._there(obj, on)
 
     def quota(self, on: bool) -> None:
-        """It is asked at admission only, as when the controller starts the job anew."""
+        """It is asked at admission only, as when the controller starts the job again."""
         quota = self._make.quota("team", {"cpu": 1})
         self._there({**quota, "status": {"hard": {"cpu": "1"}, "used": {}}}, on)
         group = copy.deepcopy(self.story.objects["PodGroup", "default/waits"])

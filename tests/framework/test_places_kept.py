@@ -1,4 +1,5 @@
-"""What refused jobs are sorted by is kept from session to session, and is what it would be if it was asked for anew."""
+"""What refused jobs are sorted by is kept from session to session, and is what it would be if it was asked for
+again."""
 
 from __future__ import annotations
 
@@ -15,10 +16,10 @@ from tests.harness import SessionWorld
 from vcsched.columns.live import JoinedQueue
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework import orders
-from vcsched.framework.grounds import Grounds
+from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.session import Session
 from vcsched.model.job import Job
-from vcsched.model.waiting.blocked import Ground
+from vcsched.model.waiting.blocked import RetryCondition
 from vcsched.plugins.priority import Priority
 
 Places = Iterable[tuple[Any, Job]]
@@ -107,11 +108,11 @@ def test_a_ground_on_which_nobody_waits_any_more_is_forgotten(world: SessionWorl
     world.running("blocker", on="n-0", cpu=1)
     world.gang("waits", cpu=1, phase="Inqueue")
     world.session()
-    grounds, job = Grounds(world.cache.picture), world.job("waits")
-    ground = Ground(lambda: 1.0, 1.0)
-    grounds.block(job, "allocate", [ground])
-    assert list(grounds.chances("allocate").given_way) == [ground]
+    blocked_jobs, job = BlockedJobs(world.cache.cluster_state), world.job("waits")
+    condition = RetryCondition(lambda: 1.0, 1.0)
+    blocked_jobs.block(job, "allocate", [condition])
+    assert list(blocked_jobs.retry_candidates("allocate").met) == [condition]
 
-    grounds.lift(job)
+    blocked_jobs.lift(job)
 
-    assert not grounds.chances("allocate").given_way
+    assert not blocked_jobs.retry_candidates("allocate").met

@@ -34,7 +34,7 @@ def test_what_was_found_out_while_a_status_was_on_its_way_is_sent_after_it() -> 
     """The watch shows the write before its answer comes, and a session between the two finds more to say."""
     story = Story()
     story.tell_all([("node", 0, 0), ("group", 0, 0), ("pod", 0, 0, 0), ("pod", 0, 1, 0), ("session",)])
-    job = story.cache.picture.jobs["default/g0"]
+    job = story.cache.cluster_state.jobs["default/g0"]
     story.tell(("processed", 0))
     story.tell(("kubelet",))  # the pods run, as the watch shows with everything else
     story.tell(("session",))
@@ -53,7 +53,7 @@ def test_what_was_found_out_while_a_status_was_on_its_way_is_sent_after_it() -> 
 def test_a_phase_that_was_on_its_way_is_what_its_podgroup_says_in_the_end() -> None:
     story = Story()
     story.tell_all([("node", 0, 0), ("group", 0, 0), ("pod", 0, 0, 0), ("pod", 0, 1, 0), ("session",)])
-    job = story.cache.picture.jobs["default/g0"]
+    job = story.cache.cluster_state.jobs["default/g0"]
     story.tell(("processed", 0))
     story.tell(("leaves", 1))
     story.tell(("session",))
@@ -92,7 +92,7 @@ def test_a_hypernode_that_is_shown_is_said_again_where_the_status_on_its_way_say
     group = copy.deepcopy(story.of("PodGroup")[0])
     group["metadata"].setdefault("annotations", {})[JOB_ALLOCATED_HYPERNODE] = "s2"  # of a scheduler before this one
     story.happens(group)
-    job = story.cache.picture.jobs["default/g0"]
+    job = story.cache.cluster_state.jobs["default/g0"]
     said = []
     for index, hypernode in enumerate(("s0", "s2")):
         job.allocated_hypernode = hypernode
@@ -112,7 +112,7 @@ def test_what_was_on_its_way_to_a_podgroup_is_not_said_of_the_next_one_of_its_na
     new["metadata"]["uid"] += "+"
     new["status"] = {"phase": "Inqueue"}
     story.put(new)
-    job = story.cache.picture.jobs["default/g0"]
+    job = story.cache.cluster_state.jobs["default/g0"]
     assert job.phase == "Inqueue"
     story.tell_all([("node", 0, 0), ("session",), ("shown",)])
 
@@ -127,7 +127,7 @@ def test_what_was_on_its_way_to_a_podgroup_is_not_said_of_the_next_one_of_its_na
 
 
 def test_a_gang_too_big_for_equal_nodes_is_not_told_at_each_try_which_of_them_it_would_get(world: SessionWorld) -> None:
-    """Which of the nodes a pod would get is left to chance, anew at each try."""
+    """Which of the nodes a pod would get is left to chance, again at each try."""
     world.nodes(12, cpu=1)
     world.gang("big", pods=13, cpu=1, min_resources=None)
     world.session()

@@ -4,7 +4,7 @@ know at once."""
 from __future__ import annotations
 
 from tests.harness import SessionWorld
-from vcsched.cache.picture import REVIEWED
+from vcsched.cache.cluster_state import REVIEWED
 from vcsched.conf.reader import parse
 from vcsched.kube.keys import REASON_SCHEDULED
 from vcsched.kube.write.bodies import podgroup_status

@@ -87,8 +87,8 @@ class Model:
         self.before, self.last = Recorder(lasting=False), Recorder(lasting=True)
         for ledger in (self.before, Refuser(), self.last):
             self.session.ledgers.add(Plugin(Arguments()), ledger)
-        self.tasks: list[Task] = list(world.cache.picture.tasks.values())
-        self.nodes: list[Node] = list(world.cache.picture.nodes_by_name.values())
+        self.tasks: list[Task] = list(world.cache.cluster_state.tasks.values())
+        self.nodes: list[Node] = list(world.cache.cluster_state.nodes_by_name.values())
         self.at_start = digest(world.cache)
         self.statements: list[Statement] = []
         self.marks: dict[int, list[int]] = {}

@@ -26,7 +26,7 @@ from tests.stories.story import Story
 from vcsched.cache.compaction import compact
 from vcsched.cache.verify import verify
 from vcsched.columns.space import PODS
-from vcsched.framework.grounds import Chances, Grounds
+from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates
 from vcsched.framework.notices import HOLDS_S
 from vcsched.kube.link import Bind, Evict
 from vcsched.model.job import Job
@@ -60,7 +60,7 @@ def come_to_rest(story: Story) -> None:
 
 
 def _phases(story: Story) -> dict[str, str]:
-    return {key: job.phase for key, job in story.cache.picture.jobs.items()}
+    return {key: job.phase for key, job in story.cache.cluster_state.jobs.items()}
 
 
 @examples(24)
@@ -111,7 +111,7 @@ def test_giving_rows_back_changes_no_decision(events: list[Event]) -> None:
                 if event[0] == "compaction":
                     continue
                 if compacts:
-                    compact(story.cache.picture)
+                    compact(story.cache.cluster_state)
                     verify(story.cache)
                 story.tell(event)
             story.tell(("session",))
@@ -127,7 +127,7 @@ def test_tombstones_are_given_back_once_they_are_many(world: SessionWorld) -> No
             world.delete(node)
     world.gang("late", pods=10, cpu=4)
     world.session()
-    assert world.cache.picture.nodes.n == 10
+    assert world.cache.cluster_state.nodes.n == 10
     assert world.bound("late") == 10
 
 
@@ -138,19 +138,19 @@ def test_a_job_that_is_skipped_would_fail_again(conf: str, events: list[Event]) 
     """A job whose certificate holds, whatever else has happened since, finds nothing when it is tried all the same
     (invariant 14)."""
     skipped: dict[tuple[str, str], Job] = {}
-    chances = Grounds.chances
+    retry_candidates = BlockedJobs.retry_candidates
 
-    def all_that_wait(grounds: Grounds, action: str) -> Chances:
-        for job in story.cache.picture.attached.values():
+    def all_that_wait(blocked_jobs: BlockedJobs, action: str) -> RetryCandidates:
+        for job in story.cache.cluster_state.attached.values():
             blocked = job.blocked
             if blocked is not None and blocked.action == action and blocked.stands():
                 skipped[action, job.key] = job
         for job in skipped.values():
-            grounds.lift(job)
-        return chances(grounds, action)
+            blocked_jobs.lift(job)
+        return retry_candidates(blocked_jobs, action)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Grounds, "chances", all_that_wait)
+        patch.setattr(BlockedJobs, "retry_candidates", all_that_wait)
         story = Story(conf)
         for event in [*events, ("session",)]:
             before = len(story.writes)
@@ -172,13 +172,13 @@ def test_all_that_is_assumed_is_confirmed_or_reverted_once_everything_is_answere
     story = Story(conf)
     story.tell_all(events)
     story.settle()
-    picture = story.cache.picture
+    cluster_state = story.cache.cluster_state
     assert story.cache.outbox.in_flight == 0
-    assert [task for task in picture.tasks.values() if task.assumed or task.write] == []
-    assert [job for job in picture.jobs.values() if job.status_write] == []
-    for task in picture.tasks.values():
+    assert [task for task in cluster_state.tasks.values() if task.assumed or task.write] == []
+    assert [job for job in cluster_state.jobs.values() if job.status_write] == []
+    for task in cluster_state.tasks.values():
         assert task.status == status_of(task.pod), task
-    for job in picture.jobs.values():
+    for job in cluster_state.jobs.values():
         assert job.obj is None or job.phase == job.obj.status.phase, job
 
 
@@ -192,18 +192,18 @@ def test_a_world_that_is_left_alone_becomes_quiet(events: list[Event]) -> None:
         story.tell_all(events)
         come_to_rest(story)
         before = len(story.writes)
-        for job in story.cache.picture.attached.values():
+        for job in story.cache.cluster_state.attached.values():
             assert job.obj is None or job.phase == job.obj.status.phase, job
-        picture = story.cache.picture
-        still, log = digest(story.cache), picture.room_log.position
+        cluster_state = story.cache.cluster_state
+        still, log = digest(story.cache), cluster_state.room_log.position
         story.tell(("session",))
         assert story.writes[before:] == []
         assert digest(story.cache) == still
         # a gang that waits for pods that are leaving, or has pods that ask for nothing, holds its room in each session
-        holds = bool(picture.best_effort) or picture.nodes.releasing[PODS].any()
+        holds = bool(cluster_state.best_effort) or cluster_state.nodes.releasing[PODS].any()
         # and one of different pods is tried again now and then, with other choices among equal nodes
-        holds |= any(job.blocked is not None and job.blocked.may_be_bad_luck for job in picture.jobs.values())
-        assert picture.room_log.position == log or holds
+        holds |= any(job.blocked is not None and job.blocked.may_be_bad_luck for job in cluster_state.jobs.values())
+        assert cluster_state.room_log.position == log or holds
 
 
 SCRIPT = """

@@ -6,21 +6,24 @@ import hashlib
 from typing import Any
 
 from vcsched.cache.cache import SchedulerCache
-from vcsched.cache.picture import Picture
+from vcsched.cache.cluster_state import ClusterState
 from vcsched.columns.table import Table
 
 
 def digest(cache: SchedulerCache) -> dict[str, Any]:
     """Hashes of all tables, and the plain values of tasks, jobs and index sets."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     return {
-        "tables": [_table(table) for table in (picture.nodes, picture.job_table, picture.queue_table)],
+        "tables": [
+            _table(table) for table in (cluster_state.nodes, cluster_state.job_table, cluster_state.queue_table)
+        ],
         "tasks": {
-            uid: (t.status, t.node, t.hidden, t.after_eviction, t.op, t.hypernode) for uid, t in picture.tasks.items()
+            uid: (t.status, t.node, t.hidden, t.after_eviction, t.op, t.hypernode)
+            for uid, t in cluster_state.tasks.items()
         },
-        "nodes": {name: set(node.tasks) for name, node in picture.nodes_by_name.items()},
-        "jobs": {key: _job(job) for key, job in picture.jobs.items()},
-        "sets": _sets(picture),
+        "nodes": {name: set(node.tasks) for name, node in cluster_state.nodes_by_name.items()},
+        "jobs": {key: _job(job) for key, job in cluster_state.jobs.items()},
+        "sets": _sets(cluster_state),
     }
 
 
@@ -38,5 +41,8 @@ def _job(job: Any) -> tuple[Any, ...]:
     )  # fmt: skip
 
 
-def _sets(picture: Picture) -> dict[str, set[str]]:
-    return {name: set(getattr(picture, name)) for name in ("attached", "waiting_admission", "placeable", "best_effort")}
+def _sets(cluster_state: ClusterState) -> dict[str, set[str]]:
+    return {
+        name: set(getattr(cluster_state, name))
+        for name in ("attached", "waiting_admission", "placeable", "best_effort")
+    }

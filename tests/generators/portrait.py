@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from vcsched.cache.cache import SchedulerCache
-from vcsched.cache.picture import Picture
+from vcsched.cache.cluster_state import ClusterState
 from vcsched.columns.table import Table
 from vcsched.model.job import Job
 from vcsched.model.task import Task
@@ -13,22 +13,22 @@ from vcsched.model.task import Task
 
 def portrait(cache: SchedulerCache) -> dict[str, Any]:
     """Everything that decisions depend on. Orders among equals and what is assumed are left out."""
-    picture = cache.picture
-    for job in list(picture.passed_over.jobs.values()):  # that was found out by trying
-        picture.stale_contributions[job.key] = job
-        picture.passed_over.discard(job)
+    cluster_state = cache.cluster_state
+    for job in list(cluster_state.passed_over.jobs.values()):  # that was found out by trying
+        cluster_state.stale_contributions[job.key] = job
+        cluster_state.passed_over.discard(job)
     cache.begin_session()
     cache.successors.leave()  # whom to expect knows only who saw the loss
     return {
-        "nodes": {name: _row(picture.nodes, node.row) for name, node in picture.nodes_by_name.items()},
-        "queues": {name: _row(picture.queue_table, queue.row) for name, queue in picture.queues.items()},
-        "jobs": {key: _job(picture, job) for key, job in picture.jobs.items()},
-        "tasks": {uid: _task(task) for uid, task in picture.tasks.items()},
-        "sets": {name: set(getattr(picture, name)) for name in ("attached", "placeable", "best_effort")},
+        "nodes": {name: _row(cluster_state.nodes, node.row) for name, node in cluster_state.nodes_by_name.items()},
+        "queues": {name: _row(cluster_state.queue_table, queue.row) for name, queue in cluster_state.queues.items()},
+        "jobs": {key: _job(cluster_state, job) for key, job in cluster_state.jobs.items()},
+        "tasks": {uid: _task(task) for uid, task in cluster_state.tasks.items()},
+        "sets": {name: set(getattr(cluster_state, name)) for name in ("attached", "placeable", "best_effort")},
         # the phase of a group that is kept in the cache only is nowhere else
-        "waiting": {key for key, job in picture.waiting_admission.items() if not job.bare},
-        "without node": {name: set(tasks) for name, tasks in picture.tasks_without_node.items()},
-        "without queue": {name: set(jobs) for name, jobs in picture.jobs_without_queue.items()},
+        "waiting": {key for key, job in cluster_state.waiting_admission.items() if not job.bare},
+        "without node": {name: set(tasks) for name, tasks in cluster_state.tasks_without_node.items()},
+        "without queue": {name: set(jobs) for name, jobs in cluster_state.jobs_without_queue.items()},
         "refused": cache.refused,
     }
 
@@ -43,9 +43,9 @@ def _row(table: Table, row: int) -> dict[str, Any]:
     return {**amounts, **limits, **numbers}
 
 
-def _job(picture: Picture, job: Job) -> dict[str, Any]:
+def _job(cluster_state: ClusterState, job: Job) -> dict[str, Any]:
     return {
-        "sums": _row(picture.job_table, job.row),
+        "sums": _row(cluster_state.job_table, job.row),
         "counts": job.counts,
         "roles": {role: counts for role, counts in job.role_counts.items() if any(counts)},
         "sub-jobs": {key: (sub.counts, sub.min_available) for key, sub in job.subjobs.items() if sub.tasks},

@@ -2,7 +2,7 @@
 
 After each session the product's writes are applied to the objects as the API server and the kubelet would, then pods
 start, end and go, nodes are cordoned, jobs arrive. The oracle starts each time from the objects alone; the product
-goes on with the picture it keeps. Whatever it carries over wrongly shows as a decision that is not permitted.
+goes on with the cluster state it keeps. Whatever it carries over wrongly shows as a decision that is not permitted.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ PACE = Pace(page=7, silence_s=60.0, retry_s=0.02, retry_most_s=0.1)
 
 
 class Session:
-    """The session side of a link: a picture that is kept by the messages, and the results of writes."""
+    """The session side of a link: a cluster state that is kept by the messages, and the results of writes."""
 
     def __init__(self, link: Link) -> None:
         self.link = link

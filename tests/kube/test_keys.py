@@ -10,15 +10,15 @@ from pathlib import Path
 import vcsched
 from vcsched.kube import keys
 
-HOUSE = Path(vcsched.__file__).parent
+PACKAGE = Path(vcsched.__file__).parent
 NAMES = {name: value for name, value in vars(keys).items() if name.isupper()}
 WORDS = {"cpu", "memory", "pods", "Invalid"}  # they mean other things, too
 LABEL = re.compile(r"[\w.-]*(volcano\.sh|k8s\.io|kubernetes\.io|nvidia\.com)/(?!v\d)[\w.-]+")
 
 
 def sources() -> dict[str, str]:
-    files = (path for path in HOUSE.rglob("*.py") if path != Path(keys.__file__))
-    return {path.relative_to(HOUSE).as_posix(): path.read_text() for path in files}
+    files = (path for path in PACKAGE.rglob("*.py") if path != Path(keys.__file__))
+    return {path.relative_to(PACKAGE).as_posix(): path.read_text() for path in files}
 
 
 def texts_in(source: str) -> Iterator[tuple[int, str]]:

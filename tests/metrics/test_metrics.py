@@ -1,4 +1,4 @@
-"""Metrics under the reference's names (spec 02 §20)."""
+"""Metrics under Volcano's names (spec 02 §20)."""
 
 from __future__ import annotations
 

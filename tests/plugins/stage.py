@@ -61,7 +61,7 @@ class Stage:
         self.world = SessionWorld(yaml.safe_dump({"actions": "allocate", "tiers": [{"plugins": plugins}]}))
         self.ssn = self.world.open()
         self.search = self.ssn.search
-        self.picture = self.ssn.picture
+        self.cluster_state = self.ssn.cluster_state
         self.pods: dict[str, Obj] = {}
         self.node_objects: dict[str, Obj] = {}
         self.where: dict[str, str] = {}  # pod key -> node that it counts on
@@ -84,13 +84,13 @@ class Stage:
         self.world.upsert(objects)
 
     def task(self, key: str) -> Task:
-        return self.picture.tasks[self.pods[key]["metadata"]["uid"]]
+        return self.cluster_state.tasks[self.pods[key]["metadata"]["uid"]]
 
     def move(self, key: str, node: str) -> None:
         """Allocate a waiting pod to a node, or take it off again (node "")."""
         task = self.task(key)
         if node:
-            self.ssn.accounting.place(task, ALLOCATED, self.picture.nodes_by_name[node])
+            self.ssn.accounting.place(task, ALLOCATED, self.cluster_state.nodes_by_name[node])
             self.where[key] = node
         else:
             self.ssn.accounting.place(task, PENDING, None)
@@ -117,7 +117,8 @@ class Stage:
         """Node -> what is wrong with it; all nodes, in order."""
         ask = self.search.ask(self.task(key))
         return {
-            name: self.search.reasons_at(ask, node.row, room=False) for name, node in self.picture.nodes_by_name.items()
+            name: self.search.reasons_at(ask, node.row, room=False)
+            for name, node in self.cluster_state.nodes_by_name.items()
         }
 
     def texts(self, key: str) -> dict[str, list[str]]:
@@ -126,10 +127,10 @@ class Stage:
 
     def scores(self, key: str, *candidates: str) -> dict[str, float]:
         """Scores of the candidates (default: all nodes) among each other."""
-        names = candidates or tuple(self.picture.nodes_by_name)
+        names = candidates or tuple(self.cluster_state.nodes_by_name)
         ask = self.search.ask(self.task(key))
         self.search.state(ask)
-        rows = np.array([self.picture.nodes_by_name[name].row for name in names], dtype=np.int64)
+        rows = np.array([self.cluster_state.nodes_by_name[name].row for name in names], dtype=np.int64)
         return dict(zip(names, self.search.scores(ask, rows).tolist(), strict=True))
 
     # ---------------------------------------------------------------- what the oracle says

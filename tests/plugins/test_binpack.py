@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.plugins.asking import world_with
-from tests.plugins.nodeorder.scoring import ask_for, on_arrays, picture_of
+from tests.plugins.nodeorder.scoring import ask_for, cluster_state_of, on_arrays
 from vcsched.conf.arguments import Arguments
 from vcsched.plugins.binpack import Binpack
 
@@ -44,13 +44,13 @@ FEW = {"binpack.resources": GPU, f"binpack.resources.{GPU}": 23}
 def test_the_fuller_node_is_better(arguments: dict[str, object], pod: str, expected: list[float]) -> None:
     score = Binpack(Arguments(arguments)).score
 
-    assert on_arrays(picture_of(NODES), score, ask_for(PODS[pod])).tolist() == pytest.approx(expected)
+    assert on_arrays(cluster_state_of(NODES), score, ask_for(PODS[pod])).tolist() == pytest.approx(expected)
 
 
 def test_a_pod_that_asks_for_nothing_weighted_scores_nothing() -> None:
     score = Binpack(Arguments()).score
 
-    assert on_arrays(picture_of(NODES), score, ask_for({"pods": 1.0, GPU: 1.0})).tolist() == [0, 0, 0]
+    assert on_arrays(cluster_state_of(NODES), score, ask_for({"pods": 1.0, GPU: 1.0})).tolist() == [0, 0, 0]
 
 
 def test_weights_below_zero_count_as_one_and_those_of_the_list_yield_to_cpu_and_memory() -> None:

@@ -20,7 +20,7 @@ def test_nothing_of_a_cluster_outlives_it(plugin: str) -> None:
     world.session()
     assert world.binds()
 
-    picture = ref(world.cache.picture)
+    cluster_state = ref(world.cache.cluster_state)
     del world
     gc.collect()
-    assert picture() is None
+    assert cluster_state() is None

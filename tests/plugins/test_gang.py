@@ -189,7 +189,7 @@ def test_an_idle_session_records_nothing_again(world: SessionWorld) -> None:
 
 
 @pytest.fixture
-def torn() -> SessionWorld:
+def partially_bound() -> SessionWorld:
     """A gang of which an earlier scheduler bound one pod of three, and a new one that would take its room."""
     world = SessionWorld()
     world.nodes(1, cpu=4)
@@ -200,14 +200,14 @@ def torn() -> SessionWorld:
     return world
 
 
-def test_a_torn_gang_is_completed_before_a_new_one_starts(torn: SessionWorld) -> None:
-    [job] = torn.cache.successors.find_torn()
+def test_a_torn_gang_is_completed_before_a_new_one_starts(partially_bound: SessionWorld) -> None:
+    [job] = partially_bound.cache.successors.find_partially_bound()
 
-    torn.session(2)
+    partially_bound.session(2)
 
     assert job.key == "default/torn"
-    assert (torn.bound("torn"), torn.bound("new")) == (2, 0)
-    assert not job.torn
+    assert (partially_bound.bound("torn"), partially_bound.bound("new")) == (2, 0)
+    assert not job.partially_bound
 
 
 @pytest.mark.parametrize(("conf", "bound"), [("", (2, 0)), ("\ncompatibility: {lossStartsAnew: true}\n", (0, 3))])
@@ -265,4 +265,4 @@ def test_a_failed_bind_tears_a_gang(world: SessionWorld) -> None:
     world.reply(ok=False, status=500)
 
     assert len(world.of_type(Bind)) == 2
-    assert world.job("one").torn
+    assert world.job("one").partially_bound

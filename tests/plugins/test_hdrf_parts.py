@@ -38,7 +38,7 @@ def submit(world: LiveWorld, queue: str, pods: int, run: int = 0) -> None:
 
 def running(world: LiveWorld, queue: str) -> int:
     """How many of them have a node."""
-    return sum(world.placed(job.name) for job in world.cache.picture.jobs.values() if job.queue_name == queue)
+    return sum(world.placed(job.name) for job in world.cache.cluster_state.jobs.values() if job.queue_name == queue)
 
 
 def grown(rng: random.Random) -> tuple[Tree, list[Path]]:
@@ -58,7 +58,7 @@ def grown(rng: random.Random) -> tuple[Tree, list[Path]]:
 
 
 def fair(total: float, at: Path, tree: Tree, asked: Mapping[Path, float]) -> dict[Path, float]:
-    """What is due to a node and to all below it: who wants less than his part gets that, the rest is divided anew."""
+    """What is due to a node and to all below it: who wants less than his part gets that, the rest is divided again."""
     wants = {
         path: sum(amount for end, amount in asked.items() if end[: len(path)] == path)
         for path in tree

@@ -58,12 +58,12 @@ def test_a_refusal_is_an_event_when_it_is_new_and_every_ten_minutes() -> None:
     world.gang("huge", pods=20, cpu=1, memory="1Gi")
 
     for _ in range(3):
-        world.scheduler.cache.picture.upheavals += 1
+        world.scheduler.cache.cluster_state.global_version += 1
         world.session()
     assert len(refusals(world)) == 1
 
     world.now += 601
-    world.scheduler.cache.picture.upheavals += 1
+    world.scheduler.cache.cluster_state.global_version += 1
     world.session()
     assert len(refusals(world)) == 2
 

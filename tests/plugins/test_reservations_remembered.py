@@ -70,15 +70,15 @@ class History:
 
     def step(self) -> list[tuple[str, str]]:
         """Half a minute and a session: who is bound where, and who is evicted."""
-        world, picture = self.world, self.world.cache.picture
+        world, cluster_state = self.world, self.world.cache.cluster_state
         self._come()
         world.sync()
         self._change()
         world.now += 30
         world.tick(30)
         if self._forgets:
-            picture.upheavals += 1
-            picture.epoch += 1
+            cluster_state.global_version += 1
+            cluster_state.epoch += 1
         world.writes.clear()
         world.session()
         world.confirm()
@@ -107,10 +107,10 @@ class History:
 
     def _change(self) -> None:
         """Pods end at once or take a while; jobs that wait get another priority, or say how long they run."""
-        world, chance, tasks = self.world, self._chance, self.world.cache.picture.tasks
+        world, chance, tasks = self.world, self._chance, self.world.cache.cluster_state.tasks
         while self._leaving:
             world.delete(self._leaving.pop())
-        if chance.random() < 0.08 and len(nodes := world.cache.picture.nodes_by_name) > 4:
+        if chance.random() < 0.08 and len(nodes := world.cache.cluster_state.nodes_by_name) > 4:
             world.delete(world.get("Node", chance.choice(sorted(nodes))))
         for gang in self._gangs:
             luck, there = chance.random(), [pod for pod in gang.pods if pod["metadata"]["uid"] in tasks]
@@ -140,7 +140,7 @@ def test_who_is_not_asked_again_would_have_been_refused(seed: int, conf: str) ->
 
     for _ in range(40):
         assert fast.step() == slow.step()
-        was_kept = was_kept or any(job.reserved for job in fast.world.cache.picture.jobs.values())
+        was_kept = was_kept or any(job.reserved for job in fast.world.cache.cluster_state.jobs.values())
     assert was_kept
 
 

@@ -94,7 +94,7 @@ def test_who_waits_behind_a_gang_starts_as_soon_as_the_share_holds_both() -> Non
     small, alike = world.job("small").blocked, world.job("alike").blocked
     assert small is not None
     assert alike is not None
-    assert small.grounds == alike.grounds  # one of them asks for both
+    assert small.conditions == alike.conditions  # one of them asks for both
 
     for pod in runs.pods[:3]:
         pod["status"]["phase"] = "Succeeded"

@@ -1,4 +1,4 @@
-"""Whether what is kept about shapes is what asking anew would give, bit for bit (DESIGN 1.4, 1.5)."""
+"""Whether what is kept about shapes is what asking again would give, bit for bit (DESIGN 1.4, 1.5)."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from vcsched.search.shape_state import ShapeState
 
 def new_state(search: NodeSearch, points: Points, ask: Ask) -> ShapeState:
     """The state of a shape, made from nothing that is kept, and of which nothing is kept."""
-    picture = search.picture
-    distinct = picture.distinct
-    picture.distinct = DistinctRows(picture.nodes, picture.room_log)
+    cluster_state = search.cluster_state
+    distinct = cluster_state.distinct
+    cluster_state.distinct = DistinctRows(cluster_state.nodes, cluster_state.room_log)
     scores = [(s, False) for s in points.node_order.scores] + [(s, True) for s in points.batch_node_order.scores]
-    state = ShapeState(NodeParts(picture), ask.shape, points.predicate.filters, scores)
+    state = ShapeState(NodeParts(cluster_state), ask.shape, points.predicate.filters, scores)
     state.refresh(ask)
-    picture.distinct = distinct
+    cluster_state.distinct = distinct
     return state
 
 
@@ -97,7 +97,7 @@ def _assert_equal(ask: Ask, kept: ShapeState, fresh: ShapeState) -> None:
 
 def _assert_told_from_columns(ask: Ask, fresh: ShapeState) -> None:
     """What is told by sample is what the columns say by row."""
-    rows = fresh.idle_ok & fresh.picture.nodes.alive[: fresh.n]
+    rows = fresh.idle_ok & fresh.cluster_state.nodes.alive[: fresh.n]
     for column in fresh.filters:
         if column.filter.reads in ("node", "room"):
             rows &= column.codes == 0
@@ -115,9 +115,9 @@ def _assert_told_from_columns(ask: Ask, fresh: ShapeState) -> None:
 def _assert_floats_are_arrays(ask: Ask, fresh: ShapeState) -> None:
     """Each formula that runs in both number worlds gives the same for every row."""
     for row in range(fresh.n):
-        if not fresh.picture.nodes.alive[row]:
+        if not fresh.cluster_state.nodes.alive[row]:
             continue
-        one = OneNode(fresh.picture, row)
+        one = OneNode(fresh.cluster_state, row)
         for column in fresh.room.filters:
             verdict = OneVerdict()
             column.vector(ask, one, verdict)

@@ -1,4 +1,4 @@
-"""The best row, told from what rows that looked the same were worth, is the best when all rows are asked anew."""
+"""The best row, told from what rows that looked the same were worth, is the best when all rows are asked again."""
 
 from __future__ import annotations
 
@@ -63,8 +63,8 @@ def test_what_is_remembered_of_like_rows_holds_for_a_row(moves: list[tuple[str, 
 def move(ssn: Session, kind: str, one: int, other: int, statement: Statement) -> None:
     """One operation, if there is a task for it."""
     wanted = EVICTABLE if kind == "evict" else {PENDING}
-    tasks = [task for task in ssn.picture.tasks.values() if task.status in wanted]
-    nodes = [node for node in ssn.picture.node_at if node is not None]
+    tasks = [task for task in ssn.cluster_state.tasks.values() if task.status in wanted]
+    nodes = [node for node in ssn.cluster_state.node_at if node is not None]
     if not tasks:
         return
     operate(statement, kind, tasks[one % len(tasks)], nodes[other % len(nodes)])

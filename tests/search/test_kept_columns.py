@@ -80,7 +80,7 @@ def new_story(*, own: bool) -> Story:
 
 def shapes_of_interest(story: Story) -> list[Task]:
     """Tasks of every job; running ones too, as their shapes were asked when they were pending."""
-    return [task for task in story.cache.picture.tasks.values() if task.job is not None]
+    return [task for task in story.cache.cluster_state.tasks.values() if task.job is not None]
 
 
 @contextmanager
@@ -148,7 +148,7 @@ def test_kept_columns_stay_right_after_every_placement_and_its_undoing(
 def do(session: Session, statement: Statement, operation: Event, tasks: list[Task]) -> None:
     """One operation, if there is a task for it."""
     kind, first, second = operation
-    nodes = [node for node in session.picture.node_at if node is not None]
+    nodes = [node for node in session.cluster_state.node_at if node is not None]
     if kind == "rollback":
         statement.rollback(first % (len(statement.ops) + 1))
         return

@@ -21,17 +21,17 @@ def test_room_is_counted_as_pods_come_and_go(one_by_one: int, monkeypatch: pytes
     world.session()
     blocked = world.job("wide").blocked
     assert blocked is not None
-    ground = blocked.grounds[0]
-    assert (ground.measure(), ground.needed) == (12, 13)
+    condition = blocked.conditions[0]
+    assert (condition.measure(), condition.needed) == (12, 13)
 
     small = world.gang("small", pods=2, cpu=2)
     world.session()
-    assert ground.measure() == 8
+    assert condition.measure() == 8
 
     for pod in small.pods:
         world.delete(pod)
     world.sync()
-    assert ground.measure() == 12
+    assert condition.measure() == 12
 
     world.node("new", cpu=1)
     world.session()
@@ -52,4 +52,4 @@ def test_a_node_that_refuses_a_pod_is_no_room_for_it(one_by_one: int, monkeypatc
     world.gang("beside", cpu=1, node_selector={"kind": "b"})
     world.session()
 
-    assert blocked.grounds[0].measure() == 1
+    assert blocked.conditions[0].measure() == 1

@@ -50,6 +50,6 @@ def test_the_node_is_the_one_that_the_plugin_prefers(
 
     world.session()
 
-    [task] = world.cache.picture.jobs[f"default/{job}"].tasks.values()
+    [task] = world.cache.cluster_state.jobs[f"default/{job}"].tasks.values()
     assert task.node is not None
     assert task.node.name == node

@@ -27,7 +27,7 @@ ENDED = ("Succeeded", "Failed")
 _UNITS = {"m": Decimal("0.001"), "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
 
 
-class Picture:
+class ClusterState:
     """The objects of one kind as the API showed them last; `saw` is told each change, a new list as one."""
 
     def __init__(self, kind: str, saw: Callable[[Changes], None]) -> None:
@@ -36,7 +36,7 @@ class Picture:
         self._saw = saw
 
     async def follow(self, api: Api) -> None:
-        """List, watch, and begin anew whenever the watch ends; until cancelled."""
+        """List, watch, and begin again whenever the watch ends; until cancelled."""
         while True:
             with contextlib.suppress(ApiError, aiohttp.ClientError, asyncio.TimeoutError):
                 listed = await api.request("GET", path(self._kind))
@@ -72,9 +72,9 @@ class Checker:
         self.in_part: list[str] = []
         self.evictions: dict[str, tuple[float, str]] = {}  # by uid: when, and who
         self.binds = 0
-        self.pods = Picture("Pod", self._saw_pods)
-        self.groups = Picture("PodGroup", lambda changes: None)
-        self.nodes = Picture("Node", self._saw_nodes)
+        self.pods = ClusterState("Pod", self._saw_pods)
+        self.groups = ClusterState("PodGroup", lambda changes: None)
+        self.nodes = ClusterState("Node", self._saw_nodes)
         self._room: dict[str, Obj] = {}  # also of nodes that are gone: they come back as they were
         self._grace_s = grace_s
         self._clock = clock

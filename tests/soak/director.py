@@ -1,6 +1,6 @@
 """Plays a script, and stands in for the controllers of a cluster.
 
-Pods that were deleted, by whomever, are made anew as long as their gang is wanted; pods of a node that is gone are
+Pods that were deleted, by whomever, are made again as long as their gang is wanted; pods of a node that is gone are
 removed. Every request is repeated until it is answered: the faults hit the director's as well.
 """
 

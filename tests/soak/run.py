@@ -17,7 +17,7 @@ from tests.soak.script import COMPLETE_WITHIN_S, Script, room_for
 from tests.soak.stage import Embedded, Stage
 from tests.soak.vitals import Vitals
 
-PART_GRACE_S = 3.0 * COMPLETE_WITHIN_S  # a new process begins to count anew
+PART_GRACE_S = 3.0 * COMPLETE_WITHIN_S  # a new process begins to count again
 SETTLE_S = 5.0 + COMPLETE_WITHIN_S  # how long the scheduler may evict after the last change of the world
 WATCH_S = 15.0  # after that nobody goes
 ROOM_WITHIN_S = 60.0
@@ -60,8 +60,8 @@ class Soak:
         self.checker = Checker(PART_GRACE_S)
         self.director = Director(self.api, self.stage, self.checker)
         self.vitals = [Vitals(replica) for replica in self.stage.replicas]
-        for picture in (self.checker.nodes, self.checker.groups, self.checker.pods):
-            self.api.spawn(picture.follow(self.api))
+        for cluster_state in (self.checker.nodes, self.checker.groups, self.checker.pods):
+            self.api.spawn(cluster_state.follow(self.api))
 
     def storm(self) -> None:
         """Play the script."""
@@ -106,14 +106,14 @@ def soak(seconds: float, seed: int, nodes: int, *, real: bool = False) -> Report
     one = Soak(folder, seed, seconds, nodes, real=real)
     try:
         one.storm()
-        in_vain = one.leave_alone()
+        failed = one.leave_alone()
         lost = one.make_room()
     finally:
         one.stage.close()
         one.api.close()
     if not one.checker.binds:
         raise RuntimeError(f"nothing was bound, so nothing was tested; the logs are in {folder}")
-    report = _report(one, in_vain, lost)
+    report = _report(one, failed, lost)
     if any(report.counts.values()):
         report.seen["logs"] = str(folder)
     else:
@@ -121,14 +121,14 @@ def soak(seconds: float, seed: int, nodes: int, *, real: bool = False) -> Report
     return report
 
 
-def _report(one: Soak, in_vain: list[str], lost: list[str]) -> Report:
+def _report(one: Soak, failed: list[str], lost: list[str]) -> Report:
     checker, replicas = one.checker, one.stage.replicas
     found = {
         "pods bound twice": checker.twice,
         "pods lost": lost,
         "nodes overfilled": checker.overfilled,
         "gangs bound in part beyond the grace": checker.in_part,
-        "evictions in a world left alone": in_vain,
+        "evictions in a world left alone": failed,
         "sessions above 1 s of CPU": [case for each in one.vitals for case in each.long_sessions],
         "sessions that failed": [case for each in replicas for case in each.failed_sessions],
         "processes that grew": [case for each in one.vitals for case in each.grown()],

@@ -18,7 +18,8 @@ Obj = dict[str, Any]
 HOME = "soak"
 GRACE_S = 5  # of every pod; who deletes one otherwise than the scheduler names another time
 PROCESSES_REST_FROM = 0.4  # of the time; later the schedulers live on, so that their memory can be measured
-COMPLETE_WITHIN_S = 30  # a gang in pieces that cannot be completed gives its room back; the default is five minutes
+# a partially bound gang that cannot be completed gives its room back; the default is five minutes
+COMPLETE_WITHIN_S = 30
 LAST_WORK_S = 15.0  # work that comes in the last seconds stays
 
 _GANG = "  - name: gang\n"

@@ -1,4 +1,4 @@
-"""The API server and two replicas of the scheduler, which are started anew whenever they end."""
+"""The API server and two replicas of the scheduler, which are started again whenever they end."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ class Replica:
         return Daemon(stage.server.scheduler, *flags, configuration=stage.configuration)
 
     def look(self) -> None:
-        """Start it anew if it has ended."""
+        """Start it again if it has ended."""
         if (code := self.daemon.exit_code) is not None:
             self.ended[code] += 1
             self.close()

@@ -166,7 +166,7 @@ class Story:
 
     def _compaction(self) -> None:
         """Rows of nodes that are gone are given back."""
-        compact(self.cache.picture)
+        compact(self.cache.cluster_state)
 
     def _label(self, index: int, value: int) -> None:
         """Somebody changes the labels of a pod."""

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
 from vcsched.placement.hypernodes import DomainTrials
-from vcsched.placement.promises import has_promise, keep_promises, show_leaving
+from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
 from vcsched.placement.sub_job import PlacementRun
 from vcsched.placement.turns import Turns
 
@@ -32,28 +32,32 @@ class Allocate:
     def execute(self, ssn: Session) -> None:
         show_leaving(ssn)
         if "enqueue" not in ssn.configuration.actions:
-            for job in list(ssn.picture.waiting_admission.values()):
+            for job in list(ssn.cluster_state.waiting_admission.values()):
                 ssn.accounting.set_phase(job, "Inqueue")
-        chances = ssn.grounds.chances(self.name)
-        untried = [job for job in chances.untried if _may_be_tried(ssn, job)]
-        first = [job for job in untried if job.torn or has_promise(job)] + chances.in_pieces
+        retry_candidates = ssn.blocked_jobs.retry_candidates(self.name)
+        untried = [job for job in retry_candidates.untried if _may_be_tried(ssn, job)]
+        first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
-        keep_promises(ssn, work, _to_complete(ssn, work))
+        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
         self._placement = PlacementRun(ssn)
         self._trials = DomainTrials(ssn, self._placement)
         done = set(first).difference(work)
-        if torn := _to_complete(ssn, work):
+        if partially_bound := _to_complete(ssn, work):
             self._complete(
-                ssn, torn, work, [job for job in chances.jobs() if _may_be_tried(ssn, job) and job not in done]
+                ssn,
+                partially_bound,
+                work,
+                [job for job in retry_candidates.jobs() if _may_be_tried(ssn, job) and job not in done],
             )
         else:
             left = [job for job in untried if job not in done] if done else untried
-            self._take_turns(ssn, Turns(ssn, left, chances, done), work)
+            self._take_turns(ssn, Turns(ssn, left, retry_candidates, done), work)
 
-    def _complete(self, ssn: Session, torn: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
-        """Gangs in pieces have their turn before all jobs that are no more important, whatever their queue holds."""
+    def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
+        """Partially bound gangs have their turn before all jobs that are no more important, whatever their queue
+        holds."""
         left = dict.fromkeys(jobs)
-        for gang in torn:
+        for gang in partially_bound:
             ahead = [job for job in left if job.priority > gang.priority]
             if ahead and not self._could_be_whole(ssn, gang, work):
                 continue  # nobody's turn changes for it
@@ -90,7 +94,7 @@ class Allocate:
             ssn.block(job, self.name)
         elif ssn.job_ready(job):
             if statement or tasks:
-                ssn.grounds.lift(job)
+                ssn.blocked_jobs.lift(job)
             else:
                 ssn.block(job, self.name)
             statement.commit()
@@ -156,7 +160,7 @@ class Allocate:
         """Record on the waiting jobs of an overused queue that it has its share."""
         lack = ssn.overused.lack(queue)
         while job is not None:
-            ssn.lacks(job, lack)
+            ssn.retry_on_hint(job, lack)
             ssn.block(job, self.name)
             ssn.refusals.by_overuse(job)
             job = turns.next_job(queue)
@@ -173,11 +177,11 @@ def _may_be_tried(ssn: Session, job: Job) -> bool:
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:
-    """Gangs in pieces, in their order. What they hold is of no use until they are whole, so they come before the jobs
-    of all queues that are no more important."""
-    torn = [job for job in work if job.torn and not ssn.compat.loss_starts_anew]
+    """Partially bound gangs, in their order. What they hold is of no use until they are whole, so they come before the
+    jobs of all queues that are no more important."""
+    partially_bound = [job for job in work if job.partially_bound and not ssn.compat.loss_starts_anew]
 
     def compare(a: Job, b: Job) -> int:
         return b.priority - a.priority or (-1 if ssn.job_less(a, b) else 1)
 
-    return sorted(torn, key=cmp_to_key(compare))
+    return sorted(partially_bound, key=cmp_to_key(compare))

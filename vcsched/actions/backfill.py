@@ -8,12 +8,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.columns.journal import ALLOCATE, COMMITTED, OPEN, PIPELINE, UNDONE
 from vcsched.framework import orders
-from vcsched.framework.statement import Statement, undo
-from vcsched.model.status import ALLOCATED, PIPELINED
+from vcsched.framework.statement import Statement, bind_allocated, reopen_best_effort
 from vcsched.model.waiting.fit_errors import everywhere
-from vcsched.placement.promises import show_leaving
+from vcsched.placement.nominations import show_leaving
 from vcsched.placement.sub_job import taking_rows
 
 if TYPE_CHECKING:
@@ -36,8 +34,8 @@ class Backfill:
     def _tasks(self, ssn: Session) -> list[Task]:
         """All tasks at once, in order of queues, jobs and tasks, fixed before anything is placed."""
         waiting: dict[Job, list[Task]] = {}
-        promised = _reopened(ssn)
-        for job in {**ssn.picture.best_effort, **promised}.values():
+        promised = reopen_best_effort(ssn)
+        for job in {**ssn.cluster_state.best_effort, **promised}.values():
             queue = job.queue
             for task in job.pending.values():
                 if task.best_effort:
@@ -74,7 +72,7 @@ class Backfill:
         if row is None:
             ssn.refusals.of_task(task, ssn.search.failure(ask, room=False))
             return
-        node = ssn.picture.node_at[row]
+        node = ssn.cluster_state.node_at[row]
         assert node is not None
         statement = open_statements.setdefault(job.key, ssn.statement())
         refusal = statement.allocate(task, node)
@@ -84,33 +82,4 @@ class Backfill:
         ssn.observe_placed(job)
         if ssn.job_ready(job):
             open_statements.pop(job.key).commit()
-            _bind_placed(ssn, job)
-
-
-def _reopened(ssn: Session) -> dict[str, Job]:
-    """Best-effort tasks that an earlier action promised room become pending again (spec 04 §5.1), but for those for
-    whom others were evicted."""
-    reopened: dict[str, Job] = {}
-    for op in ssn.journal:
-        task = op.task
-        if op.kind != PIPELINE or op.state == UNDONE or not task.best_effort or task.status != PIPELINED:
-            continue
-        if not (task.after_eviction and ssn.care.keeps_promises):
-            undo(ssn, op)
-            if task.job is not None:
-                reopened[task.job.key] = task.job
-    return reopened
-
-
-def _bind_placed(ssn: Session, job: Job) -> None:
-    """Bind every task of a ready job that was placed earlier in this session (spec 03 §12.5)."""
-    if not job.counts[ALLOCATED]:
-        return
-    bound = []
-    for op in ssn.journal:
-        if op.task.job is job and op.state == OPEN and op.kind == ALLOCATE:
-            op.state = COMMITTED
-            op.task.attempt = None
-            ssn.bind(op.task)
-            bound.append(op.task)
-    ssn.committed(bound)
+            bind_allocated(ssn, job)

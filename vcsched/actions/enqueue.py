@@ -23,7 +23,9 @@ class Enqueue:
     def execute(self, ssn: Session) -> None:
         # voters of an earlier tier who abstain now could permit later what is refused by one of the next
         self._others_may_permit = len({voter.tier for voter in ssn.job_enqueueable.registered}) > 1
-        queues, jobs_of = orders.by_queue(ssn, [j for j in ssn.grounds.chances(self.name).jobs() if j.pending_phase])
+        queues, jobs_of = orders.by_queue(
+            ssn, [j for j in ssn.blocked_jobs.retry_candidates(self.name).jobs() if j.pending_phase]
+        )
         stands_still = not isinstance(queues, LiveQueue)  # admission changes no shares
         while queues:
             queue = queues.pop()
@@ -40,9 +42,9 @@ class Enqueue:
 
     def _decide(self, ssn: Session, job: Job) -> None:
         job.refusal = None
-        if job.torn or job.min_resources is None or ssn.job_enqueueable(job):
+        if job.partially_bound or job.min_resources is None or ssn.job_enqueueable(job):
             ssn.admit(job)
         else:
             if self._others_may_permit:
-                ssn.rests_on(job, None)
+                ssn.retry_on(job, None)
             ssn.block(job, self.name)

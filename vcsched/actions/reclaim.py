@@ -1,7 +1,7 @@
 """reclaim: a starving job evicts pods of queues that hold more than their share (spec 04 §7).
 
 By default free room is used first, then the node with the fewest and least important victims. All filters and the
-queue's limit are checked as if the victims were gone. With the reference's rules it is the first node with enough
+queue's limit are checked as if the victims were gone. With Volcano's rules it is the first node with enough
 room.
 """
 
@@ -17,18 +17,19 @@ import numpy as np
 
 from vcsched.columns.journal import UNDONE
 from vcsched.eviction import gangs
-from vcsched.eviction.in_vain import WorthATry
+from vcsched.eviction.costs import ENOUGH_NODES, Place
+from vcsched.eviction.failed_searches import WorthATry
 from vcsched.eviction.limits import Counted, make_way, pods_under
 from vcsched.eviction.offers import Offers
 from vcsched.eviction.on_node import make_room
 from vcsched.eviction.outcome import Outcome
-from vcsched.eviction.prices import ENOUGH_NODES, Place
 from vcsched.eviction.rivals import Rivals
 from vcsched.eviction.shares import is_claimed_back, may_take, takes_like_others, under_limit
-from vcsched.eviction.victims import Hunt, one_by_one, rows_to_try
-from vcsched.eviction.waiting.attempts import Memory, claim, task_likeness
-from vcsched.eviction.waiting.claimants import (
-    Claimants,
+from vcsched.eviction.victims import PreemptionContext, one_by_one, rows_to_try
+from vcsched.eviction.waiting.attempts import Memory, claim, task_signature
+from vcsched.eviction.waiting.equivalence import preemptors_by_queue
+from vcsched.eviction.waiting.preemptors import (
+    EligibleJobs,
     claims_rest_on,
     has_claim_for_all,
     is_starving,
@@ -37,11 +38,10 @@ from vcsched.eviction.waiting.claimants import (
     reclaimers_in_turn,
     wants_room,
 )
-from vcsched.eviction.waiting.twins import hopefuls_by_queue
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
 from vcsched.model.status import PIPELINED
 from vcsched.placement.fit import fit_test, has_room
-from vcsched.placement.promises import free_node
+from vcsched.placement.nominations import free_node
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -67,24 +67,28 @@ class Reclaim:
     def __init__(self) -> None:
         self._memory = Memory()
         self._offers = Offers()
-        self._claimants = Claimants(reclaimers)
+        self._eligible = EligibleJobs(reclaimers)
         self._is_first = False  # nothing has been tried yet for the job
 
     def execute(self, ssn: Session) -> None:
         self._outcome = Outcome(ssn, self.name)
         self._rotates = ssn.compat.reclaim_node_order == "rotating"
-        if not self._rotates or ssn.care.reclaim_spares:
+        if not self._rotates or ssn.eviction_policy.reclaim_spares:
             self._offers.begin(ssn)
         self._rivals, self._counted = Rivals(ssn), Counted()
-        self._is_foretold = ssn.care.reclaim_spares and self._rivals.are_foretold  # who would be claimed back
+        self._is_foretold = (
+            ssn.eviction_policy.reclaim_spares and self._rivals.are_foretold
+        )  # who would be claimed back
         # whether the same pods may go whichever queue asks; then a node is looked at in vain only once
         self._are_open_to_all = self._rivals.are_foretold or not ssn.reclaimable.weighs_queues
-        self._judges_each = all(ssn.reclaimable.manner(entry).judges_each for entry in ssn.reclaimable.registered)
+        self._judges_each = all(ssn.reclaimable.traits(entry).judges_each for entry in ssn.reclaimable.registered)
         if self._rotates:
-            self._worth_a_try = WorthATry(ssn, is_alike=self._are_open_to_all and not ssn.care.reclaim_spares)
-        spares = ssn.care.reclaim_spares
-        claimants = self._claimants.find(ssn, claims_rest_on(ssn)) if spares else self._claimants.everybody(ssn)
-        jobs_of = hopefuls_by_queue(ssn, claimants, partial(is_starving, ssn), partial(self._has_hope, ssn))
+            self._worth_a_try = WorthATry(
+                ssn, is_alike=self._are_open_to_all and not ssn.eviction_policy.reclaim_spares
+            )
+        spares = ssn.eviction_policy.reclaim_spares
+        eligible = self._eligible.find(ssn, claims_rest_on(ssn)) if spares else self._eligible.everybody(ssn)
+        jobs_of = preemptors_by_queue(ssn, eligible, partial(is_starving, ssn), partial(self._has_hope, ssn))
         queues = queue_of_queues(ssn, jobs_of, all_move=not spares)  # as others take from them
         while queues:
             queue = queues.pop()
@@ -100,8 +104,8 @@ class Reclaim:
         self._outcome.close()
 
     def _for_job(self, ssn: Session, job: Job) -> None:
-        remembers = ssn.care.reclaim_spares
-        like = self._claimants.likeness.of(ssn, job, ssn.reclaimable) if remembers else None
+        remembers = ssn.eviction_policy.reclaim_spares
+        like = self._eligible.signatures.of(ssn, job, ssn.reclaimable) if remembers else None
         if remembers and self._memory.has(ssn, like):
             return
         tasks = waiting_tasks(ssn, job)
@@ -115,7 +119,7 @@ class Reclaim:
                 break
             if task.never_preempts or not ssn.preemptive(job.queue, [task]):
                 continue
-            key = (right, task_likeness(ssn, task)) if remembers else None
+            key = (right, task_signature(ssn, task)) if remembers else None
             if remembers and not statement and self._memory.has(ssn, key):
                 continue
             before = len(statement.ops)
@@ -134,7 +138,7 @@ class Reclaim:
         """These operations have been made, or taken back."""
         if self._rotates:
             self._worth_a_try.changed(ops)
-        if not self._rotates or ssn.care.reclaim_spares:
+        if not self._rotates or ssn.eviction_policy.reclaim_spares:
             (self._offers.undone if undone else self._offers.done)(ops)
 
     def _has_hope(self, ssn: Session, task: Task) -> bool:
@@ -147,34 +151,36 @@ class Reclaim:
             return False
         ask = ssn.search.ask(task)
         self._rivals.begin()
-        if ssn.care.reclaim_spares and (free := self._offers.prices(ask).free):
+        if ssn.eviction_policy.reclaim_spares and (free := self._offers.prices(ask).free):
             node = free_node(ssn, ask, np.array(sorted(free)))
             if node is not None:
                 return not parent.pipeline(task, node)
 
-        hunt = Hunt(ssn, ask, self.name, lambda each: may_take(ssn, ask, each), ssn.reclaimable, between_queues=True)
+        ctx = PreemptionContext(
+            ssn, ask, self.name, lambda each: may_take(ssn, ask, each), ssn.reclaimable, between_queues=True
+        )
         rows = rows_to_try(ssn, ask, are_all=not self._rotates)
         if self._rotates:
-            return any(self._on_node(hunt, row, parent) is not None for row in self._worth_a_try.among(ask, rows))
+            return any(self._on_node(ctx, row, parent) is not None for row in self._worth_a_try.among(ask, rows))
         limit = under_limit(ssn, ask)
         if limit is not None:
-            return self._beyond_limit(hunt, rows, limit, parent)
-        return len(rows) > 0 and self._on_cheapest_node(hunt, rows, parent)
+            return self._beyond_limit(ctx, rows, limit, parent)
+        return len(rows) > 0 and self._on_cheapest_node(ctx, rows, parent)
 
-    def _beyond_limit(self, hunt: Hunt, rows: IntArray, limit: Limit, parent: Statement) -> bool:
+    def _beyond_limit(self, ctx: PreemptionContext, rows: IntArray, limit: Limit, parent: Statement) -> bool:
         """A limit that queues share holds the task back: pods of these make way, then the task gets a node."""
-        ssn, task = hunt.ssn, hunt.ask.task
-        if all(queue is hunt.ask.queue for queue in limit.queues):
+        ssn, task = ctx.ssn, ctx.ask.task
+        if all(queue is ctx.ask.queue for queue in limit.queues):
             return False  # a queue takes nothing from itself
         theirs = self._counted.among(frozenset(limit.queues), pods_under(limit), limit)
         statement = ssn.statement()
-        while make_way(hunt, filterfalse(partial(self._rivals.known, hunt.ask), theirs), statement):
+        while make_way(ctx, filterfalse(partial(self._rivals.known, ctx.ask), theirs), statement):
             gone = [op.task for op in statement.ops]
-            node = free_node(ssn, hunt.ask)
+            node = free_node(ssn, ctx.ask)
             if node is not None:
                 found = not statement.pipeline(task, node, after_eviction=True)
             else:
-                found = len(rows) > 0 and self._on_cheapest_node(hunt, rows, statement)
+                found = len(rows) > 0 and self._on_cheapest_node(ctx, rows, statement)
             rival = next((victim for victim in gone if found and is_claimed_back(ssn, task, victim)), None)
             if found and rival is None:
                 parent.absorb(statement)
@@ -182,21 +188,21 @@ class Reclaim:
             statement.rollback()
             if rival is None:
                 return False
-            self._rivals.note(hunt.ask, rival)
+            self._rivals.note(ctx.ask, rival)
         statement.rollback()
         return False
 
-    def _on_cheapest_node(self, hunt: Hunt, rows: IntArray, parent: Statement) -> bool:
+    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, parent: Statement) -> bool:
         """Take the node that costs least, then the best one; of equals, where a gang that goes whole takes its queue
         below its share comes last."""
-        ssn, self._is_first = hunt.ssn, not parent
+        ssn, self._is_first = ctx.ssn, not parent
         if self._is_first:
-            rows = self._offers.in_vain.left(ssn, hunt.ask, rows)
+            rows = self._offers.failed.left(ssn, ctx.ask, rows)
         best: Place | None = None
         least: Cost = (True, 0, 0, 0, 0, 0.0)
         seen = 0
         whole: dict[Job | None, float] = {}  # gangs that would go, and how good a node that gives
-        for place in self._offers.cheapest_first(hunt.ask, rows, partial(self._in_turn, hunt)):
+        for place in self._offers.cheapest_first(ctx.ask, rows, partial(self._in_turn, ctx)):
             at_least = place.pods, place.kind, place.priority
             if best is not None and (seen == ENOUGH_NODES or least[:4] <= (False, *at_least)):
                 break
@@ -204,7 +210,7 @@ class Reclaim:
                 seen += 1  # at least the same pods would go from a node that is no better
                 continue
             trial = ssn.statement()
-            found = self._at(hunt, place, trial)
+            found = self._at(ctx, place, trial)
             if found is None:
                 continue
             breaks, (pods, highest, total) = found.broken[1] > 0, found.cost
@@ -215,58 +221,62 @@ class Reclaim:
             seen += 1
             if breaks and len(found.units) == 1:
                 whole[found.units[0][0].job] = place.score
-            below = breaks and hunt.goes_below_share(found.victims)
+            below = breaks and ctx.goes_below_share(found.victims)
             cost = (below, pods, place.kind, highest, total, -place.score)
             if best is None or cost < least:
                 # who could go alone was read from an iterator, so those who would go are kept
                 best, least = replace(place, alone=found.victims) if place.alone else place, cost
         if best is None and self._is_first:
-            self._offers.in_vain.note(ssn, hunt.ask)
-        return best is not None and self._at(hunt, best, parent) is not None
+            self._offers.failed.note(ssn, ctx.ask)
+        return best is not None and self._at(ctx, best, parent) is not None
 
-    def _at(self, hunt: Hunt, place: Place, parent: Statement) -> Eviction | None:
+    def _at(self, ctx: PreemptionContext, place: Place, parent: Statement) -> Eviction | None:
         """Make room at a place. Where one pod is enough, it is the first that may go."""
         if not place.alone:
-            return self._on_node(hunt, place.row, parent)
+            return self._on_node(ctx, place.row, parent)
         if not self._judges_each:
-            return self._on_node(hunt, place.row, parent, hunt.allowed(list(place.alone)))
+            return self._on_node(ctx, place.row, parent, ctx.allowed(list(place.alone)))
         for victim in place.alone:
-            if hunt.vote(hunt.ask.task, [victim]):
-                found = self._on_node(hunt, place.row, parent, [victim])
-                if found is not None or not self._rivals.known(hunt.ask, victim):
+            if ctx.vote(ctx.ask.task, [victim]):
+                found = self._on_node(ctx, place.row, parent, [victim])
+                if found is not None or not self._rivals.known(ctx.ask, victim):
                     return found
         return None
 
-    def _in_turn(self, hunt: Hunt, tasks: list[Task]) -> Iterator[Task]:
+    def _in_turn(self, ctx: PreemptionContext, tasks: list[Task]) -> Iterator[Task]:
         """Those of the tasks that may go, in the order of eviction; if their gangs can spare any, only these."""
         parts: tuple[list[Task], list[Task]] = [], []
         for task in tasks:
             parts[task.job is None or gangs.spare(task.job) <= 0].append(task)
         for part in parts:
-            free = [victim for victim in part if hunt.may_look_at(victim) and not self._rivals.known(hunt.ask, victim)]
+            free = [victim for victim in part if ctx.may_look_at(victim) and not self._rivals.known(ctx.ask, victim)]
             if free:  # to put them in order takes longer than to ask who may go
-                for victim in one_by_one(hunt, free):  # one at a time, in machine code, too
-                    if not self._rivals.known(hunt.ask, victim):
+                for victim in one_by_one(ctx, free):  # one at a time, in the compiled extension, too
+                    if not self._rivals.known(ctx.ask, victim):
                         yield victim
                 break
 
     def _on_node(
-        self, hunt: Hunt, row: int, parent: Statement, allowed: Sequence[Task] | None = None
+        self, ctx: PreemptionContext, row: int, parent: Statement, allowed: Sequence[Task] | None = None
     ) -> Eviction | None:
         """Evict on one node until the task fits, by default of all who may go; the operations go to `parent`."""
-        ssn, ask, node = hunt.ssn, hunt.ask, hunt.ssn.picture.node_at[row]
-        may_be_rivals = ssn.care.reclaim_spares and not (self._is_foretold and allowed is not None)
+        ssn, ask, node = ctx.ssn, ctx.ask, ctx.ssn.cluster_state.node_at[row]
+        may_be_rivals = ssn.eviction_policy.reclaim_spares and not (self._is_foretold and allowed is not None)
         assert node is not None
         assert ask.queue is not None
         if allowed is None:
-            allowed = self._all_who_may_go(hunt, node)
+            allowed = self._all_who_may_go(ctx, node)
         elif not has_room(ssn, ask.task, node, allowed):
             allowed = None
         if allowed is None:
             return None
         statement = ssn.statement()
-        enough = fit_test(ssn, ask, node, ask.queue) if ssn.care.asks_filters else lambda: has_room(ssn, ask.task, node)
-        found = make_room(hunt, node, allowed, statement, enough, keep_all=not ssn.care.reclaim_spares)
+        enough = (
+            fit_test(ssn, ask, node, ask.queue)
+            if ssn.eviction_policy.asks_filters
+            else lambda: has_room(ssn, ask.task, node)
+        )
+        found = make_room(ctx, node, allowed, statement, enough, keep_all=not ssn.eviction_policy.reclaim_spares)
         if found is None:
             return None
         rival = next((one for one in found.victims if may_be_rivals and is_claimed_back(ssn, ask.task, one)), None)
@@ -277,18 +287,18 @@ class Reclaim:
         parent.absorb(statement)
         return found
 
-    def _all_who_may_go(self, hunt: Hunt, node: Node) -> Sequence[Task] | None:
+    def _all_who_may_go(self, ctx: PreemptionContext, node: Node) -> Sequence[Task] | None:
         """From one node; None where they are not enough. If that holds for all who ask, nobody looks there again."""
-        ssn, ask = hunt.ssn, hunt.ask
-        candidates = hunt.candidates(node)
+        ssn, ask = ctx.ssn, ctx.ask
+        candidates = ctx.candidates(node)
         if self._is_foretold:
             candidates = [victim for victim in candidates if not self._rivals.known(ask, victim)]
         if are_some := candidates and has_room(ssn, ask.task, node, candidates):
-            allowed = hunt.allowed(candidates)
+            allowed = ctx.allowed(candidates)
             if has_room(ssn, ask.task, node, allowed):
                 return allowed
         if self._rotates:
-            self._worth_a_try.in_vain(ask, node.row, whatever_plugins_say=not are_some)
+            self._worth_a_try.failed(ask, node.row, whatever_plugins_say=not are_some)
         elif self._is_first and self._are_open_to_all:
             assert ask.queue is not None
             if not self._rivals.has_found(ask.queue) and takes_like_others(ssn, ask.queue, node):

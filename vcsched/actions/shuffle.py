@@ -22,7 +22,7 @@ class Shuffle:
             return
         on_nodes = (task for node in ssn.nodes.values() for task in node.tasks.values())
         running = [t for t in on_nodes if t.status == RUNNING and t.job is not None and t.job.attached]
-        protects = ssn.care.protects
+        protects = ssn.eviction_policy.protects
         statement = ssn.statement()
         for task in ssn.victim_tasks(running):
             if task.status == RUNNING and not (protects and is_critical(task)) and not is_refused(ssn, task):

@@ -1,1 +1,1 @@
-"""The one picture of the cluster, its sums, and what is written back to the API server."""
+"""The one cluster state of the cluster, its sums, and what is written back to the API server."""

@@ -16,7 +16,7 @@ from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS
 from vcsched.model.status import PENDING, RELEASING, STATUSES
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import Cells, Table
     from vcsched.model.job import Contribution, Job
     from vcsched.model.node import Node
@@ -27,11 +27,11 @@ if TYPE_CHECKING:
 class Accounting:
     """Changes the status and place of tasks, jobs and queues, and every sum that follows from them."""
 
-    def __init__(self, picture: Picture) -> None:
-        self.picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self.cluster_state = cluster_state
         self.quiet = False  # set while a session's leftovers are undone, which is no reason to touch a job
         self.tentative = False  # a session tries things out: what leaves a node may come back
-        nodes, jobs, queues = picture.nodes, picture.job_table, picture.queue_table
+        nodes, jobs, queues = cluster_state.nodes, cluster_state.job_table, cluster_state.queue_table
         self._on_node = [
             [Deltas(nodes, _seen(SIGNS[effect], hidden), counts_pods=not hidden) for effect in ON_NODE]
             for hidden in (False, True)
@@ -66,34 +66,34 @@ class Accounting:
         if node is not None and not same_room:
             self._enter(task, node)
         if node is not old_node and (task.cpus is not None or task.form.pinned is not None):
-            self.picture.numa.moved(task, old_node, node, self.tentative)
+            self.cluster_state.numa.moved(task, old_node, node, self.tentative)
 
     def _leave(self, task: Task, node: Node) -> None:
         del node.tasks[task.uid]
-        picture, row = self.picture, node.row
-        add(picture.nodes.block, row, self._on_node[task.hidden][task.status][task.request], -1.0)
-        picture.room_log.rows.append(row)
+        cluster_state, row = self.cluster_state, node.row
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][task.status][task.request], -1.0)
+        cluster_state.room_log.rows.append(row)
         if not self.tentative:
-            picture.freed_log.rows.append(row)
+            cluster_state.freed_log.rows.append(row)
         if not task.hidden:
-            picture.counters.removed(task, row)
+            cluster_state.counters.removed(task, row)
             if task.volume_claims or task.disks:
-                picture.storage.attachments.removed(task, node)
+                cluster_state.storage.attachments.removed(task, node)
 
     def _enter(self, task: Task, node: Node) -> None:
         node.tasks[task.uid] = task
-        picture, row = self.picture, node.row
-        add(picture.nodes.block, row, self._on_node[task.hidden][task.status][task.request], 1.0)
-        picture.room_log.rows.append(row)
+        cluster_state, row = self.cluster_state, node.row
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][task.status][task.request], 1.0)
+        cluster_state.room_log.rows.append(row)
         if not task.hidden:
-            picture.counters.placed(task, row)
+            cluster_state.counters.placed(task, row)
             if task.volume_claims or task.disks:
-                picture.storage.attachments.placed(task, node)
+                cluster_state.storage.attachments.placed(task, node)
 
     def _recount(self, job: Job, task: Task, old: int, new: int) -> None:
         """A task of a job changed its status: counts, sums of job and queue, index sets."""
         for tally in task.tallies:
-            tally[old] = tally[old] - 1  # in machine code -= would work on objects
+            tally[old] = tally[old] - 1  # in the compiled extension -= would work on objects
             tally[new] = tally[new] + 1
         if old == PENDING:
             del job.pending[task.uid]
@@ -110,11 +110,11 @@ class Accounting:
             for tally in task.tallies:
                 tally[STATUSES] += sign
             if job.counts[STATUSES] <= 1:
-                _keep(self.picture.best_effort, job, job.counts[STATUSES] > 0)
+                _keep(self.cluster_state.best_effort, job, job.counts[STATUSES] > 0)
         elif not task.gated:
             job.placeable += sign
             if job.placeable <= 1:
-                _keep(self.picture.placeable, job, job.placeable > 0)
+                _keep(self.cluster_state.placeable, job, job.placeable > 0)
 
     def add_task(self, task: Task, status: int, node: Node | None) -> None:
         """Bring a new task in. Its job, if it has one, must be set; `task.status` is ignored before."""
@@ -166,15 +166,15 @@ class Accounting:
     def _count(self, job: Job, task: Task, deltas: tuple[Deltas, Deltas], sign: float) -> None:
         """Add what a task counts to the sums of its job and of the job's queue, or subtract it."""
         of_job, of_queue = deltas
-        add(self.picture.job_table.block, job.row, of_job[task.request], sign)
+        add(self.cluster_state.job_table.block, job.row, of_job[task.request], sign)
         if job.queue is not None:
-            add(self.picture.queue_table.block, job.queue.row, of_queue[task.request], sign)
+            add(self.cluster_state.queue_table.block, job.queue.row, of_queue[task.request], sign)
 
     # ------------------------------------------------------------------ nodes
 
     def set_capacity(self, node: Node, alloc: dict[str, float], plain: dict[str, float]) -> None:
         """Give a node its allocatable amounts (with and without oversubscription); sums of tasks stay."""
-        nodes, index, row = self.picture.nodes, self.picture.space.index, node.row
+        nodes, index, row = self.cluster_state.nodes, self.cluster_state.space.index, node.row
         nodes.alloc[:, row] = nodes.view_alloc[:, row] = 0.0
         for name, amount in alloc.items():
             nodes.cells.alloc[index[name]][row] = amount
@@ -183,14 +183,14 @@ class Accounting:
         nodes.idle[:, row] = nodes.alloc[:, row] - nodes.used[:, row]
         nodes.future[:, row] = nodes.idle[:, row] + nodes.releasing[:, row] - nodes.pipelined[:, row]
         nodes.alive[row] = True
-        for log in (self.picture.room_log, self.picture.node_log, self.picture.freed_log):
+        for log in (self.cluster_state.room_log, self.cluster_state.node_log, self.cluster_state.freed_log):
             log.rows.append(row)
 
     def drop_node(self, node: Node) -> None:
         """Free the row of a deleted node, which stays as a tombstone. Its tasks must have been removed before."""
-        self.picture.nodes.free(node.row)
-        self.picture.room_log.rows.append(node.row)
-        self.picture.node_log.rows.append(node.row)
+        self.cluster_state.nodes.free(node.row)
+        self.cluster_state.room_log.rows.append(node.row)
+        self.cluster_state.node_log.rows.append(node.row)
 
     # ------------------------------------------------------------------ jobs and queues
 
@@ -198,47 +198,47 @@ class Accounting:
         """Mark a job as changed, so that its status, reason and reservations are computed again."""
         if self.quiet:
             return
-        picture = self.picture
+        cluster_state = self.cluster_state
         if not self.tentative:
-            picture.untried[job] = None
-        if job.key in picture.stale_contributions and job.key in picture.touched:
+            cluster_state.untried[job] = None
+        if job.key in cluster_state.stale_contributions and job.key in cluster_state.touched:
             return
-        picture.touched[job.key] = job
-        picture.stale_contributions[job.key] = job
+        cluster_state.touched[job.key] = job
+        cluster_state.stale_contributions[job.key] = job
         if job.queue is not None:
-            picture.touched_queues[job.queue.name] = job.queue
+            cluster_state.touched_queues[job.queue.name] = job.queue
 
     def index(self, job: Job) -> None:
         """Put a job into the index sets it belongs to, and take it out of the others."""
-        picture = self.picture
-        _keep(picture.waiting_admission, job, job.pending_phase)
-        _keep(picture.placeable, job, job.placeable > 0)
-        _keep(picture.best_effort, job, job.counts[STATUSES] > 0)
+        cluster_state = self.cluster_state
+        _keep(cluster_state.waiting_admission, job, job.pending_phase)
+        _keep(cluster_state.placeable, job, job.placeable > 0)
+        _keep(cluster_state.best_effort, job, job.counts[STATUSES] > 0)
         if job.phase != "Inqueue" or job.queue is None:
-            picture.passed_over.discard(job)
+            cluster_state.passed_over.discard(job)
 
     def pass_over(self, job: Job) -> None:
         """An admitted job cannot start as things are: until its phase changes its minimum is kept from nobody."""
-        self.picture.passed_over.add(job)
+        self.cluster_state.passed_over.add(job)
         self.touch(job)
 
     def set_phase(self, job: Job, phase: str) -> None:
         """Change the phase as this scheduler sees it."""
         if phase != job.phase:
             job.phase, waited = phase, job.pending_phase
-            self.picture.passed_over.discard(job)
+            self.cluster_state.passed_over.discard(job)
             self.touch(job)
             if job.pending_phase != waited:
-                _keep(self.picture.waiting_admission, job, job.pending_phase)
-                self.picture.untried[job] = None
+                _keep(self.cluster_state.waiting_admission, job, job.pending_phase)
+                self.cluster_state.untried[job] = None
 
     def attach(self, job: Job, queue: Queue) -> None:
         """The job takes part in scheduling, charged to this queue."""
         job.queue = queue
         queue.jobs[job.key] = job
-        self.picture.attached[job.key] = job
+        self.cluster_state.attached[job.key] = job
         self._queue_sums(job, queue, 1.0)
-        self.picture.touched_queues[queue.name] = queue
+        self.cluster_state.touched_queues[queue.name] = queue
         self.index(job)
         self.touch(job)
 
@@ -247,28 +247,28 @@ class Accounting:
         if (queue := job.queue) is None:
             return
         self.touch(job)
-        self.picture.departed[job.key] = job
-        self.picture.touched_queues[queue.name] = queue
+        self.cluster_state.departed[job.key] = job
+        self.cluster_state.touched_queues[queue.name] = queue
         self._queue_sums(job, queue, -1.0)
         self.set_contribution(job, None)
         del queue.jobs[job.key]
         queue.departures += 1
         job.queue, job.fit_errors, job.refusal, job.invalid = None, {}, None, None  # reasons were of its old queue
-        del self.picture.attached[job.key]
+        del self.cluster_state.attached[job.key]
         self.index(job)
 
     def _queue_sums(self, job: Job, queue: Queue, sign: float) -> None:
-        jobs, queues = self.picture.job_table, self.picture.queue_table
+        jobs, queues = self.cluster_state.job_table, self.cluster_state.queue_table
         if job.tasks:
             queues.alloc[:, queue.row] += sign * jobs.alloc[:, job.row]
             queues.charged[:, queue.row] += sign * jobs.charged[:, job.row]
             queues.requested[:, queue.row] += sign * jobs.requested[:, job.row]
         queues.cells.jobs[queue.row] += int(sign)
-        self.picture.priorities.count(job, int(sign))
+        self.cluster_state.priorities.count(job, int(sign))
 
     def set_contribution(self, job: Job, contribution: Contribution | None) -> None:
         """Replace what a job adds to its queue's reserved sums, which `CONTRIBUTIONS` names, or asks for in vain."""
-        self.picture.passed_over.changed(job)
+        self.cluster_state.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:
             return
         self._contribute(queue.row, job.contribution or (), -1.0)
@@ -276,7 +276,7 @@ class Accounting:
         job.contribution = contribution
 
     def _contribute(self, row: int, contribution: Contribution, sign: float) -> None:
-        cells = self.picture.queue_table.cells
+        cells = self.cluster_state.queue_table.cells
         for kind, column, amount in contribution:
             sums: Cells = getattr(cells, CONTRIBUTIONS[kind])
             sums[column][row] = sums[column][row] + sign * amount

@@ -1,4 +1,4 @@
-"""SchedulerCache: the scheduler's picture of the cluster; all input and output goes through it.
+"""SchedulerCache: the scheduler's cluster state of the cluster; all input and output goes through it.
 
 Belongs to the session thread. `drain` takes in everything that arrived on the link; `begin_session` brings
 derived sums up to date; binder, evictor and status writer turn a session's decisions into messages. What a
@@ -16,6 +16,7 @@ from typing import Any
 
 from vcsched.cache.accounting import Accounting
 from vcsched.cache.affinity.counters import PodCounters
+from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
@@ -23,7 +24,6 @@ from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, pods
 from vcsched.cache.holdings import Holdings
 from vcsched.cache.options import CacheOptions
-from vcsched.cache.picture import Picture
 from vcsched.cache.successors import Successors
 from vcsched.cache.volumes.storage import Storage
 from vcsched.cache.writes.binder import Binder
@@ -72,26 +72,27 @@ class SchedulerCache:
         self.options = options or CacheOptions()
         self.clock = clock
         self.steady = steady
-        self.picture = Picture()
-        self.picture.counters = PodCounters(self.picture)
-        self.picture.storage = Storage(
-            self.picture, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
+        self.cluster_state = ClusterState()
+        self.cluster_state.counters = PodCounters(self.cluster_state)
+        self.cluster_state.storage = Storage(
+            self.cluster_state, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
         )
-        self.shapes = Shapes(self.picture)
-        self.holdings = Holdings(self.picture)
-        self.accounting = Accounting(self.picture)
-        self.forms = Forms(self.picture.space)
+        self.shapes = Shapes(self.cluster_state)
+        self.holdings = Holdings(self.cluster_state)
+        self.accounting = Accounting(self.cluster_state)
+        self.forms = Forms(self.cluster_state.space)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.successors = Successors(self)
-        self.groups = Groups(self.picture, self.accounting, self.options.default_queue, self.gone_jobs)
+        self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
         self.outbox = Outbox(self.link)
-        self.status_writer = StatusWriter(self.outbox, self.picture, self.accounting)
-        self.binder = Binder(self.outbox, self.picture, self.accounting, self.status_writer, self.revert, steady)
+        self.status_writer = StatusWriter(self.outbox, self.cluster_state, self.accounting)
+        self.binder = Binder(self.outbox, self.cluster_state, self.accounting, self.status_writer, self.revert, steady)
         self.evictor = Evictor(
-            self.outbox, self.picture, self.status_writer, self.revert, clock, steady, self.options.component
+            self.outbox, self.cluster_state, self.status_writer, self.revert, clock, steady, self.options.component
         )
         self.synced: set[type] = set()
-        self.unwatched: dict[type, str] = {}  # why the picture of a vital kind grows old; nothing is decided on it
+        # why the cluster state of a vital kind grows old; nothing is decided on it
+        self.unwatched: dict[type, str] = {}
         self.refused: dict[tuple[str, str], str] = {}  # (kind, key) -> why an object cannot be used
         self.gone_queues: list[str] = []
         self.questions: list[Question] = []
@@ -99,8 +100,13 @@ class SchedulerCache:
 
     # ------------------------------------------------------------------ in
 
+    @property
+    def picture(self) -> ClusterState:
+        """Alias of `cluster_state`."""
+        return self.cluster_state
+
     def drain(self) -> bool:
-        """Take in everything that has arrived. True if the picture changed."""
+        """Take in everything that has arrived. True if the cluster state changed."""
         messages = self.link.drain()
         changed = False
         if self.on_events is not None and messages:
@@ -125,7 +131,7 @@ class SchedulerCache:
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
         if changed:
-            self.picture.changes += 1
+            self.cluster_state.changes += 1
         self.flush()
         return changed
 
@@ -177,12 +183,12 @@ class SchedulerCache:
 
     def objects(self) -> Iterator[Object]:
         """Every node, queue, PriorityClass, PodGroup and pod as it was last seen."""
-        picture = self.picture
-        yield from picture.priority_classes.values()
-        yield from (queue.obj for queue in picture.queues.values())
-        yield from (node.obj for node in picture.nodes_by_name.values())
-        yield from (job.obj for job in picture.jobs.values() if job.obj is not None)
-        yield from (task.pod for task in picture.tasks.values())
+        cluster_state = self.cluster_state
+        yield from cluster_state.priority_classes.values()
+        yield from (queue.obj for queue in cluster_state.queues.values())
+        yield from (node.obj for node in cluster_state.nodes_by_name.values())
+        yield from (job.obj for job in cluster_state.jobs.values() if job.obj is not None)
+        yield from (task.pod for task in cluster_state.tasks.values())
 
     def detach(self) -> Link:
         """Cut the cache off from the API server, for a trial in a copy of the process; returns its new link."""
@@ -206,20 +212,20 @@ class SchedulerCache:
     def begin_session(self) -> None:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
-        picture = self.picture
+        cluster_state = self.cluster_state
         self.successors.come()
-        compact_if_due(picture)
-        picture.room_log.trim(LOGGED)
-        picture.node_log.trim(LOGGED)
-        picture.freed_log.trim(LOGGED)
-        picture.counters.sweep()
-        picture.storage.settle()
-        picture.review()
-        picture.lengths.observe(picture.touched.values(), self.clock())
-        stale = picture.stale_contributions
+        compact_if_due(cluster_state)
+        cluster_state.room_log.trim(LOGGED)
+        cluster_state.node_log.trim(LOGGED)
+        cluster_state.freed_log.trim(LOGGED)
+        cluster_state.counters.sweep()
+        cluster_state.storage.settle()
+        cluster_state.review()
+        cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
+        stale = cluster_state.stale_contributions
         for job in stale.values():
             if job.queue is not None:
-                self.accounting.set_contribution(job, contribution(job, picture))
+                self.accounting.set_contribution(job, contribution(job, cluster_state))
         stale.clear()
 
     def set_bare_pods(self, wanted: bool) -> None:
@@ -227,7 +233,7 @@ class SchedulerCache:
         if wanted == self.options.bare_pods:
             return
         self.options = replace(self.options, bare_pods=wanted)
-        tasks = self.picture.tasks.values()
+        tasks = self.cluster_state.tasks.values()
         pods.read_again(self, [task for task in tasks if not task.pod.metadata.annotations.get(GROUP_NAME)])
 
     def set_shape_keys(self, keys: Iterable[ShapeKey]) -> None:
@@ -236,7 +242,7 @@ class SchedulerCache:
         if keys == self.forms.shape_keys:
             return
         self.forms.shape_keys = keys
-        pods.read_again(self, self.picture.tasks.values())
+        pods.read_again(self, self.cluster_state.tasks.values())
 
     # ------------------------------------------------------------------ bad input
 
@@ -255,13 +261,13 @@ class SchedulerCache:
 
     def resources_came(self) -> None:
         """Nodes offer resources that none did before: what could not be read for them may be readable."""
-        pods.read_again(self, [task for task in self.picture.tasks.values() if task.flaw])
+        pods.read_again(self, [task for task in self.cluster_state.tasks.values() if task.flaw])
         for kind, key in list(self.refused):
             holder: Job | Queue | None = None
             if kind == "PodGroup":
-                holder = self.picture.jobs.get(key)
+                holder = self.cluster_state.jobs.get(key)
             elif kind == "Queue":
-                holder = self.picture.queues.get(key)
+                holder = self.cluster_state.queues.get(key)
             if holder is not None and holder.obj is not None:
                 self._upsert(holder.obj)
 

@@ -14,14 +14,14 @@ from vcsched.model import readiness
 from vcsched.model.amounts.algebra import is_empty
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Contribution, Job
 
 CONTRIBUTIONS = ("inqueue", "admitted", "running_reserve", "elastic")  # columns of the queue table
 INQUEUE, ADMITTED, RUNNING_RESERVE, ELASTIC = range(4)
 
 
-def contribution(job: Job, picture: Picture) -> Contribution:
+def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     """What the job adds to its queue now.
 
     A job in phase Inqueue reserves what its minimum lacks; so does a running one while it holds at least
@@ -31,13 +31,13 @@ def contribution(job: Job, picture: Picture) -> Contribution:
     """
     holding = readiness.holding(job.counts)
     found: list[tuple[int, int, float]] = []
-    cells, row = picture.job_table.cells, job.row
-    is_admitted = job.phase == "Inqueue" and job.key not in picture.passed_over
+    cells, row = cluster_state.job_table.cells, job.row
+    is_admitted = job.phase == "Inqueue" and job.key not in cluster_state.passed_over
     is_running = job.phase == "Running" and holding >= job.min_available
     if not (holding or is_admitted or is_running):
         return ()
-    is_gated = job.gated_count > 0 and not is_empty(picture.job_table.amounts_of("gated", row))
-    for column in range(picture.space.width):
+    is_gated = job.gated_count > 0 and not is_empty(cluster_state.job_table.amounts_of("gated", row))
+    for column in range(cluster_state.space.width):
         held, minimum = cells.alloc[column][row], cells.minimum[column][row]
         if held > minimum and held != 0.0:
             found.append((ELASTIC, column, held - minimum))

@@ -1,6 +1,6 @@
 """What plugins may read of the cluster beyond jobs, queues, nodes and their sums: `ssn.cluster`.
 
-It is the picture itself, typed without what changes it: reading costs nothing, and mypy refuses the rest.
+It is the cluster state itself, typed without what changes it: reading costs nothing, and mypy refuses the rest.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class PinnedCpus(Protocol):
         """The CPUs that a pod would get on nodes with this number."""
 
 
-class AskedInVain(Protocol):
+class PassedOverJobs(Protocol):
     """Admitted jobs that cannot start as things are."""
 
     @property
@@ -100,11 +100,15 @@ class ClusterView(Cluster, Protocol):
         """Grows with everything that comes in from outside and everything committed."""
 
     @property
-    def upheavals(self) -> int:
+    def global_version(self) -> int:
         """Grows with what may change any answer: queues, the clock, the numbers of rows."""
 
     @property
-    def passed_over(self) -> AskedInVain: ...
+    def upheavals(self) -> int:
+        """Alias of `global_version`."""
+
+    @property
+    def passed_over(self) -> PassedOverJobs: ...
     @property
     def departed(self) -> Mapping[str, Job]:
         """Jobs that left their queue since the last session, for good or for another one."""

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from vcsched.model.form import Shape
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.rules.volumes.needs import Need
     from vcsched.model.task import Task
 
@@ -139,16 +139,16 @@ def _host_ports(container: Container) -> Hashable:
 class Shapes:
     """Interned shapes, as long as something has them."""
 
-    def __init__(self, picture: Picture) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
         self._shapes: WeakValueDictionary[tuple[Form, frozenset[int], Need | None], Shape] = WeakValueDictionary()
 
     def of(self, task: Task) -> Shape:
         """The shape of a task now."""
-        counters = self._picture.counters
+        counters = self._cluster_state.counters
         if task.match_version != counters.version:
             match = counters.match(task)
-            need = self._picture.storage.need(task) if task.volume_claims or task.disks else None
+            need = self._cluster_state.storage.need(task) if task.volume_claims or task.disks else None
             key = (task.form, match, need)
             shape = alive(self._shapes, key)
             if shape is None:

@@ -20,7 +20,7 @@ from vcsched.model.subjob import SubJob
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.space import Space
     from vcsched.kube.objects import PodGroup
     from vcsched.model.queue import Queue
@@ -30,8 +30,10 @@ if TYPE_CHECKING:
 class Groups:
     """Keeps jobs, sub-jobs and their attachment in step with PodGroups, queues and priority classes."""
 
-    def __init__(self, picture: Picture, accounting: Accounting, default_queue: str, gone: list[Job]) -> None:
-        self._picture = picture
+    def __init__(
+        self, cluster_state: ClusterState, accounting: Accounting, default_queue: str, gone: list[Job]
+    ) -> None:
+        self._cluster_state = cluster_state
         self._accounting = accounting
         self._default_queue = default_queue
         self._gone = gone  # jobs that were deleted, for metrics and others that keep data about jobs
@@ -40,9 +42,9 @@ class Groups:
 
     def job(self, key: str) -> Job:
         """The job of this key, made when it is new."""
-        job = self._picture.jobs.get(key)
+        job = self._cluster_state.jobs.get(key)
         if job is None:
-            job = self._picture.jobs[key] = Job(key, self._picture.job_table.new_row())
+            job = self._cluster_state.jobs[key] = Job(key, self._cluster_state.job_table.new_row())
         return job
 
     def drop_if_empty(self, job: Job) -> None:
@@ -51,9 +53,9 @@ class Groups:
             return
         self._accounting.detach(job)
         self._forget_waiting(job)
-        picture = self._picture
-        picture.forget(job)
-        picture.job_table.free(job.row)
+        cluster_state = self._cluster_state
+        cluster_state.forget(job)
+        cluster_state.job_table.free(job.row)
         self._gone.append(job)
 
     def apply(self, obj: PodGroup) -> Job:
@@ -72,7 +74,7 @@ class Groups:
         job.topology = spec.network_topology
         job.policies = spec.sub_group_policy
         job.priority_class = spec.priority_class_name
-        self._picture.priorities.set(job, self._picture.job_priority(job.priority_class))
+        self._cluster_state.priorities.set(job, self._cluster_state.job_priority(job.priority_class))
         job.preemptable = podflags.group_preemptable(meta)
         job.waiting_time = podflags.group_waiting_time_s(meta)
         self._set_minimum(job)
@@ -94,12 +96,12 @@ class Groups:
         self._accounting.touch(job)
         job.obj = None
         job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
-        job.torn, job.whole_with = False, 0
+        job.partially_bound, job.whole_with = False, 0
         job.uid, job.phase, job.priority_class = "", "", ""
-        self._picture.priorities.set(job, 0)
+        self._cluster_state.priorities.set(job, 0)
         job.min_available, job.min_resources, job.waiting_time, job.preemptable = 0, None, None, False
         job.role_minimum, job.policies, job.topology = {}, (), None
-        self._picture.job_table.minimum[:, job.row] = 0.0
+        self._cluster_state.job_table.minimum[:, job.row] = 0.0
         self.rebuild_subjobs(job)
         for task in job.tasks.values():
             self.make_bare(job, task)
@@ -117,7 +119,7 @@ class Groups:
             job.min_available = minimum
             job.created = task.created
             job.priority_class = priority_class
-            self._picture.priorities.set(job, self._picture.job_priority(priority_class))
+            self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
             self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self._default_queue)
         elif (minimum, priority_class) != (job.min_available, job.priority_class) and all(
@@ -125,7 +127,7 @@ class Groups:
         ):
             job.min_available = minimum
             job.priority_class = priority_class
-            self._picture.priorities.set(job, self._picture.job_priority(priority_class))
+            self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
             self._accounting.index(job)
             self._accounting.touch(job)
@@ -136,17 +138,17 @@ class Groups:
         """Attach a job to a queue, or remember that it waits for one."""
         self._forget_waiting(job)
         job.queue_name = name
-        queue = self._picture.queues.get(name)
+        queue = self._cluster_state.queues.get(name)
         if job.queue is not queue or queue is None:
             self._accounting.detach(job)
             if queue is not None:
                 self._accounting.attach(job, queue)
         if queue is None:
-            self._picture.jobs_without_queue.setdefault(name, {})[job.key] = job
-            self._picture.touched[job.key] = job
+            self._cluster_state.jobs_without_queue.setdefault(name, {})[job.key] = job
+            self._cluster_state.touched[job.key] = job
 
     def queue_came(self, queue: Queue) -> None:
-        for job in self._picture.jobs_without_queue.pop(queue.name, {}).values():
+        for job in self._cluster_state.jobs_without_queue.pop(queue.name, {}).values():
             self._accounting.attach(job, queue)
 
     def queue_gone(self, queue: Queue) -> None:
@@ -154,20 +156,20 @@ class Groups:
             self.place_in_queue(job, queue.name)
 
     def _forget_waiting(self, job: Job) -> None:
-        waiting = self._picture.jobs_without_queue.get(job.queue_name)
+        waiting = self._cluster_state.jobs_without_queue.get(job.queue_name)
         if waiting is not None:
             waiting.pop(job.key, None)
             if not waiting:
-                del self._picture.jobs_without_queue[job.queue_name]
+                del self._cluster_state.jobs_without_queue[job.queue_name]
 
     # -- priority
 
     def priorities_changed(self) -> None:
         """Handle a change of the priority classes."""
-        for job in self._picture.jobs.values():
-            priority = self._picture.job_priority(job.priority_class)
+        for job in self._cluster_state.jobs.values():
+            priority = self._cluster_state.job_priority(job.priority_class)
             if priority != job.priority and (job.obj is not None or job.bare):
-                self._picture.priorities.set(job, priority)
+                self._cluster_state.priorities.set(job, priority)
                 self._accounting.touch(job)
 
     # -- sub-jobs and tasks
@@ -210,8 +212,8 @@ class Groups:
     def _set_minimum(self, job: Job) -> None:
         """Read spec.minResources into the job's column; an unreadable list counts as nothing asked."""
         assert job.obj is not None
-        minimum = minimum_of(job.obj, self._picture.space)[0]
-        table, index = self._picture.job_table, self._picture.space.index
+        minimum = minimum_of(job.obj, self._cluster_state.space)[0]
+        table, index = self._cluster_state.job_table, self._cluster_state.space.index
         if job.min_resources:
             table.minimum[:, job.row] = 0.0
         for name, amount in minimum.items():

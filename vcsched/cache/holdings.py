@@ -13,7 +13,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import BoolArray
     from vcsched.model.job import Job
     from vcsched.model.task import Request
@@ -34,10 +34,10 @@ class Held(NamedTuple):
 
 
 class Holdings:
-    """Answers from the present picture. Amounts are in the unit of the resource; an unknown one is 0."""
+    """Answers from the present cluster state. Amounts are in the unit of the resource; an unknown one is 0."""
 
-    def __init__(self, picture: Picture) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
         self._largest: dict[int, Job] = {}  # by column, as last found
         self._totals: dict[str, float] = {}
         self._used: dict[str, float] = {}
@@ -63,7 +63,7 @@ class Holdings:
 
     def largest_node(self, name: str) -> float:
         """The most that one node offers."""
-        nodes, column = self._picture.nodes, self._picture.space.index.get(name)
+        nodes, column = self._cluster_state.nodes, self._cluster_state.space.index.get(name)
         return 0.0 if column is None else float(nodes.alloc[column, : nodes.n].max(initial=0.0))
 
     def is_offered(self, request: Request) -> bool:
@@ -76,26 +76,26 @@ class Holdings:
     # ------------------------------------------------------------------ read off the tables
 
     def _refresh(self) -> None:
-        picture = self._picture
-        if self._at == picture.room_log.position:
+        cluster_state = self._cluster_state
+        if self._at == cluster_state.room_log.position:
             return
-        self._at = picture.room_log.position
+        self._at = cluster_state.room_log.position
         self._used.clear()
         self._held_by.clear()
-        if self._nodes_at != picture.node_log.position or len(self._offered) > REQUESTS:
-            self._nodes_at = picture.node_log.position
-            self._totals = dict(zip(picture.space.names, picture.total("alloc").tolist(), strict=True))
+        if self._nodes_at != cluster_state.node_log.position or len(self._offered) > REQUESTS:
+            self._nodes_at = cluster_state.node_log.position
+            self._totals = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=True))
             self._offered.clear()
 
     def _in_use(self, name: str) -> float:
         if name not in self._used:
-            nodes, column = self._picture.nodes, self._picture.space.index.get(name)
+            nodes, column = self._cluster_state.nodes, self._cluster_state.space.index.get(name)
             self._used[name] = 0.0 if column is None else float(np.add.reduce(nodes.used[column, : nodes.n]))
         return self._used[name]
 
     def _held(self, name: str) -> Held:
-        picture, column = self._picture, self._picture.space.index[name]
-        amounts = picture.job_table.alloc[column, : picture.job_table.n].copy()  # its cells lie far apart
+        cluster_state, column = self._cluster_state, self._cluster_state.space.index[name]
+        amounts = cluster_state.job_table.alloc[column, : cluster_state.job_table.n].copy()  # its cells lie far apart
         used, jobs = self._in_use(name), int(np.count_nonzero(amounts))
         if not jobs:
             return Held(used, 0, None, 0.0)
@@ -103,7 +103,7 @@ class Holdings:
         return Held(used, jobs, self._job_at(row, column), float(amounts[row]))
 
     def _is_offered(self, request: Request) -> bool:
-        nodes = self._picture.nodes
+        nodes = self._cluster_state.nodes
         fits: BoolArray = nodes.alive[: nodes.n].copy()
         for column, amount in request.items:
             if column != PODS:
@@ -112,7 +112,7 @@ class Holdings:
 
     def _job_at(self, row: int, column: int) -> Job | None:
         """The job of this row of the job table. It is mostly the same as last time."""
-        jobs, known = self._picture.jobs, self._largest.get(column)
+        jobs, known = self._cluster_state.jobs, self._largest.get(column)
         if known is None or known.row != row or jobs.get(known.key) is not known:
             known = next((job for job in jobs.values() if job.row == row), None)
             if known is not None:

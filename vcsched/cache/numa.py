@@ -21,7 +21,7 @@ from vcsched.model.rules.pinned_cpus import Chosen, annotations_of
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.node import Node
     from vcsched.model.rules.pinned_cpus import Wanted
     from vcsched.model.task import Task
@@ -35,9 +35,9 @@ class NumaNodes:
     """The CPUs of all nodes. False until an agent has reported: from then on it wants to be told where pods are
     (`follow`), and of new nodes (`node_came`)."""
 
-    def __init__(self, picture: Picture) -> None:
-        self._picture = picture
-        self._table = picture.nodes
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self._table = cluster_state.nodes
         self._reports: dict[str, Cpus] = {}  # by node: its agent may know it before we do
         self._pods: dict[str, frozenset[str]] = {}  # that a report knows, by uid and by key, if any
         self._numbers: dict[Cpus, int] = {}
@@ -54,7 +54,7 @@ class NumaNodes:
         return bool(self._reports)
 
     def be_loose(self, is_loose: bool) -> None:
-        """Whether to choose as the reference does. Then sidecars get no CPUs, best-effort pods go where CPUs are
+        """Whether to choose as Volcano does. Then sidecars get no CPUs, best-effort pods go where CPUs are
         lacking, and while the agent of a node does not know one pod, the CPUs chosen for the others are kept, too."""
         if is_loose != self.is_loose:
             self.is_loose = is_loose
@@ -68,7 +68,7 @@ class NumaNodes:
     def told(self, name: str) -> tuple[Cpus | None, Cpus | None, Mapping[Task, int]]:
         """Of a node: what its agent reports, what of it filters may know, and the CPUs chosen for pods that it does not
         know."""
-        report, node = self._reports.get(name), self._picture.nodes_by_name.get(name)
+        report, node = self._reports.get(name), self._cluster_state.nodes_by_name.get(name)
         if report is None or node is None:
             return None, None, {}
         chosen = {task: cpus for task, cpus in _chosen_on(node).items() if not self._knows(name, task)}
@@ -99,7 +99,7 @@ class NumaNodes:
             self._reports[name] = cpus
             if pods:
                 self._pods[name] = pods
-        node = self._picture.nodes_by_name.get(name)
+        node = self._cluster_state.nodes_by_name.get(name)
         if node is None:
             return
         before = self.known(self._table.cells.numa[node.row])
@@ -111,7 +111,7 @@ class NumaNodes:
                 task.cpus = _NOTHING
         self._settle(node)
         if change(before, self.known(self._table.cells.numa[node.row])) != "less":
-            self._picture.freed_log.rows.append(node.row)
+            self._cluster_state.freed_log.rows.append(node.row)
 
     def node_came(self, node: Node) -> None:
         """A node is new, or back."""
@@ -206,7 +206,7 @@ class NumaNodes:
         numbers, number = self._table.cells.numa, self.number_of(node)
         if numbers[node.row] != number:
             numbers[node.row] = number
-            self._picture.room_log.rows.append(node.row)
+            self._cluster_state.room_log.rows.append(node.row)
 
     def number_of(self, node: Node) -> int:
         """The number for a node as things are; 0 if nothing is known about its CPUs."""

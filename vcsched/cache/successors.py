@@ -1,4 +1,4 @@
-"""Successors: pods that gangs have lost, and that their controllers are about to make anew.
+"""Successors: pods that gangs have lost, and that their controllers are about to make again.
 
 A controller needs a moment to see that a pod is gone, and some wait until its node has let it go, which takes as long
 as the pod may take to end. Meanwhile its gang lacks its minimum, and what it still holds is of no use to anybody. So
@@ -52,27 +52,27 @@ class Successors:
     def lost(self, task: Task) -> None:
         """A pod has failed, has been told to end, or is gone."""
         job, pod = task.job, task.pod
-        if not self.are_awaited or job is None or not job.whole_with or task.best_effort or not job.is_in_pieces():
+        if not self.are_awaited or job is None or not job.whole_with or task.best_effort or not job.is_partial_gang():
             return
         if podflags.makes_way(pod):
             return
         until = self._cache.steady() + WITHIN_S
-        if task.status == RELEASING and task.uid in self._cache.picture.tasks:
+        if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
             until += podflags.ends_in_s(pod, self._cache.clock())
         self._lost.setdefault(job, {})[task.uid] = Lost(pod, task.role, until)
 
-    def find_torn(self) -> list[Job]:
+    def find_partially_bound(self) -> list[Job]:
         """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
         the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
         had been: what has run is not evicted because a part of it is lost."""
-        torn = [job for job in self._cache.picture.jobs.values() if job.is_in_pieces()]
-        for job in torn:
-            job.torn = True
+        partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
+        for job in partially_bound:
+            job.partially_bound = True
             may_have_run = job.obj is None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
                 self._look_back(job)
-        return torn
+        return partially_bound
 
     def _look_back(self, job: Job) -> None:
         """Find what a gang has lost. What pods asked for that are gone nobody knows: the same as others, of their role
@@ -91,7 +91,7 @@ class Successors:
         now = self._cache.steady()
         for job, lost in list(self._lost.items()):
             left = {uid: each for uid, each in lost.items() if each.until > now}
-            needed = _needed(job, left.values()) if job.attached and job.is_in_pieces() else []
+            needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
             if not needed:
                 del self._lost[job]
                 continue

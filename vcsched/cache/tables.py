@@ -1,4 +1,4 @@
-"""The tables of the picture: nodes, jobs, queues (design-notes §2.2). Written by `cache.accounting`.
+"""The tables of the cluster state: nodes, jobs, queues (design-notes §2.2). Written by `cache.accounting`.
 
 A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
 view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,
@@ -126,7 +126,7 @@ class QueueTable(Table, QueueSums, columns=QueueColumns):
 
 
 class Cluster(Protocol):
-    """The part of the picture that `cache.affinity` and `search` read: nodes, namespaces and workloads."""
+    """The part of the cluster state that `cache.affinity` and `search` read: nodes, namespaces and workloads."""
 
     @property
     def nodes(self) -> NodeSums:

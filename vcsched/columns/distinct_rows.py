@@ -1,7 +1,7 @@
 """Distinct rows: what follows from the cells of a row is worked out once for all rows whose cells are equal.
 
 A cluster has thousands of nodes, but few sizes of them and few ways to be filled. A formula over all rows costs
-as much as there are distinct ones, and one gather. They follow the row log: a changed row takes 3 µs, all rows anew
+as much as there are distinct ones, and one gather. They follow the row log: a changed row takes 3 µs, all rows again
 0.3 µs each.
 """
 
@@ -40,7 +40,7 @@ class DistinctRows(Generic[T]):
         self.samples: T = type(table)(table.space)
 
     def refresh(self, epoch: int) -> None:
-        """Follow the table. `epoch` moves when rows are numbered anew."""
+        """Follow the table. `epoch` moves when rows are numbered again."""
         table, log = self._table, self._log
         numbered = (epoch, table.n, table.space.width)
         if self._seen == log.position and numbered == self._numbered:

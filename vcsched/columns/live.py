@@ -16,7 +16,7 @@ from typing import Any, Generic, Protocol, TypeVar
 T = TypeVar("T")
 
 FEW = 16
-"""To sort a line anew takes as long as to insert a part of it as small as this: one in so many."""
+"""To sort a line again takes as long as to insert a part of it as small as this: one in so many."""
 
 
 _KEY = itemgetter(0)  # to compare the pairs would compare each key twice

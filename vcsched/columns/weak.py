@@ -1,7 +1,7 @@
 """Dicts that hold nothing alive.
 
 Forms, shapes and grounds are looked up in one for each pod that comes or is refused. The library's `get` is plain
-Python, so machine code would go through the interpreter each time.
+Python, so compiled code would go through the interpreter each time.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Findings about a valid configuration that its author probably did not intend (spec 02 §6.3 and W21, spec 04 §1,
 spec 05 §2).
 
-Two of them refuse the text: proportion and a hierarchical drf in one tier, as in the reference, and a plugin that
+Two of them refuse the text: proportion and a hierarchical drf in one tier, as in Volcano, and a plugin that
 nobody knows, since a misspelt `proportion` would take all quotas away.
 """
 

@@ -139,7 +139,7 @@ class Arguments(Mapping[str, Any]):
         return converted
 
     def silent(self, key: _Str, instead: _Str) -> None:
-        """Say of an argument that the reference reads and we do not what happens `instead`."""
+        """Say of an argument that Volcano reads and we do not what happens `instead`."""
         if key in self:
             self._report(key, f"{self.owner}: argument {key} has no effect: {instead}")
 

@@ -1,8 +1,8 @@
-"""The deliberate differences to the reference, each with its switch (design-notes §7).
+"""The deliberate differences to Volcano, each with its switch (design-notes §7).
 
-The configuration key `compatibility:`, which the reference ignores, holds `profile: default | reference`
+The configuration key `compatibility:`, which Volcano ignores, holds `profile: default | reference`
 and any switch by name; a switch named there wins over the profile. A field of `Compatibility` is one
-switch; its metadata hold the key of the file, the reference's value and, in a sentence, what it is about.
+switch; its metadata hold the key of the file, Volcano's value and, in a sentence, what it is about.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def _switch(key: str, default: Any, reference: Any, why: str) -> Any:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Compatibility:
-    """The switches in force. A boolean is true if the reference's behaviour is kept."""
+    """The switches in force. A boolean is true if Volcano's behaviour is kept."""
 
     profile: Profile = "default"
     victim_restart: bool = _switch(

@@ -19,14 +19,14 @@ NOT_YET = frozenset(
         "usage",
     )
 )
-"""Actions and plugins of the reference that are not built yet; a user's file may well name them."""
+"""Actions and plugins of Volcano that are not built yet; a user's file may well name them."""
 
 
 class Finding(NamedTuple):
     """A message about a place in a text; lines and columns count from 1.
 
     `refuses` tells whether the whole text is refused because of it; other errors affect only the part they name.
-    `unknown`: it is about a name that neither we nor the reference know.
+    `unknown`: it is about a name that neither we nor Volcano know.
     """
 
     line: int

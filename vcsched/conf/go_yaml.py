@@ -1,4 +1,4 @@
-"""YAML as the reference reads it, with the line and column of every node (spec 03 §5, "YAML type traps").
+"""YAML as Volcano reads it, with the line and column of every node (spec 03 §5, "YAML type traps").
 
 Plain scalars follow the rules of the Go library, which PyYAML's differ from: `y` and `n` are booleans,
 `1e3` is a float, `08` is the float 8.0, `10:00` is text. Only the first document of a text is read.

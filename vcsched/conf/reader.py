@@ -1,7 +1,7 @@
 """The scheduler configuration: actions, tiers of plugins, arguments (spec 02 §6, spec 03 §4).
 
 `parse` turns the text of `scheduler.conf` into a frozen `Configuration` or raises `ConfigurationError` with
-everything that is wrong and where. The grammar is the reference's: a wrong type or an unknown action refuses the
+everything that is wrong and where. The grammar is Volcano's: a wrong type or an unknown action refuses the
 whole text, an unknown plugin is skipped, other unknown keys are ignored. `findings` lists everything that the
 reference ignores without a message. One key is ours: `compatibility` (see `compat`).
 

@@ -1,4 +1,4 @@
-"""Waits for the first list of every kind, since decisions on an incomplete picture would be wrong.
+"""Waits for the first list of every kind, since decisions on an incomplete cluster state would be wrong.
 
 There is no time limit for nodes and pods. Without the others the scheduler starts after `--resource-sync-timeout`,
 and logs which are missing (spec 02 §2 e and g, W9).
@@ -31,7 +31,7 @@ def wait_for_first_lists(
     timeout_s: float,
     stopped: threading.Event,
 ) -> bool:
-    """Drain until the picture is complete; False if stopped first. `lagging` gives reasons by plural name."""
+    """Drain until the cluster state is complete; False if stopped first. `lagging` gives reasons by plural name."""
     began = time.monotonic()
     say_at = began + _SAY_S
     while not stopped.is_set():

@@ -1,7 +1,7 @@
 """When Python's garbage collector may run: between sessions, never inside one (design-notes §1 no. 34).
 
-A full collection of a large picture takes tens of milliseconds and frees almost nothing, since the objects of the
-picture hold no cycles. After the first lists, all objects are frozen, which excludes them from collections. Later
+A full collection of a large cluster state takes tens of milliseconds and frees almost nothing, since the objects of the
+cluster state hold no cycles. After the first lists, all objects are frozen, which excludes them from collections. Later
 collections run between sessions, and examine only objects that were created since.
 """
 
@@ -30,7 +30,7 @@ class GcPolicy:
         gc.set_threshold(YOUNG, 1_000_000, 1_000_000)
 
     def synced(self) -> None:
-        """Freeze all objects; called when the picture is complete."""
+        """Freeze all objects; called when the cluster state is complete."""
         self._freeze()
 
     def between_sessions(self) -> bool:

@@ -1,7 +1,7 @@
 """The daemon's I/O process: `kube.process.child` with the daemon's log format and garbage collection settings.
 
 It remembers every object that it sent to the session thread, so a full collection would take as long as one of the
-picture. Reference counting frees its garbage, so collections would only slow down writes.
+cluster state. Reference counting frees its garbage, so collections would only slow down writes.
 """
 
 from __future__ import annotations

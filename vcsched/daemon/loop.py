@@ -92,7 +92,7 @@ class Loop:
                 scheduler.configure(self._in_force.configuration)
                 self._on_reload()
             self._take_in()
-            if cache.unwatched:  # with an outdated picture a session would overfill nodes
+            if cache.unwatched:  # with an outdated cluster state a session would overfill nodes
                 self.last_end = time.monotonic()
                 return
             self._announce()
@@ -136,7 +136,7 @@ class Loop:
             try:
                 self._take_in()
                 if at_once is not None:
-                    due = at_once.due(self._cache.picture.untried, arrived)
+                    due = at_once.due(self._cache.cluster_state.untried, arrived)
                     if due is not None:
                         until, at_once = min(until, due), None
             except Exception:
@@ -145,7 +145,7 @@ class Loop:
     def _announce(self) -> None:
         """Report the creation times of new and changed jobs to the metrics."""
         seen = self._scheduler.metrics.jobs.seen
-        for job in self._cache.picture.touched.values():
+        for job in self._cache.cluster_state.touched.values():
             if job.obj is not None:
                 seen(job.key, job.queue_name, job.created)
 
@@ -164,8 +164,8 @@ class Loop:
             metrics.observe_stage("PreBind", took_s)
             metrics.observe_task("PreBound", max(0.0, now - created))
         cache.binder.volume_binds.times.clear()
-        metrics.observe_tasks("Watched", cache.picture.arrived, now)
-        cache.picture.arrived.clear()
+        metrics.observe_tasks("Watched", cache.cluster_state.arrived, now)
+        cache.cluster_state.arrived.clear()
         for job in cache.gone_jobs:
             metrics.jobs.gone(job.key)
             metrics.waiting.over(job.key)

@@ -45,14 +45,14 @@ class Minutes:
             return
         if last is not None:
             self._kept.pop()
-        picture = cache.picture
-        column, unit = main_resource(picture)
+        cluster_state = cache.cluster_state
+        column, unit = main_resource(cluster_state)
         self._kept.append(
             Minute(
                 at,
-                round(float(picture.total("used")[column]) / unit, 1),
-                round(float(picture.total("alloc")[column]) / unit, 1),
-                len(picture.placeable) + len(picture.waiting_admission),
+                round(float(cluster_state.total("used")[column]) / unit, 1),
+                round(float(cluster_state.total("alloc")[column]) / unit, 1),
+                len(cluster_state.placeable) + len(cluster_state.waiting_admission),
                 report.bound + (last.bound if last is not None else 0),
                 report.evicted + (last.evicted if last is not None else 0),
                 round(max(report.seconds * 1e3, last.longest_ms if last is not None else 0.0), 1),
@@ -62,7 +62,7 @@ class Minutes:
     def answer(self, cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> dict[str, Any]:
         """Everything that is kept, in columns, and the latest evictions."""
         return {
-            "resource": cache.picture.space.names[main_resource(cache.picture)[0]],
+            "resource": cache.cluster_state.space.names[main_resource(cache.cluster_state)[0]],
             "minutes": {name: [getattr(minute, name) for minute in self._kept] for name in Minute._fields},
             "evictions": [
                 {"at": round(one.at), "pod": one.pod, "for": one.beneficiary, "reason": one.reason}

@@ -114,7 +114,7 @@ class SchedulingThread:
 
     def news(self) -> tuple[int, float]:
         """A number that grows with everything that changes, and how many ms the last session took."""
-        return self.cache.picture.changes, self._loop.latest.seconds * 1e3 if self._loop is not None else 0.0
+        return self.cache.cluster_state.changes, self._loop.latest.seconds * 1e3 if self._loop is not None else 0.0
 
     def lacking(self) -> Sequence[str]:
         """What is missing for readiness. A standby lacks nothing: it is ready to take over.
@@ -204,7 +204,7 @@ class SchedulingThread:
             self.cache, scheduler, self._in_force, questions, options.schedule_period, self._watchdog, at_once, follow
         )
         if wait_for_first_lists(self.cache, follow(), io.lagging, options.resource_sync_timeout, self._stopped):
-            for job in self.cache.successors.find_torn():
+            for job in self.cache.successors.find_partially_bound():
                 log.info("gang %s was left in pieces; it is completed before others start", job.key)
             self._loop = loop
             if self.minutes is not None:

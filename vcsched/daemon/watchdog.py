@@ -132,7 +132,7 @@ def _outwards(frame: FrameType | None) -> Iterator[FrameType]:
 
 def _functions(ssn: Session) -> Iterator[tuple[CodeType, tuple[str, str]]]:
     """The code of every function that is registered at a point of the session, with its plugin and the point."""
-    for name in dir(Points()):  # in machine code a session has no `vars`
+    for name in dir(Points()):  # in the compiled extension a session has no `vars`
         point = getattr(ssn, name, None)
         if not isinstance(point, Point):
             continue

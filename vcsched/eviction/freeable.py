@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from vcsched.search.openings import Openings
     from vcsched.search.rules import Ask
 
-Price = tuple[bool, int, int]
+EvictionCost = tuple[bool, int, int]
 """What evictions take: whether a gang goes whole, the highest priority among the victims, how many they are."""
 
 
@@ -62,7 +62,7 @@ class Freeable:
     Jobs of which plugins let nobody go do not count."""
 
     def __init__(self, ssn: Session, jobs: Iterable[Job]) -> None:
-        self._nodes, self._go_whole = ssn.node_table, ssn.care.whole_gangs
+        self._nodes, self._go_whole = ssn.node_table, ssn.eviction_policy.whole_gangs
         self.tasks: dict[int, list[Task]] = {}
         held: dict[tuple[int, int, bool, Request], int] = {}  # row, priority, whether its gang can spare it
         for job in ssn.preemptable.who_could_lose(jobs):
@@ -84,15 +84,15 @@ class Freeable:
         self._helps: dict[Shape, bool] = {}
         self._fits: dict[Request, bool] = {}
 
-    def ask_anew(self) -> None:
+    def invalidate(self) -> None:
         """Another session has begun: room that was promised in the last one is free again."""
         self._asked_at = -1
 
     def could_help(self, ssn: Session, ask: Ask) -> bool:
         """Whether the task could fit some node that takes such ones if these tasks went, or its queue's limit where
         room is free."""
-        if self._asked_at != ssn.picture.changes:  # others have made room, or taken it
-            self._asked_at = ssn.picture.changes
+        if self._asked_at != ssn.cluster_state.changes:  # others have made room, or taken it
+            self._asked_at = ssn.cluster_state.changes
             self._helps.clear()
             self._fits.clear()
         helps = self._helps.get(ask.shape)
@@ -145,7 +145,7 @@ class Freeable:
             self._arrays = _Arrays(place, np.ascontiguousarray(amounts.T))
         return self._arrays
 
-    def cheapest_first(self, request: Request, rows: IntArray) -> Iterator[tuple[int, Price]]:
+    def cheapest_first(self, request: Request, rows: IntArray) -> Iterator[tuple[int, EvictionCost]]:
         """Those of the rows where the request could fit, with the least that it takes there: first by that, then in
         the order given."""
         if self._levels is None:
@@ -172,7 +172,7 @@ class Freeable:
         others = [(row, self._cheapest_gang(row)) for row in self.could_fit(request, rows[left]).tolist()]
         yield from sorted(others, key=itemgetter(1)) if self._go_whole else others
 
-    def _cheapest_gang(self, row: int) -> Price:
+    def _cheapest_gang(self, row: int) -> EvictionCost:
         """The least that it takes on a node where a gang has to go."""
         jobs = [task.job for task in self.tasks[row] if task.job is not None and task.status in EVICTABLE]
         prices = [(True, job.priority, readiness.holding(job.counts)) for job in jobs if job.min_available > 1]
@@ -220,7 +220,7 @@ class Nobody(Freeable):
         self._full: dict[Shape, Openings] = {}  # shapes for which there was no room at some moment
         self._free: dict[Shape, Node | None] = {}  # a node that had some; None: other things decide, too
 
-    def is_in_vain(self, ssn: Session, ask: Ask) -> bool:
+    def cannot_help(self, ssn: Session, ask: Ask) -> bool:
         """Whether no node has room for the task as things stand."""
         openings = self._full.get(ask.shape)
         if openings is None:
@@ -230,7 +230,7 @@ class Nobody(Freeable):
                     return False
             openings, rows = ssn.search.openings(ask), self.could_fit(ask.request, ssn.search.openable(ask))
             if openings is None or len(rows):
-                self._free[ask.shape] = ssn.picture.node_at[rows[0]] if openings is not None else None
+                self._free[ask.shape] = ssn.cluster_state.node_at[rows[0]] if openings is not None else None
                 return False
             openings.none_left()
             self._full[ask.shape] = openings

@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 def breaks(task: Task) -> bool:
-    """Whether the rest of the gang is of no use without this task. A gang in pieces goes whole, too: what one pod less
-    would leave of it holds room for nothing. A single pod is no gang."""
+    """Whether the rest of the gang is of no use without this task. A partially bound gang goes whole, too: what one pod
+    less would leave of it holds room for nothing. A single pod is no gang."""
     job = task.job
     if job is None or job.min_available < 2:
         return False

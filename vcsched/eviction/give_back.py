@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.placement.fit import fit_test
-from vcsched.placement.promises import WithoutLeaving
+from vcsched.placement.nominations import WithoutLeaving
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-class _Promise(NamedTuple):
+class _Pipelined(NamedTuple):
     task: Task
     node: Node
     after_eviction: bool
@@ -32,7 +32,7 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> None:
     if sum(op.kind == EVICT for op in statement.ops) < 2:
         return
     units = _units(statement, action)
-    promises = [_Promise(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
+    promises = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
     units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
     for unit in units:
         nodes = {task.node.name for task, _ in unit if task.node is not None}
@@ -69,7 +69,7 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], promised: set[str]
     return all(future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
 
 
-def _holds(ssn: Session, statement: Statement, promise: _Promise) -> bool:
+def _holds(ssn: Session, statement: Statement, promise: _Pipelined) -> bool:
     """Whether the promise could be made as things stand: queue share, room, all filters."""
     task, node = promise.task, promise.node
     ask = ssn.search.ask(task)

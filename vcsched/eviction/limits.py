@@ -14,7 +14,7 @@ from vcsched.model.status import RELEASING
 from vcsched.placement.fit import may_hold
 
 if TYPE_CHECKING:
-    from vcsched.eviction.victims import Hunt
+    from vcsched.eviction.victims import PreemptionContext
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.statement import Statement
     from vcsched.model.task import Request, Task
@@ -81,16 +81,16 @@ def pods_under(limit: Limit) -> Iterator[Iterable[Task]]:
             yield job.tasks.values()
 
 
-def is_at_limit(hunt: Hunt) -> bool:
+def is_at_limit(ctx: PreemptionContext) -> bool:
     """Whether the queue refuses the task whatever room there is."""
-    queue = hunt.ask.queue
-    return queue is not None and not may_hold(hunt.ssn, queue, hunt.ask.task)
+    queue = ctx.ask.queue
+    return queue is not None and not may_hold(ctx.ssn, queue, ctx.ask.task)
 
 
-def make_way(hunt: Hunt, tasks: Iterable[Task], statement: Statement) -> bool:
+def make_way(ctx: PreemptionContext, tasks: Iterable[Task], statement: Statement) -> bool:
     """Evict the first of these until the queue's limit admits the task; False if all of them do not make it."""
-    left = filter(hunt.may_look_at, tasks)
+    left = filter(ctx.may_look_at, tasks)
     while some := list(islice(left, AT_ONCE)):
-        if evict_until(hunt, statement, in_order(hunt, hunt.allowed(some)), lambda: not is_at_limit(hunt)) is not None:
+        if evict_until(ctx, statement, in_order(ctx, ctx.allowed(some)), lambda: not is_at_limit(ctx)) is not None:
             return True
     return False

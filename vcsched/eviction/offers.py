@@ -20,9 +20,9 @@ import numpy as np
 from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
 from vcsched.eviction.bounds import Bounds, levels
-from vcsched.eviction.in_vain import InVain
+from vcsched.eviction.costs import NodeCosts, Place, best_first, where_several_go
+from vcsched.eviction.failed_searches import FailedSearches
 from vcsched.eviction.outdated import Outdated
-from vcsched.eviction.prices import Place, Prices, best_first, where_several_go
 from vcsched.eviction.shares import KEPT, SURPLUS, Kinds
 from vcsched.model.status import RUNNING
 from vcsched.placement.fit import has_room
@@ -65,19 +65,19 @@ class Offers:
         self._outdated = Outdated(self.kinds)
         self._alone: dict[int, list[_Like]] = {}  # row -> who could go alone as last seen, the first first
         self._thinned: set[int] = set()  # rows where some of them have gone
-        self._prices: dict[Shape, Prices] = {}
+        self._prices: dict[Shape, NodeCosts] = {}
         self._promised: dict[Queue, None] = {}  # queues that were promised room
-        self.in_vain = InVain()
+        self.failed = FailedSearches()
 
     # ------------------------------------------------------------------ upkeep
 
     def begin(self, ssn: Session) -> None:
         """A session begins: of nodes where something may have been added to what could go nothing is known."""
         self._ssn, self._nodes = ssn, ssn.node_table
-        picture = ssn.picture
-        rules = ssn.reclaimable.spares if ssn.care.protects else []
+        cluster_state = ssn.cluster_state
+        rules = ssn.reclaimable.spares if ssn.eviction_policy.protects else []
         self.kinds.begin(ssn)
-        made_of = (picture.epoch, ssn.node_table.n, ssn.space.width, ssn.search, len(rules))
+        made_of = (cluster_state.epoch, ssn.node_table.n, ssn.space.width, ssn.search, len(rules))
         before, self._shares = self._shares, [rule.since for rule in rules]
         if self._made_of != made_of:
             self._build(made_of)
@@ -86,15 +86,17 @@ class Offers:
         if len(self._prices) > SHAPES:
             self._prices.clear()
         if all(map(is_, self._shares, before)):
-            for queue in {**self._promised, **dict.fromkeys(picture.touched_queues.values())}:
+            for queue in {**self._promised, **dict.fromkeys(cluster_state.touched_queues.values())}:
                 self._note(queue)
-            self._outdated.jobs(picture.touched.values())
-        elif (freed := picture.freed_log.since(self._freed_at, self._nodes.n)) is None or self._has_other_levels():
+            self._outdated.jobs(cluster_state.touched.values())
+        elif (
+            freed := cluster_state.freed_log.since(self._freed_at, self._nodes.n)
+        ) is None or self._has_other_levels():
             self._build(made_of)
         else:
             self._outdated.shares(ssn, freed)
-            self._freed_at = picture.freed_log.position
-            self.in_vain.clear()
+            self._freed_at = cluster_state.freed_log.position
+            self.failed.clear()
         self._promised.clear()
 
     def done(self, ops: Iterable[Op]) -> None:
@@ -120,17 +122,17 @@ class Offers:
                 self._note(op.task.job.queue)
 
     def _build(self, made_of: Any) -> None:
-        self._made_of, self._freed_at = made_of, self._ssn.picture.freed_log.position
-        self._bounds = Bounds(self._ssn.picture.priorities.counts, KEPT, self._nodes, self._ssn.space.width)
-        for each in (self._prices, self.kinds, self._alone, self._thinned, self._outdated, self.in_vain):
+        self._made_of, self._freed_at = made_of, self._ssn.cluster_state.freed_log.position
+        self._bounds = Bounds(self._ssn.cluster_state.priorities.counts, KEPT, self._nodes, self._ssn.space.width)
+        for each in (self._prices, self.kinds, self._alone, self._thinned, self._outdated, self.failed):
             each.clear()
 
     def _has_other_levels(self) -> bool:
-        return self._bounds.steps != levels(self._ssn.picture.priorities.counts)
+        return self._bounds.steps != levels(self._ssn.cluster_state.priorities.counts)
 
     def _note(self, queue: Queue) -> None:
         """What a queue holds has changed."""
-        self.in_vain.changed(queue)
+        self.failed.changed(queue)
         self._outdated.queue(queue)
 
     # ------------------------------------------------------------------ some nodes
@@ -143,7 +145,7 @@ class Offers:
 
     def _givers(self, row: int) -> list[tuple[Task, int, int]]:
         """The pods of a node that their queues give, with kind, and level if they could go alone, else -1."""
-        node, kinds, bounds = self._ssn.picture.node_at[row], self.kinds, self._bounds
+        node, kinds, bounds = self._ssn.cluster_state.node_at[row], self.kinds, self._bounds
         givers: list[tuple[Task, int, int]] = []
         if node is None:
             return givers
@@ -172,7 +174,7 @@ class Offers:
         alone = self._alone.get(row)
         if alone is None:
             alone = self._likes(row)
-        node = self._ssn.picture.node_at[row]
+        node = self._ssn.cluster_state.node_at[row]
         assert node is not None
         for level, likes in groupby(alone, _level):
             if level <= above:
@@ -200,16 +202,16 @@ class Offers:
 
     def close(self, ask: Ask, row: int) -> None:
         """All who may go from a node together are not enough for a task like this, whichever queue it is of."""
-        self.in_vain.close(self._ssn, self._like(ask), row)
+        self.failed.close(self._ssn, self._like(ask), row)
 
     def closed_to(self, ask: Ask) -> Set[int]:
         """The rows where all who may go are not enough for a task like this."""
-        return self.in_vain.closed_to(self._ssn, self._like(ask))
+        return self.failed.closed_to(self._ssn, self._like(ask))
 
     def are_none(self, ask: Ask) -> bool:
         """Whether a task like this is known to find neither room nor anybody who may go, whichever queue asks."""
         self._outdated.judge(ask.queue)
-        if self._outdated.rows or not self.in_vain.is_closed(self._ssn, self._like(ask), self._bounds.log.position):
+        if self._outdated.rows or not self.failed.is_closed(self._ssn, self._like(ask), self._bounds.log.position):
             return False
         prices = self._prices.get(ask.shape)
         return prices is not None and (not prices.free or self._ssn.search.full.is_kept_from(ask))
@@ -218,7 +220,7 @@ class Offers:
         """The same for tasks that may take the same from queues which are not their own."""
         return ask.shape, ask.task.priority, self.kinds.given_to(ask)
 
-    def prices(self, ask: Ask) -> Prices:
+    def prices(self, ask: Ask) -> NodeCosts:
         """What room for the shape takes on each node, as things stand."""
         self._outdated.judge(ask.queue)
         if self._outdated.rows:
@@ -228,7 +230,7 @@ class Offers:
             self._bounds.forget(rows)
         prices = self._prices.get(ask.shape)
         if prices is None:
-            prices = self._prices[ask.shape] = Prices(self._bounds)
+            prices = self._prices[ask.shape] = NodeCosts(self._bounds)
         prices.refresh(self._ssn, ask)
         return prices
 
@@ -242,7 +244,7 @@ class Offers:
         several = kinds * len(steps)  # no level from here on counts
         of = prices.among(rows)
         is_any_alone = int(of[of.argmin()]) < several
-        in_vain: list[int] = []
+        failed: list[int] = []
         ahead = AHEAD
         while (level := int(of[of.argmin()])) < several:
             cheapest = (of == level).nonzero()[0]
@@ -269,15 +271,15 @@ class Offers:
                     prices.refresh(ssn, ask)
                     now = int(prices.of[row])
                     if now < several:
-                        in_vain.append(row)
+                        failed.append(row)
                         now = prices.nobody
                 of[row] = now
         closed = self.closed_to(ask)
         of[list(closed)] = prices.nobody
-        alone = np.array([row for row in in_vain if row not in closed], dtype=np.int64)
+        alone = np.array([row for row in failed if row not in closed], dtype=np.int64)
         others = prices.where_some_go(ssn, (of < prices.nobody).nonzero()[0], kinds)
         if not (is_any_alone or len(others)) and prices.are_all(rows):
-            self.in_vain.close_all(ssn, self._like(ask), self._bounds.log.position)
+            self.failed.close_all(ssn, self._like(ask), self._bounds.log.position)
         for place, score in best_first(prices.scores(ssn, ask, alone)):
             yield Place(int(alone[place]), 1, SURPLUS, steps[0], score)
 

@@ -1,8 +1,8 @@
 """Evictions on one node: one victim after the other until the task fits, without unnecessary ones (spec 04 §6.5, §7).
 
-Evictions are made tentatively in the picture: evict one pod, apply all filters to the node, stop when the task fits,
-and undo the evictions that are not needed. Nothing is sent before the evictor's job is promised its room. Pods that
-are being deleted already count as gone, so that no other pod is evicted for the same room.
+Evictions are made tentatively in the cluster state: evict one pod, apply all filters to the node, stop when the task
+fits, and undo the evictions that are not needed. Nothing is sent before the evictor's job is promised its room. Pods
+that are being deleted already count as gone, so that no other pod is evicted for the same room.
 """
 
 from __future__ import annotations
@@ -11,12 +11,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from vcsched.eviction.victims import Hunt, Unit, in_order
+from vcsched.eviction.victims import PreemptionContext, Unit, in_order
 from vcsched.placement.fit import Test
-from vcsched.placement.promises import WithoutLeaving
+from vcsched.placement.nominations import WithoutLeaving
 
 if TYPE_CHECKING:
-    from vcsched.eviction.freeable import Price
+    from vcsched.eviction.freeable import EvictionCost
     from vcsched.framework.statement import Statement
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -40,7 +40,7 @@ class Eviction:
         return (max((t.job.priority for t in lost if t.job is not None), default=0), len(lost))
 
     @property
-    def price(self) -> Price:
+    def price(self) -> EvictionCost:
         """The least important victims, of these the fewest; gangs that go whole cost more than any others."""
         pods, highest, _ = self.cost
         return (self.broken[1] > 0, highest, pods)
@@ -52,7 +52,7 @@ class Eviction:
         return (len(priorities), max(priorities, default=0), sum(priorities))
 
 
-def evict_until(hunt: Hunt, statement: Statement, order: Iterator[Task], enough: Test) -> list[Unit] | None:
+def evict_until(ctx: PreemptionContext, statement: Statement, order: Iterator[Task], enough: Test) -> list[Unit] | None:
     """Evict victims in this order until `enough()`; None if all of them do not make it. The test comes first, so
     nobody is evicted where the task fits already. A whole gang is one unit, with what it lost before."""
     units: list[Unit] = []
@@ -60,10 +60,10 @@ def evict_until(hunt: Hunt, statement: Statement, order: Iterator[Task], enough:
         victim = next(order, None)
         if victim is None:
             return None
-        unit = hunt.unit(victim)
+        unit = ctx.unit(victim)
         if not unit:
             continue
-        reason = hunt.reason(unit)
+        reason = ctx.reason(unit)
         for one in unit:
             statement.evict(one, reason)
         if len(unit) > 1:
@@ -74,7 +74,7 @@ def evict_until(hunt: Hunt, statement: Statement, order: Iterator[Task], enough:
     return units
 
 
-def reprieve(hunt: Hunt, statement: Statement, units: list[Unit], enough: Test) -> list[Unit]:
+def reprieve(ctx: PreemptionContext, statement: Statement, units: list[Unit], enough: Test) -> list[Unit]:
     """Give back every unit that is not needed, last taken first; returns those that stay evicted. The last one
     taken is needed: without it there was not enough."""
     kept = units[-1:]
@@ -82,7 +82,7 @@ def reprieve(hunt: Hunt, statement: Statement, units: list[Unit], enough: Test) 
         for task in reversed(unit):
             statement.spare(task)
         if not enough():
-            reason = hunt.reason(unit)
+            reason = ctx.reason(unit)
             for task in unit:
                 statement.evict(task, reason)
             kept.append(unit)
@@ -90,27 +90,33 @@ def reprieve(hunt: Hunt, statement: Statement, units: list[Unit], enough: Test) 
 
 
 def make_room(
-    hunt: Hunt, node: Node, allowed: Sequence[Task], parent: Statement, enough: Test, *, keep_all: bool = False
+    ctx: PreemptionContext,
+    node: Node,
+    allowed: Sequence[Task],
+    parent: Statement,
+    enough: Test,
+    *,
+    keep_all: bool = False,
 ) -> Eviction | None:
     """Evict on a node until the task fits, and promise it the room; the operations are added to `parent`.
 
     With `keep_all` nobody who was taken is given back.
     """
-    statement = hunt.ssn.statement()
-    with WithoutLeaving(hunt.ssn, node):
-        units = evict_until(hunt, statement, in_order(hunt, allowed), enough)
+    statement = ctx.ssn.statement()
+    with WithoutLeaving(ctx.ssn, node):
+        units = evict_until(ctx, statement, in_order(ctx, allowed), enough)
         if units is not None and not keep_all:
-            units = reprieve(hunt, statement, units, enough)
-    if units is None or statement.pipeline(hunt.ask.task, node, after_eviction=_shows(hunt, units)):
+            units = reprieve(ctx, statement, units, enough)
+    if units is None or statement.pipeline(ctx.ask.task, node, after_eviction=_shows(ctx, units)):
         statement.rollback()
         return None
     parent.absorb(statement)
     return Eviction(node, units)
 
 
-def _shows(hunt: Hunt, units: list[Unit]) -> bool:
-    """Whether the promise becomes a nomination. The reference's preempt forgets that best-effort victims take
+def _shows(ctx: PreemptionContext, units: list[Unit]) -> bool:
+    """Whether the promise becomes a nomination. Volcano's preempt forgets that best-effort victims take
     room of a kind, too (spec 04 §6.5)."""
-    if not hunt.ssn.care.preempt_spares and not hunt.between_queues:
+    if not ctx.ssn.eviction_policy.preempt_spares and not ctx.between_queues:
         return any(not task.best_effort for unit in units for task in unit)
     return bool(units)

@@ -20,7 +20,7 @@ class Outcome:
         self._ssn = ssn
         self._action = action
         self._needless: list[Statement] = []
-        self._spares = ssn.care.preempt_spares if action == "preempt" else ssn.care.reclaim_spares
+        self._spares = ssn.eviction_policy.preempt_spares if action == "preempt" else ssn.eviction_policy.reclaim_spares
 
     def settle(self, statement: Statement, job: Job) -> bool:
         """Keep what was done for a job if that is now promised all it needs; whether it is.
@@ -34,7 +34,7 @@ class Outcome:
             return False
         if self._spares:
             give_back_needless(ssn, statement, self._action)
-        if not statement.has_evictions and ssn.care.keeps_promises:
+        if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             self._needless.append(statement)
             return True
         self.commit(statement, job)
@@ -44,7 +44,7 @@ class Outcome:
         """Commit what was done for a job. Where pods were evicted, all its promises become nominations, also those
         of room that was free: without it the evictions would be in vain."""
         ssn, action = self._ssn, self._action
-        if statement.has_evictions and ssn.care.keeps_promises:
+        if statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             for op in statement.ops:
                 if op.kind == PIPELINE:
                     op.after_eviction = op.task.after_eviction = True

@@ -57,7 +57,7 @@ class Outdated:
         less are outdated, too: those that pods have left (`freed`), and those of queues that give less."""
         self._changed.clear()
         self.rows.update(freed)
-        self.jobs(chain(ssn.picture.earlier[0].values(), ssn.picture.touched.values()))
+        self.jobs(chain(ssn.cluster_state.earlier[0].values(), ssn.cluster_state.touched.values()))
         for queue in ssn.queues.values():
             if not self._kinds.stay(queue):
                 self.jobs(queue.jobs.values())

@@ -19,8 +19,8 @@ if TYPE_CHECKING:
 
 def foretellers(ssn: Session) -> list[TakesBack]:
     """What plugins foretell, all of which must agree; none if one of them does not, or somebody else may object."""
-    manners = {entry.plugin: ssn.reclaimable.manner(entry) for entry in ssn.reclaimable.registered}
-    weighing = {plugin: manner.takes_back for plugin, manner in manners.items() if manner.weighs_queues}
+    all_traits = {entry.plugin: ssn.reclaimable.traits(entry) for entry in ssn.reclaimable.registered}
+    weighing = {plugin: traits.takes_back for plugin, traits in all_traits.items() if traits.weighs_queues}
     found = [takes_back for takes_back in weighing.values() if takes_back is not None]
     is_all = len(found) == len(weighing) and all(entry.plugin in weighing for entry in ssn.preemptive.registered)
     return found if is_all else []

@@ -16,7 +16,7 @@ from vcsched.model.status import RUNNING
 from vcsched.placement.fit import may_hold
 
 if TYPE_CHECKING:
-    from vcsched.framework.rule_points import Manner
+    from vcsched.framework.rule_points import VictimPolicyTraits
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -34,13 +34,13 @@ SPARE_REQUESTS = 16
 """A few jobs may have pods that ask for so many different things."""
 
 
-def knows_shares(manner: Manner) -> bool:
+def knows_shares(traits: VictimPolicyTraits) -> bool:
     """Whether a plugin knows what a queue deserves; reclaim hears it in whatever tier it stands."""
-    return manner.spares is not None
+    return traits.spares is not None
 
 
-def weighs_queues(manner: Manner) -> bool:
-    return manner.weighs_queues
+def weighs_queues(traits: VictimPolicyTraits) -> bool:
+    return traits.weighs_queues
 
 
 def limits_go_by_amounts(ssn: Session) -> bool:
@@ -48,7 +48,7 @@ def limits_go_by_amounts(ssn: Session) -> bool:
     go by a name."""
     entries = [entry for entry in ssn.allocatable.registered if entry.plugin not in ssn.allocatable.alike]
     entries += ssn.simulate_allocatable.registered
-    return all(knows_shares(ssn.reclaimable.manner(entry)) for entry in entries)
+    return all(knows_shares(ssn.reclaimable.traits(entry)) for entry in entries)
 
 
 def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
@@ -56,11 +56,13 @@ def share_lets_go(ssn: Session, reclaimer: Task, victim: Task) -> bool:
     return all_go(ssn, knows_shares, reclaimer, [victim])
 
 
-def all_go(ssn: Session, is_asked: Callable[[Manner], bool], reclaimer: Task, tasks: Sequence[Task]) -> bool:
+def all_go(
+    ssn: Session, is_asked: Callable[[VictimPolicyTraits], bool], reclaimer: Task, tasks: Sequence[Task]
+) -> bool:
     """Whether the plugins that are asked let all of the tasks go, one after the other."""
     voters = ssn.reclaimable
     for entry in voters.registered:
-        if is_asked(voters.manner(entry)):
+        if is_asked(voters.traits(entry)):
             victims, vote = entry.function(reclaimer, tasks)
             if vote != ABSTAIN and len(victims) < len(tasks):
                 return False
@@ -92,7 +94,7 @@ def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:
     if job.queue is ask.queue or not job.queue.reclaimable:
         return False
     assert ask.queue is not None
-    return not ssn.care.reclaim_spares or not has_won_from(ssn, job, ask.queue)
+    return not ssn.eviction_policy.reclaim_spares or not has_won_from(ssn, job, ask.queue)
 
 
 def takes_like_others(ssn: Session, queue: Queue, node: Node) -> bool:
@@ -113,7 +115,7 @@ def under_limit(ssn: Session, ask: Ask) -> Limit | None:
         found += under(ask.queue, ask.task)
     if not found:
         return None
-    knowing = {entry.plugin for entry in ssn.reclaimable.registered if knows_shares(ssn.reclaimable.manner(entry))}
+    knowing = {entry.plugin for entry in ssn.reclaimable.registered if knows_shares(ssn.reclaimable.traits(entry))}
     is_all = all(
         entry.plugin in knowing or entry.plugin in ssn.allocatable.under for entry in ssn.allocatable.registered
     )
@@ -131,7 +133,7 @@ class Kinds:
 
     def begin(self, ssn: Session) -> None:
         """A session begins: who is to be asked."""
-        rules = ssn.reclaimable.spares if ssn.care.protects else []
+        rules = ssn.reclaimable.spares if ssn.eviction_policy.protects else []
         self._rules = [rule.could for rule in rules]
         self._bounds = [rule.most for rule in rules if rule.most is not None]
         self._tellers = foretellers(ssn)

@@ -52,7 +52,7 @@ def is_refused(ssn: Session, task: Task) -> bool:
 
 
 @dataclass(slots=True)
-class Hunt:
+class PreemptionContext:
     """A task that needs room, and the rules of the action that makes room for it.
 
     `wanted` tells which tasks the action considers, `vote` is `ssn.preemptable` or `ssn.reclaimable`.
@@ -72,13 +72,17 @@ class Hunt:
     def allowed(self, tasks: Iterable[Task]) -> list[Task]:
         """Those of the tasks that the plugins let go. Plugins that count let go as many as may go of those that they
         see first, so they are asked in the order in which the tasks would go."""
-        candidates = self._sparing(self._sorted(tasks)) if self.ssn.care.whole_gangs else sorted(tasks, key=orders.age)
+        candidates = (
+            self._sparing(self._sorted(tasks))
+            if self.ssn.eviction_policy.whole_gangs
+            else sorted(tasks, key=orders.age)
+        )
         return self.vote(self.ask.task, candidates)
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
         """In the order of eviction as things stand."""
         tasks = list(tasks)
-        if self.ssn.care.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
+        if self.ssn.eviction_policy.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
             by_keys = losing.first_to_last(self.ssn, self.ask.task, tasks)
             if by_keys is not None:
                 return sorted(by_keys, key=attrgetter("job.priority"))
@@ -94,7 +98,7 @@ class Hunt:
         ssn = self.ssn
         if victim.status not in EVICTABLE or not self._is_beyond_share(victim):
             return []
-        if not ssn.care.whole_gangs or victim.job is self.ask.job or not gangs.breaks(victim):
+        if not ssn.eviction_policy.whole_gangs or victim.job is self.ask.job or not gangs.breaks(victim):
             return [victim]
         gang = [victim, *gangs.others(victim)]
         return gang if self._may_go_whole(gang) else []
@@ -143,7 +147,7 @@ class Hunt:
         if not all(self.vote(task, [member]) for member in gang):
             return False
         for entry in self.vote.registered:
-            if not self.vote.manner(entry).counts_gone:
+            if not self.vote.traits(entry).counts_gone:
                 victims, vote = entry.function(task, gang)
                 if vote != ABSTAIN and len(victims) < len(gang):
                     return False
@@ -153,13 +157,13 @@ class Hunt:
 
     def may_look_at(self, task: Task) -> bool:
         """Whether the action may ask for this one, and the API server would let it go."""
-        if self.ssn.care.protects and is_critical(task):
+        if self.ssn.eviction_policy.protects and is_critical(task):
             return False
         return self.wanted(task) and not is_refused(self.ssn, task)
 
     def _is_beyond_share(self, victim: Task) -> bool:
         """Whether its queue holds more than it deserves after the evictions so far."""
-        if not self.between_queues or not self.ssn.care.protects:
+        if not self.between_queues or not self.ssn.eviction_policy.protects:
             return True
         return share_lets_go(self.ssn, self.ask.task, victim)
 
@@ -220,7 +224,7 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
             return less(a, b)
         return one.priority < other.priority
 
-    return by_priority if ssn.care.protects else less
+    return by_priority if ssn.eviction_policy.protects else less
 
 
 def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
@@ -232,7 +236,7 @@ def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
         loss_a, loss_b = _loss(a, preemptor), _loss(b, preemptor)
         return loss_a < loss_b if loss_a != loss_b else less(a, b)
 
-    return sparing if ssn.care.whole_gangs else less
+    return sparing if ssn.eviction_policy.whole_gangs else less
 
 
 def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
@@ -245,7 +249,7 @@ def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
 
 def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Iterable[Task]:
     """The tasks in the order of eviction, while none of them goes."""
-    if not ssn.care.protects and not ssn.care.whole_gangs:
+    if not ssn.eviction_policy.protects and not ssn.eviction_policy.whole_gangs:
         ordered = losing.first_to_last(ssn, preemptor, tasks)
         if ordered is not None:
             return ordered
@@ -253,12 +257,12 @@ def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Ite
     return [queue.pop() for _ in tasks]
 
 
-def one_by_one(hunt: Hunt, tasks: Sequence[Task]) -> Iterator[Task]:
+def one_by_one(ctx: PreemptionContext, tasks: Sequence[Task]) -> Iterator[Task]:
     """The tasks in the order of eviction as it is when the next is asked for; most often the first is all."""
     if len(tasks) < 2:
         yield from tasks
         return
-    less, left = least_first(hunt.ssn, hunt.ask.task), list(tasks)
+    less, left = least_first(ctx.ssn, ctx.ask.task), list(tasks)
     while left:
         first = 0
         for place in range(1, len(left)):
@@ -267,21 +271,21 @@ def one_by_one(hunt: Hunt, tasks: Sequence[Task]) -> Iterator[Task]:
         yield left.pop(first)
 
 
-def in_order(hunt: Hunt, victims: Sequence[Task]) -> Iterator[Task]:
+def in_order(ctx: PreemptionContext, victims: Sequence[Task]) -> Iterator[Task]:
     """Victims in the order of eviction, which follows what has been evicted meanwhile."""
     if len(victims) == 1:
         yield victims[0]
         return
-    task = hunt.ask.task
-    if not hunt.ssn.care.protects and not hunt.ssn.care.whole_gangs:
-        yield from losing.one_after_the_other(hunt.ssn, task, victims)
+    task = ctx.ask.task
+    if not ctx.ssn.eviction_policy.protects and not ctx.ssn.eviction_policy.whole_gangs:
+        yield from losing.one_after_the_other(ctx.ssn, task, victims)
         return
-    queue: LiveQueue[Task] = LiveQueue(least_first(hunt.ssn, task), victims)
+    queue: LiveQueue[Task] = LiveQueue(least_first(ctx.ssn, task), victims)
     later: list[Task] = []
     while queue:
         victim = queue.pop()
-        if hunt.ssn.care.whole_gangs and _loss(victim, task)[0]:
+        if ctx.ssn.eviction_policy.whole_gangs and _loss(victim, task)[0]:
             later.append(victim)
         else:
             yield victim
-    yield from hunt.by_loss(later)
+    yield from ctx.by_loss(later)

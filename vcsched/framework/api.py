@@ -11,7 +11,7 @@ from vcsched.conf.arguments import Arguments
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
 from vcsched.framework.plugin import Plugin, compare
 from vcsched.framework.points import EvictionContext
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.framework.session import Session
 from vcsched.kube.objects import Pod
 from vcsched.model.form import Form, Shape
@@ -21,9 +21,13 @@ from vcsched.model.queue import Queue
 from vcsched.model.status import ERROR, UNRESOLVABLE, UNSCHEDULABLE, Fit
 from vcsched.model.subjob import SubJob
 from vcsched.model.task import Request, Task
+from vcsched.model.waiting.blocked import RetryCondition, RetryHint
 from vcsched.model.waiting.notes import Invalid
 from vcsched.search.nodes import Nodes
 from vcsched.search.rules import Ask, Verdict, shared_by
+
+Manner = VictimPolicyTraits
+"""Alias of `VictimPolicyTraits`."""
 
 __all__ = [
     "ABSTAIN",
@@ -52,11 +56,14 @@ __all__ = [
     "Queue",
     "Refused",
     "Request",
+    "RetryCondition",
+    "RetryHint",
     "Session",
     "Shape",
     "SubJob",
     "Task",
     "Verdict",
+    "VictimPolicyTraits",
     "compare",
     "shared_by",
 ]

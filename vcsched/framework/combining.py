@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NamedTuple, Protocol, TypeVar
 
 if TYPE_CHECKING:
-    from vcsched.model.waiting.blocked import Lack
+    from vcsched.model.waiting.blocked import RetryHint
     from vcsched.model.waiting.notes import Why
 
 
@@ -102,7 +102,7 @@ class Explained(Point[Callable[..., bool]]):
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._whys: dict[Callable[..., bool], Callable[..., str | Why]] = {}
-        self._lacks: dict[Callable[..., bool], Callable[..., Lack | None]] = {}
+        self._lacks: dict[Callable[..., bool], Callable[..., RetryHint | None]] = {}
         self.alike: dict[str, Callable[..., Hashable]] = {}  # by plugin
         self.under: dict[str, Callable[..., Any]] = {}
 
@@ -111,13 +111,14 @@ class Explained(Point[Callable[..., bool]]):
         plugin: Named,
         function: Callable[..., bool],
         why: Callable[..., str | Why] | None = None,
-        lack: Callable[..., Lack | None] | None = None,
+        lack: Callable[..., RetryHint | None] | None = None,
         alike: Callable[..., Hashable] | None = None,
         under: Callable[..., Any] | None = None,
     ) -> None:
         """`why(*args)`: one sentence, with numbers, why `function` answers these arguments so; or a whole `Why`.
 
-        `lack(*args) -> Lack`: what has to change before `function` answers these arguments otherwise; None: anything.
+        `lack(*args) -> RetryHint`: what has to change before `function` answers these arguments otherwise; None:
+        anything.
 
         `alike(task)`: the same for tasks of one shape and queue that get the same answer.
 
@@ -147,7 +148,7 @@ class Explained(Point[Callable[..., bool]]):
                 return partial(why, *args) if why is not None else None
         return None
 
-    def lack(self, *args: Any) -> Lack | None:
+    def lack(self, *args: Any) -> RetryHint | None:
         """What the bad answer of the first plugin that gives one rests on; None if it does not say."""
         for entry in self.registered:
             if bool(entry.function(*args)) is self.bad:

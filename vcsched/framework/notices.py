@@ -33,7 +33,7 @@ INCOMPLETE_S = 60.0
 
 
 def joined(text: str, sentence: str) -> str:
-    """The reference's text, then our sentence."""
+    """Volcano's text, then our sentence."""
     return f"{text}{DASH}{printable(sentence)}" if sentence else text
 
 
@@ -57,10 +57,10 @@ class Reminders:
         even if nothing has loosened, so that the numbers told are those of now."""
         while self._due and self._due[0][0] <= ssn.steady:
             _, _, key, said = heappop(self._due)
-            job = ssn.picture.jobs.get(key)
+            job = ssn.cluster_state.jobs.get(key)
             if job is not None and job.verdict is said:
                 ssn.touched[key] = job
-                ssn.picture.untried[job] = None
+                ssn.cluster_state.untried[job] = None
 
 
 def is_due(ssn: Session, job: Job, why: Why) -> bool:

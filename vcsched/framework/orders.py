@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
-    from vcsched.model.waiting.blocked import Ground
+    from vcsched.model.waiting.blocked import RetryCondition
 
 T = TypeVar("T")
 
@@ -151,7 +151,7 @@ def job_less(points: Points, a: Job, b: Job) -> bool:
     return (a.created, a.key) < (b.created, b.key)
 
 
-def job_queue(ssn: Session, refused: Sequence[tuple[Ground, Line[Job]]] = ()) -> Waiting[Job]:
+def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] = ()) -> Waiting[Job]:
     """A queue of jobs, for actions that change a job only while it is popped. Thousands may wait unchanged since they
     were `refused`, so their order is kept from session to session, and a line is left when its ground has closed."""
     key = ssn.job_order.sort_key()
@@ -165,16 +165,18 @@ def job_queue(ssn: Session, refused: Sequence[tuple[Ground, Line[Job]]] = ()) ->
             return key(job) + last
 
         if refused and ssn.job_order.lasts:
-            return JoinedQueue(place, [_while_open(ground, line.in_order(place).copy()) for ground, line in refused])
+            return JoinedQueue(
+                place, [_while_open(condition, line.in_order(place).copy()) for condition, line in refused]
+            )
         waiting = KeyedQueue(place)
     for job in dict.fromkeys(chain(*[line for _, line in refused])) if refused else ():
         waiting.push(job)
     return waiting
 
 
-def _while_open(ground: Ground, places: Iterable[T]) -> Iterator[T]:
+def _while_open(condition: RetryCondition, places: Iterable[T]) -> Iterator[T]:
     for place in places:
-        if ground.measure() < ground.needed:
+        if condition.measure() < condition.needed:
             return
         yield place
 
@@ -204,8 +206,8 @@ def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:
 def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
     """Tasks as they are to be placed: plugins, then index if all have one, then age, then uid.
 
-    The reference compares some pairs by index and others by age, which is not transitive (03 §21.11). This order is
-    total, and gives the same result wherever the reference's is well defined.
+    Volcano compares some pairs by index and others by age, which is not transitive (03 §21.11). This order is
+    total, and gives the same result wherever Volcano's is well defined.
     """
     listed = list(tasks)
     if len(listed) < 2:

@@ -11,8 +11,8 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
-from vcsched.cache.volumes.telling import about_claims
-from vcsched.cache.writes.nominations import promised_node
+from vcsched.cache.volumes.reporting import about_claims
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.space import PODS
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
@@ -81,8 +81,8 @@ def _promised(cache: SchedulerCache, job: Job) -> Why | None:
     nodes: list[Node] = []
     for task in job.tasks.values():
         node = task.node if task.status == PIPELINED else None
-        if task.status == PENDING and (name := promised_node(task)):
-            node = cache.picture.nodes_by_name.get(name)
+        if task.status == PENDING and (name := nominated_node_name(task)):
+            node = cache.cluster_state.nodes_by_name.get(name)
             node = node if node is not None and _leaving(cache, node) else None
         if node is not None:
             nodes.append(node)
@@ -96,7 +96,7 @@ def _promised(cache: SchedulerCache, job: Job) -> Why | None:
 
 
 def _leaving(cache: SchedulerCache, node: Node) -> int:
-    return int(cache.picture.nodes.cells.releasing[PODS][node.row])
+    return int(cache.cluster_state.nodes.cells.releasing[PODS][node.row])
 
 
 def _incomplete(job: Job, have: int) -> Why:
@@ -128,7 +128,7 @@ def _does_not_fit(cache: SchedulerCache, job: Job) -> Why:
     if fit is None or not fit.counts:
         return Why(UNFIT, f"{text}; {fit.base}" if fit is not None and fit.base else text)
     commonest, listed = fit.summary
-    told = about_claims(cache.picture, first) if first is not None and first.volume_claims else ""
+    told = about_claims(cache.cluster_state, first) if first is not None and first.volume_claims else ""
     _, nowhere, flaw = commonest.partition(FLAW)
     if nowhere:
         return Why(UNMET, f"{flaw}; {told}" if told else flaw, commonest)

@@ -49,7 +49,7 @@ class Registry:
         """Read the plugins directory (again); True if anything in it changed.
 
         PluginLoadError at the first file that cannot be loaded; what was loaded before then stays.
-        A missing or empty directory is no error. A shared library of the reference is reported only.
+        A missing or empty directory is no error. A shared library of Volcano is reported only.
         """
         if self._dir is None:
             return False

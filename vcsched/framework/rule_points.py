@@ -39,7 +39,7 @@ class Filters(Point[Callable[..., Any]]):
         once per shape, so it must not depend on nodes or pods. `version(ask)` belongs to reads="pods",
         "storage" and "job": the answer is kept while it stays the same. One that reads the node may have one, too.
 
-        `lack(ask, openings) -> Lack` belongs to reads="job": for how many of the pods that `openings` has room
+        `lack(ask, openings) -> RetryHint` belongs to reads="job": for how many of the pods that `openings` has room
         for it leaves that room. Without it a refused job is tried again whenever anything has changed.
         """
         opening = self._opening(plugin)
@@ -124,7 +124,7 @@ class TakesBack(NamedTuple):
     lacks: Callable[[Queue, Request], object]
 
 
-class Manner(NamedTuple):
+class VictimPolicyTraits(NamedTuple):
     """How a plugin votes about victims. Of one that does not say the least is supposed, which costs time only."""
 
     spares: Spares | None = None  # it knows what queues deserve, and whom they could let go whoever asks
@@ -139,12 +139,14 @@ class Manner(NamedTuple):
     takes_back: TakesBack | None = None  # of one that weighs queues and can foretell
 
     @classmethod
-    def of_shares(cls, spares: Spares, takes_back: TakesBack | None = None) -> Manner:
+    def of_shares(cls, spares: Spares, takes_back: TakesBack | None = None) -> VictimPolicyTraits:
         """That of a plugin which knows what queues deserve."""
         return cls(spares, True, counts_gone=True, judges_each=True, judges_alike=True, takes_back=takes_back)
 
 
-SILENT = Manner()
+Manner = VictimPolicyTraits  # the released name
+
+SILENT = VictimPolicyTraits()
 
 
 class Victims(Point[VictimFunction]):
@@ -153,31 +155,43 @@ class Victims(Point[VictimFunction]):
     def __init__(self, turn: Turn, *switches: str, restart: bool = False) -> None:
         super().__init__(turn, *switches)
         self._restart = restart
-        self._manners: dict[str, Manner] = {}
+        self._traits: dict[str, VictimPolicyTraits] = {}
         self.weighs_queues = False  # whether a plugin in force does
         self.judges_alike = True  # whether all of them do
         # those who know of whole jobs, by tier; the last tier that votes comes last
         self._objectors: list[list[Callable[[Job], object]]] = []
         self._listed: list[Callable[[], Iterable[Job]]] = []  # who could lose a pod, of tiers where that is known
 
-    def add(self, plugin: Named, function: VictimFunction, manner: Manner = SILENT) -> None:
+    def add(
+        self,
+        plugin: Named,
+        function: VictimFunction,
+        manner: VictimPolicyTraits = SILENT,
+        *,
+        traits: VictimPolicyTraits | None = None,
+    ) -> None:
+        """Register a vote. `traits` says how the plugin votes; `manner` is an alias of it."""
         super().add(plugin, function)
-        self._manners[plugin.name] = manner
-        manners = [self.manner(entry) for entry in self.registered]
-        self.weighs_queues = any(each.weighs_queues for each in manners)
-        self.judges_alike = all(each.judges_alike for each in manners)
+        self._traits[plugin.name] = traits or manner
+        all_traits = [self.traits(entry) for entry in self.registered]
+        self.weighs_queues = any(each.weighs_queues for each in all_traits)
+        self.judges_alike = all(each.judges_alike for each in all_traits)
         tiers: dict[int, list[Callable[[Job], object]]] = {entry.tier: [] for entry in self.registered}
         listed: dict[int, Callable[[], Iterable[Job]]] = {}
-        for entry, each in zip(self.registered, manners, strict=True):
+        for entry, each in zip(self.registered, all_traits, strict=True):
             if each.could_lose is not None:
                 tiers[entry.tier].append(each.could_lose)
             if each.losers is not None:
                 listed[entry.tier] = each.losers
         self._objectors, self._listed = list(tiers.values()), list(listed.values())
 
-    def manner(self, voter: Registered) -> Manner:
+    def traits(self, voter: Registered) -> VictimPolicyTraits:
         """How one of those who are registered votes."""
-        return self._manners.get(voter.plugin, SILENT)
+        return self._traits.get(voter.plugin, SILENT)
+
+    def manner(self, voter: Registered) -> VictimPolicyTraits:
+        """Alias of `traits`."""
+        return self.traits(voter)
 
     def could_lose(self, job: Job) -> bool:
         """Whether plugins could let any pod of the job go as things stand: whether a tier has no objection."""
@@ -211,7 +225,7 @@ class Victims(Point[VictimFunction]):
     @property
     def spares(self) -> list[Spares]:
         """What plugins in force say of queues."""
-        return [spares for entry in self.registered if (spares := self.manner(entry).spares) is not None]
+        return [spares for entry in self.registered if (spares := self.traits(entry).spares) is not None]
 
     def limits(self, queue: Queue, task: Task) -> list[Limit]:
         """Those that hold the task back, as they say."""
@@ -231,7 +245,7 @@ class Victims(Point[VictimFunction]):
             if vote == ABSTAIN:
                 continue
             if not victims:
-                if self.manner(entry).is_final:
+                if self.traits(entry).is_final:
                     return []
                 chosen, skip = None, True
             elif chosen is None:

@@ -13,10 +13,10 @@ import uuid
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.cache.writes.evictions import DELETED
-from vcsched.conf.care import Care
+from vcsched.conf.eviction_policy import EvictionPolicy
+from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
-from vcsched.framework.grounds import Grounds
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.queues.statuses import QueueStatuses
@@ -67,13 +67,14 @@ class Scheduler:
         self.sampling = sampling
         self.reminders = Reminders()
         self.queue_statuses = QueueStatuses()
-        self.grounds = Grounds(cache.picture)
+        self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
         self.configure(configuration)
 
     def configure(self, configuration: Configuration) -> None:
         """Put a configuration into force. A plugin that cannot be built is left out, with a message."""
         plugins: list[tuple[Opening, Plugin]] = []
+        self._all_built = True
         for number, tier in enumerate(configuration.tiers):
             for entry in tier.plugins:
                 try:
@@ -83,16 +84,17 @@ class Scheduler:
                     continue
                 except FAULTS:
                     log.exception("plugin %s could not be made; it is left out", entry.name)
+                    self._all_built = False
                     continue
                 plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))
         self.configuration = configuration
-        self._care = Care.of(configuration.compatibility)
+        self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self.plugins = plugins
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
         self.cache.set_bare_pods(configuration.compatibility.bare_pods == "schedule")
-        self.cache.picture.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
-        self.cache.picture.numa.be_loose(configuration.compatibility.numa_loose)
+        self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
+        self.cache.cluster_state.numa.be_loose(configuration.compatibility.numa_loose)
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
@@ -100,8 +102,8 @@ class Scheduler:
         )
         sampling = Sampling(self.sampling, adaptive=configuration.compatibility.node_sampling)
         by_chance = configuration.compatibility.equal_nodes == "chance"
-        self.search = NodeSearch(self.cache.picture, self.cache.shapes, self.rng, sampling, by_chance=by_chance)
-        self.cache.picture.renew()
+        self.search = NodeSearch(self.cache.cluster_state, self.cache.shapes, self.rng, sampling, by_chance=by_chance)
+        self.cache.cluster_state.renew()
 
     def _key_failed(self, key: ShapeKey, error: BaseException) -> str:
         name = next((opening.plugin for opening, plugin in self.plugins if plugin.shape_key == key), "")
@@ -124,11 +126,12 @@ class Scheduler:
             str(uuid.UUID(int=self._ids.getrandbits(128), version=4)),
             self.reminders,
             self.faults,
-            self._care,
-            self.grounds,
+            self._eviction_policy,
+            self.blocked_jobs,
             self.queue_statuses,
         )
         ssn.open()
+        self.metrics.set_plugins_work(self._all_built and not self.faults.left_out)
         return ssn
 
     def run_once(self) -> Report:
@@ -137,8 +140,8 @@ class Scheduler:
         cache = self.cache
         bound, evicted = cache.binder.sent, cache.evictor.sent
         if self.wake is not None and self.wake <= cache.steady():
-            cache.picture.changes += 1
-            cache.picture.upheavals += 1
+            cache.cluster_state.changes += 1
+            cache.cluster_state.global_version += 1
             self.wake = None
         ssn = self.open_session()
         try:

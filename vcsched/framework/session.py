@@ -1,4 +1,4 @@
-"""A session: one pass of the actions over the picture, with the plugins' functions registered.
+"""A session: one pass of the actions over the cluster state, with the plugins' functions registered.
 
 Opening costs what the plugins' `open` costs, closing what changed: nothing here loops over the cluster. No events are
 taken in during a session, so no snapshot is needed (DESIGN 1.1).
@@ -21,35 +21,37 @@ from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults, Guard
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
-from vcsched.framework.points import Points
+from vcsched.framework.reporting.conditions import Conditions
+from vcsched.framework.reporting.refusals import Refusals
+from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
-from vcsched.framework.telling.conditions import Conditions
-from vcsched.framework.telling.refusals import Refusals
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
+from vcsched.model.hypernode import ROOT
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.face import ClusterView
     from vcsched.cache.tables import JobSums, NodeSums, QueueSums
-    from vcsched.columns.table import FloatArray
-    from vcsched.conf.care import Care
+    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
-    from vcsched.framework.grounds import Grounds
+    from vcsched.conf.eviction_policy import EvictionPolicy
+    from vcsched.framework.blocked_jobs import BlockedJobs
     from vcsched.framework.queues.statuses import QueueStatuses
     from vcsched.metrics.metrics import Metrics
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+    from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
-    from vcsched.model.waiting.blocked import Ground, Lack
+    from vcsched.model.waiting.blocked import RetryCondition, RetryHint
     from vcsched.search.search import NodeSearch
 
 log = logging.getLogger(__name__)
 
 
-class Session(Points):
+class Session(SessionAliases):
     """All extension points, and what actions and plugins may read and do."""
 
     def __init__(
@@ -63,8 +65,8 @@ class Session(Points):
         uid: str,
         reminders: Reminders,
         faults: Faults,
-        care: Care,
-        grounds: Grounds,
+        eviction_policy: EvictionPolicy,
+        blocked_jobs: BlockedJobs,
         queue_statuses: QueueStatuses,
     ) -> None:
         compat: Compatibility = configuration.compatibility
@@ -72,7 +74,7 @@ class Session(Points):
         self.cache = cache
         self.configuration = configuration
         self.compat = compat
-        self.care = care
+        self.eviction_policy = eviction_policy
         self.metrics = metrics
         self.rng = rng
         self.search = search
@@ -80,17 +82,17 @@ class Session(Points):
         self.now = cache.clock()  # unix seconds, to compare with what objects say
         self.steady = cache.steady()  # seconds that only go forward, to measure waits
 
-        picture = self.picture = cache.picture
-        self.cluster: ClusterView = picture
+        cluster_state = self.cluster_state = cache.cluster_state
+        self.cluster: ClusterView = cluster_state
         self.accounting = cache.accounting
-        self.jobs = picture.attached
-        self.queues = picture.queues
-        self.nodes = picture.nodes_by_name
-        self.space = picture.space
-        self.node_table: NodeSums = picture.nodes
-        self.job_table: JobSums = picture.job_table
-        self.queue_table: QueueSums = picture.queue_table
-        self.touched = picture.news()
+        self.jobs = cluster_state.attached
+        self.queues = cluster_state.queues
+        self.nodes = cluster_state.nodes_by_name
+        self.space = cluster_state.space
+        self.node_table: NodeSums = cluster_state.nodes
+        self.job_table: JobSums = cluster_state.job_table
+        self.queue_table: QueueSums = cluster_state.queue_table
+        self.touched = cluster_state.news()
         self.total: FloatArray = np.zeros(0)
 
         self.ledgers = Ledgers()
@@ -105,8 +107,8 @@ class Session(Points):
         self.reminders = reminders
         self.faults = faults
         self.turn.faults = faults
-        self.grounds = grounds
-        self._grounds_of: dict[str, list[Ground]] = {}  # by job, of its refusals in this session
+        self.blocked_jobs = blocked_jobs
+        self._conditions_of: dict[str, list[RetryCondition]] = {}  # by job, of its refusals in this session
         self._queue_statuses = queue_statuses
         self._plugins = plugins
         self.refusals = Refusals(self)
@@ -117,7 +119,7 @@ class Session(Points):
         """Open the plugins in tier order. A plugin that fails is left out of this session, with a message."""
         start = time.perf_counter()
         self.cache.begin_session()
-        self.total = self.picture.total("alloc")
+        self.total = self.cluster_state.total("alloc")
         news, left_out, self.faults.left_out = self.touched, self.faults.left_out, set()
         for opening, plugin in self._plugins:
             began = time.perf_counter()
@@ -130,10 +132,10 @@ class Session(Points):
                 self.faults.left_out.add(opening.plugin)
             self.metrics.observe_plugin(opening.plugin, "OnSessionOpen", time.perf_counter() - began)
         self.turn.opening = None
-        self.touched = self.picture.touched
+        self.touched = self.cluster_state.touched
         self.search.begin(self)
         self.reminders.collect(self)
-        self.grounds.begin(self.search, self.steady)
+        self.blocked_jobs.begin(self.search, self.steady)
         self.accounting.tentative = True
         self.metrics.observe_open(time.perf_counter() - start)
 
@@ -156,9 +158,9 @@ class Session(Points):
         finally:
             settle(self)  # in any case, no tentative state remains after the session
             if self._has_offered:
-                self.picture.changes += 1
-            self.picture.looked_at()
-            self.picture.departed.clear()
+                self.cluster_state.changes += 1
+            self.cluster_state.looked_at()
+            self.cluster_state.departed.clear()
             self.cache.flush()
 
     def let_go(self) -> None:
@@ -172,7 +174,7 @@ class Session(Points):
         """A job passes admission: its reservation is announced, its phase is Inqueue."""
         self.job_enqueued(job)
         job.refusal = None
-        self.grounds.lift(job)
+        self.blocked_jobs.lift(job)
         self.accounting.set_phase(job, "Inqueue")
 
     def guard(self, job: Job, action: str = "") -> Guard:
@@ -180,30 +182,30 @@ class Session(Points):
         blocked jobs gives its name: then the job is asked about again only when something has changed."""
         return Guard(self, job, action)
 
-    def rests_on(self, job: Job, ground: Ground | None) -> None:
+    def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
         """The job was refused something, and will be while the ground stands. None: anything may change that."""
-        self._grounds_of.setdefault(job.key, []).append(ground or self.grounds.anything())
+        self._conditions_of.setdefault(job.key, []).append(condition or self.blocked_jobs.anything())
 
-    def lacks(self, job: Job, lack: Lack | None) -> None:
+    def retry_on_hint(self, job: Job, lack: RetryHint | None) -> None:
         """The same for a refusal that all share who lack the same."""
-        self.rests_on(job, self.grounds.shared(lack) if lack is not None else None)
+        self.retry_on(job, self.blocked_jobs.shared(lack) if lack is not None else None)
 
     def block(self, job: Job, action: str) -> None:
         """The action has nothing for the job, and will have nothing while the grounds of its refusals stand."""
-        grounds = self._grounds_of.pop(job.key, None) or [self.grounds.anything()]
+        conditions = self._conditions_of.pop(job.key, None) or [self.blocked_jobs.anything()]
         luck = action == "allocate" and len({task.form for task in job.pending.values()}) > 1
         if luck and self.compat.equal_nodes == "chance":
-            grounds.append(self.grounds.anything())  # the reference tries it in each session
+            conditions.append(self.blocked_jobs.anything())  # Volcano tries it in each session
         elif luck or (not self.cache.options.is_silent and any(t.attempt is not None for t in job.pending.values())):
-            grounds.append(self.grounds.later())  # autoscalers are told which pods would fit, and that may end
-        self.grounds.block(job, action, grounds, may_be_bad_luck=luck)
+            conditions.append(self.blocked_jobs.later())  # autoscalers are told which pods would fit, and that may end
+        self.blocked_jobs.block(job, action, conditions, may_be_bad_luck=luck)
         if action == "allocate" and job.invalid is None:
             self.pass_over(job)
 
     def pass_over(self, job: Job) -> None:
         """An admitted job cannot start as things are: it keeps its phase, and others may be admitted to its room."""
-        picture = self.picture
-        if job.phase == "Inqueue" and job.key not in picture.passed_over and not self.compat.stuck_holds_room:
+        cluster_state = self.cluster_state
+        if job.phase == "Inqueue" and job.key not in cluster_state.passed_over and not self.compat.stuck_holds_room:
             self.accounting.pass_over(job)
             self._has_offered = True
 
@@ -211,6 +213,26 @@ class Session(Points):
         """A job that has given its room back is admitted and waits like one that never ran."""
         self.accounting.set_phase(job, "Inqueue")
         self.pass_over(job)
+
+    def gradients_for_job(self, job: Job) -> Iterable[Iterable[str]]:
+        """Return the HyperNodes to try for a job, as lists of equally preferred names."""
+        return self.gradient_for_job(job, ROOT, "allocate") if self.gradient_for_job else [[ROOT]]
+
+    def gradients_for_sub_job(self, sub: SubJob, hypernode: str) -> Iterable[Iterable[str]]:
+        """Return the HyperNodes to try for a sub-job inside a HyperNode, as lists of equally preferred names."""
+        return self.gradient_for_sub_job(sub, hypernode, "allocate") if self.gradient_for_sub_job else [[hypernode]]
+
+    def hyper_node_scores(self, sub: SubJob, names: list[str]) -> dict[str, float]:
+        """Return the score of each HyperNode for a sub-job, summed over the plugins."""
+        scores = dict.fromkeys(names, 0.0)
+        for given in self.hyper_node_order(sub, names):
+            for name in names:
+                scores[name] += float(given.get(name, 0.0))
+        return scores
+
+    def rows_of(self, hypernode: str) -> IntArray | None:
+        """Return the node rows of a HyperNode. None means all nodes, which is what the root contains."""
+        return None
 
     def observe_placed(self, job: Job) -> None:
         """A task of the job was given a node: the job latency metrics are taken at the session's close."""
@@ -251,7 +273,7 @@ class Session(Points):
 
     def committed(self, bound: Iterable[Task] = ()) -> None:
         """Note that something was committed, so that jobs that failed before are tried again."""
-        self.picture.changes += 1
+        self.cluster_state.changes += 1
         assumed = self.assumed
         for task in bound:
             assumed[task.created] = assumed.get(task.created, 0) + 1
@@ -261,7 +283,7 @@ class Session(Points):
     @property
     def total_used(self) -> FloatArray:
         """What pods hold on all nodes together."""
-        return self.picture.total("used")
+        return self.cluster_state.total("used")
 
     def admission_minimum(self, job: Job) -> Mapping[str, float]:
         """What is reserved for an admitted job: its minimum without the requests of its gated pods (spec 05 §1.2)."""
@@ -281,7 +303,7 @@ class Session(Points):
     def reconsider(self, job: Job) -> None:
         """What a plugin says of the job has changed: it is tried again, and is no longer the twin of others."""
         self.accounting.touch(job)
-        self.grounds.lift(job)
+        self.blocked_jobs.lift(job)
 
     def wake_at(self, when: float) -> None:
         """Try waiting jobs again at this unix time."""

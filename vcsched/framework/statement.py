@@ -1,8 +1,8 @@
 """Statements: operations that a session makes tentatively, and then commits or undoes (spec 03 §12).
 
-Operations take effect in the picture at once. `commit` sends them to the cluster, `rollback` undoes them; a statement
-may also stay open and hold its room until the session ends. Undo moves each task back to what it was, so several open
-statements may be undone in any order (design-notes D1, §2.9).
+Operations take effect in the cluster state at once. `commit` sends them to the cluster, `rollback` undoes them; a
+statement may also stay open and hold its room until the session ends. Undo moves each task back to what it was, so
+several open statements may be undone in any order (design-notes D1, §2.9).
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from vcsched.model.task import Attempt
 if TYPE_CHECKING:
     from vcsched.framework.plugin import Ledger, Plugin
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
@@ -190,11 +191,11 @@ class Statement:
                 ssn.bind(task)
             elif op.kind == PIPELINE:
                 if task.job is not None:
-                    ssn.grounds.lift(task.job)  # it has a promise to keep, and is to be asked for it
+                    ssn.blocked_jobs.lift(task.job)  # it has a promise to keep, and is to be asked for it
             elif op.kind == EVICT:
                 ssn.cache.evictor.evict(task, op.reason, self.beneficiary)
                 if op.node is not None:
-                    ssn.picture.freed_log.rows.append(op.node.row)
+                    ssn.cluster_state.freed_log.rows.append(op.node.row)
         if self.ops:
             ssn.committed([op.task for op in self.ops if op.kind == ALLOCATE])
         self.ops = []
@@ -223,11 +224,11 @@ def dismiss_expected(ssn: Session) -> None:
         if op.task.job in expected and _is_undone_at_close(op):
             undo(ssn, op)
             if op.node is not None:
-                ssn.picture.freed_log.rows.append(op.node.row)
+                ssn.cluster_state.freed_log.rows.append(op.node.row)
     for job in expected:
         ssn.placed.pop(job.key, None)
-        ssn.grounds.lift(job)  # of what was refused to them
-    ssn.picture.changes += 1
+        ssn.blocked_jobs.lift(job)  # of what was refused to them
+    ssn.cluster_state.changes += 1
     ssn.cache.successors.leave()
 
 
@@ -262,3 +263,32 @@ def settle(ssn: Session) -> None:
     for ledger in ssn.ledgers.active:
         if not ledger.lasting:
             ledger.reset()
+
+
+def reopen_best_effort(ssn: Session) -> dict[str, Job]:
+    """Best-effort tasks that an earlier action promised room become pending again (spec 04 §5.1), but for those for
+    whom others were evicted."""
+    reopened: dict[str, Job] = {}
+    for op in ssn.journal:
+        task = op.task
+        if op.kind != PIPELINE or op.state == UNDONE or not task.best_effort or task.status != PIPELINED:
+            continue
+        if not (task.after_eviction and ssn.eviction_policy.keeps_nominations):
+            undo(ssn, op)
+            if task.job is not None:
+                reopened[task.job.key] = task.job
+    return reopened
+
+
+def bind_allocated(ssn: Session, job: Job) -> None:
+    """Bind every task of a ready job that was placed earlier in this session (spec 03 §12.5)."""
+    if not job.counts[ALLOCATED]:
+        return
+    bound = []
+    for op in ssn.journal:
+        if op.task.job is job and op.state == OPEN and op.kind == ALLOCATE:
+            op.state = COMMITTED
+            op.task.attempt = None
+            ssn.bind(op.task)
+            bound.append(op.task)
+    ssn.committed(bound)

@@ -11,7 +11,7 @@ from vcsched.framework import reasons
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
-from vcsched.framework.telling.conditions import Listed, write_status
+from vcsched.framework.reporting.conditions import Listed, write_status
 from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import podflags, readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED, RUNNING
@@ -33,7 +33,7 @@ def write_statuses(ssn: Session) -> None:
         return
     ssn.refusals.conclude()
     for job in list(ssn.touched.values()):
-        if not job.attached and job.key not in ssn.picture.jobs:
+        if not job.attached and job.key not in ssn.cluster_state.jobs:
             continue
         try:
             _write_job(ssn, job)
@@ -92,7 +92,7 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
 
 
 def _tell(ssn: Session, job: Job, why: Why) -> None:
-    """An event on the PodGroup, and where the reference writes another one about the same, that too."""
+    """An event on the PodGroup, and where Volcano writes another one about the same, that too."""
     whole = ssn.compat.whole_texts
     text = texts.gang_message(job.counts[PENDING], job, whole=whole)
     if whole and why.text:

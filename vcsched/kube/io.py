@@ -1,8 +1,8 @@
 """The I/O side: all communication with the API server, on one asyncio loop in a separate thread.
 
-The session thread owns the picture and never waits for a socket; this thread owns the sockets and has no access to
-the picture. They exchange the values of `link` (DESIGN 3). In the daemon all of it runs in a process of its own
-(`process`). The methods here are called from outside the loop, in the order of spec 02 §2: start, queues, election,
+The session thread owns the cluster state and never waits for a socket; this thread owns the sockets and has no access
+to the cluster state. They exchange the values of `link` (DESIGN 3). In the daemon all of it runs in a process of its
+own (`process`). The methods here are called from outside the loop, in the order of spec 02 §2: start, queues, election,
 follow, and stop.
 """
 

@@ -1,6 +1,6 @@
 """Leader election with a Lease object: only one scheduler is active at a time.
 
-The protocol is the one of Kubernetes' own components, so that a replica of the reference and one of ours, or two of
+The protocol is the one of Kubernetes' own components, so that a replica of Volcano and one of ours, or two of
 ours, exclude each other: a holder renews; a candidate that saw the same record unchanged for the whole lease
 duration, by its own clock, takes over. A holder that cannot renew within the deadline shuts the fence, so that none
 of its decisions are written any more. On a clean stop the Lease is released, so that the next leader need not wait.

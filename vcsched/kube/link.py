@@ -76,7 +76,7 @@ class Wrote(msgspec.Struct, gc=False):
 
 
 class Question(msgspec.Struct, gc=False):
-    """A question about the picture (dump, explain, …), answered between sessions through `reply`."""
+    """A question about the cluster state (dump, explain, …), answered between sessions through `reply`."""
 
     name: str
     args: dict[str, Any]

@@ -1,6 +1,6 @@
 """The queues that must exist: `root`, and the default queue (spec 02 §12).
 
-They are made before the first session, and made anew when somebody deletes them: their jobs would wait for ever.
+They are made before the first session, and made again when somebody deletes them: their jobs would wait for ever.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Metrics of jobs; the series of a job are removed when it is deleted (spec 02 §20).
 
-Two families tell jobs apart by name only. The reference lets same-named jobs of two namespaces overwrite
+Two families tell jobs apart by name only. Volcano lets same-named jobs of two namespaces overwrite
 each other there; here `unschedule_task_count` is their sum and `job_retry_counts` counts both.
 """
 

@@ -1,7 +1,7 @@
 """Kinds of metrics that the client library does not have: families with kept children, and plain counters.
 
 `prometheus_client` takes a lock to find a labelled child, and appends `_total` to the name of every counter, which
-two counters of the reference do not have (spec 02 §20).
+two counters of Volcano do not have (spec 02 §20).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Every metric under the reference's name, labels and buckets, and a few of our own (spec 02 §20).
+"""Every metric under Volcano's name, labels and buckets, and a few of our own (spec 02 §20).
 
 One `Metrics` object is made by the daemon and handed on; there are no module globals, so that tests and several
 schedulers in a process do not share metrics. Durations are given in seconds and exposed in milliseconds, as the names
@@ -116,6 +116,7 @@ class Metrics:
         )
 
     def _own(self) -> None:
+        self._file_valid = self._plugins_work = True
         self._gangs = Family(
             Counter(
                 "vcsched_gangs_evicted_total",
@@ -194,8 +195,16 @@ class Metrics:
         self._gangs.at(action).inc()
 
     def set_configuration_valid(self, valid: bool) -> None:
-        """Whether the configuration file is the one in force."""
-        self._valid.set(valid)
+        """Record whether the configuration file is the one in force."""
+        self._file_valid = valid
+        self._valid.set(valid and self._plugins_work)
+
+    def set_plugins_work(self, work: bool) -> None:
+        """Record whether every configured plugin took part in the last session. If one did not, its rules were not
+        applied, and the configuration is reported as invalid."""
+        if work != self._plugins_work:
+            self._plugins_work = work
+            self._valid.set(work and self._file_valid)
 
     def set_refused_objects(self, kind: str, count: int) -> None:
         """How many objects of a kind are refused at present."""

@@ -53,6 +53,7 @@ class Job:
         "name",
         "namespace",
         "obj",
+        "partially_bound",
         "pending",
         "phase",
         "placeable",
@@ -74,7 +75,6 @@ class Job:
         "subjobs",
         "tasks",
         "topology",
-        "torn",
         "uid",
         "verdict",
         "waiting_time",
@@ -110,7 +110,7 @@ class Job:
         self.gated_count = 0
         self.releasing_placed = 0  # releasing tasks that are on a node
         self.whole_with = 0  # the highest minimum that has been on nodes, as the API server shows them; 0: none
-        self.torn = False  # it holds room and lacks its minimum: to be completed before others start
+        self.partially_bound = False  # it holds room and lacks its minimum: to be completed before others start
         self.fit_errors: dict[str, FitRecord] = {}  # by task uid, of the last try
         self.refusal: Why | None = None  # why a queue, a gate or admission holds the job back
         self.invalid: Invalid | None = None
@@ -128,6 +128,11 @@ class Job:
     def forget_sent(self) -> None:
         """Forget the last status write; the PodGroup's own status counts again."""
         self.status_write, self.status_sent, self.conditions_sent = 0, None, ()
+
+    @property
+    def torn(self) -> bool:
+        """Alias of `partially_bound`."""
+        return self.partially_bound
 
     @property
     def owner(self) -> str:
@@ -171,6 +176,10 @@ class Job:
         return not (self.role_minimum or self.policies) or (self.roles_ready() and self.groups_reach("is_ready"))
 
     def is_in_pieces(self) -> bool:
+        """Alias of `is_partial_gang`."""
+        return self.is_partial_gang()
+
+    def is_partial_gang(self) -> bool:
         """Whether the gang holds room that is of no use, since it lacks one of its minima."""
         return readiness.holding(self.counts) > 0 and not self.is_whole()
 

@@ -53,7 +53,7 @@ class Queue:
         return self.obj.spec.weight
 
     def is_open(self, stateless_is_closed: bool) -> bool:
-        """Whether the queue admits jobs. A queue without a state counts as open, unless the reference's rule is on."""
+        """Whether the queue admits jobs. A queue without a state counts as open, unless Volcano's rule is on."""
         return self._state == OPEN or (not self._state and not stateless_is_closed)
 
     def __repr__(self) -> str:

@@ -138,6 +138,11 @@ class Task:
         self.marked: Mark | None = None  # what the pod was last told about its waiting
         self.show(pod)
 
+    @property
+    def match(self) -> frozenset[int] | None:
+        """The affinity selectors that match the pod, like `shape.match`; None until the task has a shape."""
+        return self.shape.match if self.match_version >= 0 else None
+
     def show(self, pod: Pod) -> None:
         """Take a version of the API object, and what is asked of thousands of waiting pods in a session."""
         self.pod = pod

@@ -37,17 +37,19 @@ def has_room(ssn: Session, task: Task, node: Node, more: Sequence[Task] = ()) ->
 
 def may_hold(ssn: Session, queue: Queue, task: Task) -> bool:
     """Whether the queue may hold the task, now and when those have gone who must go for it."""
-    return ssn.allocatable(queue, task) and (not ssn.care.keeps_promises or ssn.simulate_allocatable(queue, task))
+    return ssn.allocatable(queue, task) and (
+        not ssn.eviction_policy.keeps_nominations or ssn.simulate_allocatable(queue, task)
+    )
 
 
 def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
     """A test whether the task could be promised room on a node now: queue share, room, all filters.
 
-    The reference ignores what evictions change for pod affinity and spread. With its rules, the answers of these
+    Volcano ignores what evictions change for pod affinity and spread. With its rules, the answers of these
     filters from before the first eviction are used.
     """
     search, task, row = ssn.search, ask.task, node.row
-    frozen = not ssn.care.asks_filters
+    frozen = not ssn.eviction_policy.asks_filters
     refused = frozen and search.pods_refuse(ask, row)
 
     def fits() -> bool:

@@ -1,14 +1,13 @@
 """Placement by domain: a job with sub-groups is tried in one hypernode after the other (spec 04 §4.5).
 
-Each trial places the tasks in the picture, saves this as a plan and undoes it; then the best plan is replayed. Placed
-sub-jobs remain until the job is ready or promised room; if it fails, all of them are undone. Plugins give the domains
-to try (gradients); without such a plugin the root is the only one.
+Each trial places the tasks in the cluster state, saves this as a plan and undoes it; then the best plan is replayed.
+Placed sub-jobs remain until the job is ready or promised room; if it fails, all of them are undone. Plugins give the
+domains to try (gradients); without such a plugin the root is the only one.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.live import LiveQueue
@@ -51,7 +50,7 @@ class DomainTrials:
         required = self._required_of.get(job.key)
         if required is None:  # computed once per session, even if turns have changed it (spec 04 §4.1 rule 8)
             required = self._required_of[job.key] = self._required(job)
-        for gradient in self._gradients(job):
+        for gradient in ssn.gradients_for_job(job):
             solutions = [s for name in gradient if (s := self._try(job, name, work, required)) is not None]
             if not solutions:
                 continue
@@ -130,7 +129,7 @@ class DomainTrials:
     ) -> tuple[Statement, float, str] | None:
         """(statement, score, hypernode) of the best domain for a sub-job; its tasks are taken out of `tasks`."""
         ssn = self._ssn
-        for gradient in self._gradients_inside(hypernode, sub):
+        for gradient in self._ssn.gradients_for_sub_job(sub, hypernode):
             found: dict[str, tuple[Plan, deque[Task]]] = {}
             for name in gradient:
                 for uid in sub.tasks:
@@ -142,7 +141,7 @@ class DomainTrials:
                     found[name] = (statement.plan(), left)
             if not found:
                 continue
-            scores = self._scores(sub, list(found))
+            scores = self._ssn.hyper_node_scores(sub, list(found))
             best = max(scores.values())
             name = ssn.rng.choice([name for name, score in scores.items() if score == best])
             plan, left = found[name]
@@ -154,26 +153,6 @@ class DomainTrials:
             sub.allocated_hypernode = common_ancestor(sub.allocated_hypernode, name)
             return statement, scores[name], name
         return None
-
-    # ------------------------------------------------------------------ what plugins say of domains
-
-    def _gradients(self, job: Job) -> Iterable[Iterable[str]]:
-        """Names of hypernodes to try a job in, in order of preference; inner lists are equals."""
-        ssn = self._ssn
-        return ssn.gradient_for_job(job, ROOT, "allocate") if ssn.gradient_for_job else [[ROOT]]
-
-    def _gradients_inside(self, hypernode: str, sub: SubJob) -> Iterable[Iterable[str]]:
-        """The same for a sub-job inside a hypernode."""
-        ssn = self._ssn
-        return ssn.gradient_for_sub_job(sub, hypernode, "allocate") if ssn.gradient_for_sub_job else [[hypernode]]
-
-    def _scores(self, sub: SubJob, names: list[str]) -> dict[str, float]:
-        """Scores of hypernodes for a sub-job, summed over plugins; a plugin that says nothing adds nothing."""
-        scores = dict.fromkeys(names, 0.0)
-        for given in self._ssn.hyper_node_order(sub, names):
-            for name in names:
-                scores[name] += float(given.get(name, 0.0))
-        return scores
 
     # ------------------------------------------------------------------ the decision
 

@@ -1,5 +1,5 @@
 """Errors kept by role: a node that refused one pod of a role is closed to the next ones, even if these ask for
-something else. That is the reference's way (spec 03 §8.5), followed only where `roleSkip` asks for it.
+something else. That is Volcano's way (spec 03 §8.5), followed only where `roleSkip` asks for it.
 """
 
 from __future__ import annotations

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.model import readiness
-from vcsched.model.waiting.blocked import STANDS, Ground, Lack
+from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
+from vcsched.placement.choice_log import log_choice
 from vcsched.placement.role_errors import RoleErrors
-from vcsched.placement.telling import tell_choice
 from vcsched.search.failures import only
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class PlacementRun:
         self._keeps_errors = RoleErrors.are_kept(ssn, "allocate")
         if ssn.compat.role_skip:  # also for what an earlier action could not place
             for uid in ssn.refusals.fits:
-                self._note_role(ssn.picture.tasks[uid])
+                self._note_role(ssn.cluster_state.tasks[uid])
 
     def forget(self, sub: SubJob) -> None:
         """Forget the failed roles of a sub-job."""
@@ -71,33 +71,33 @@ class PlacementRun:
             if not ssn.allocatable(queue, task):
                 if task.form not in refused_share:
                     refused_share.add(task.form)
-                    ssn.rests_on(job, self._share_ground(job, task, len(statement.ops)))
+                    ssn.retry_on(job, self._share_condition(job, task, len(statement.ops)))
                     ssn.refusals.by_share(job, task)
                 continue
             if task.gated:
                 ssn.refusals.by_queue_gate(task)
-                ssn.rests_on(job, None)
+                ssn.retry_on(job, None)
                 continue
             if task.role and self._skips_role(sub, task):
                 continue
             refused = ssn.pre_predicate(task)
             if refused is not None:
-                ssn.lacks(job, STANDS if refused.stands else None)
+                ssn.retry_on_hint(job, STANDS if refused.stands else None)
                 self._failed(task, everywhere(refused.reason, len(ssn.nodes)))
                 if not self._goes_on(job, sub):
                     break
                 continue
             ask = search.ask(task)
-            if promised and ask.shape in promised and self._has_enough_promises(job, sub):
+            if promised and ask.shape in promised and self._has_enough_pipelined(job, sub):
                 continue
             choice = self._nominated(ask, task, rows, errors) if task.nominated else None
             if choice is None:
                 choice = self._choose(ask, rows, errors)
             if choice is None:
-                ssn.rests_on(job, self._room_ground(job, ask, len(statement.ops)) if rows is None else None)
+                ssn.retry_on(job, self._capacity_condition(job, ask, len(statement.ops)) if rows is None else None)
                 record = ssn.search.failure(ask, room=True, rows=rows)
                 if not record.is_for_room:
-                    ssn.rests_on(job, ssn.grounds.other_nodes())
+                    ssn.retry_on(job, ssn.blocked_jobs.other_nodes())
                 if rows is not given and rows is not None:
                     record = record.and_also(REFUSED, len(ssn.nodes) - len(rows))
                 self._failed(task, record.within(hypernode) if hypernode else record)
@@ -141,9 +141,9 @@ class PlacementRun:
 
     def _take(self, statement: Statement, task: Task, choice: Choice) -> None:
         ssn = self._ssn
-        node = ssn.picture.node_at[choice.row]
+        node = ssn.cluster_state.node_at[choice.row]
         assert node is not None
-        tell_choice(ssn, task, choice)
+        log_choice(ssn, task, choice)
         is_now = choice.idle and task.job not in ssn.cache.successors.expected
         refusal = statement.allocate(task, node) if is_now else statement.pipeline(task, node)
         if refusal:
@@ -152,22 +152,22 @@ class PlacementRun:
         assert task.job is not None
         ssn.observe_placed(task.job)
 
-    def _has_enough_promises(self, job: Job, sub: SubJob) -> bool:
+    def _has_enough_pipelined(self, job: Job, sub: SubJob) -> bool:
         """Whether the gang has enough: room that is being freed is promised for its minimum only, not for all its
         pods."""
         return not self._ssn.compat.reserve_all_replicas and is_pipelined(self._ssn, job, sub)
 
     # ------------------------------------------------------------------ failures
 
-    def _share_ground(self, job: Job, task: Task, placed: int) -> Ground | None:
+    def _share_condition(self, job: Job, task: Task, placed: int) -> RetryCondition | None:
         """The queue must have the more free for all that the job lacks; for pods of several kinds, just more."""
         lack = self._ssn.allocatable.lack(job.queue, task)
         if lack is None:
             return None
         missing = _missing(job, placed)
-        return self._ssn.grounds.shared(lack, missing) if missing else Ground(lack.measure)
+        return self._ssn.blocked_jobs.shared(lack, missing) if missing else RetryCondition(lack.measure)
 
-    def _room_ground(self, job: Job, ask: Ask, placed: int) -> Ground | None:
+    def _capacity_condition(self, job: Job, ask: Ask, placed: int) -> RetryCondition | None:
         """There must be room for as many pods of this shape as the job lacks; for pods of several kinds, just more."""
         openings, missing = self._ssn.search.openings(ask), _missing(job, placed)
         if openings is None:
@@ -176,12 +176,12 @@ class PlacementRun:
             if lack.measure() >= 1:
                 openings.only_kept_left(self._ssn.search.state(ask))
             if missing and openings.is_kept_alike(map(self._ssn.search.ask, job.pending.values()), lack):
-                return self._ssn.grounds.shared(lack, missing)
-            return None if openings.rows else Ground(openings.freed)
+                return self._ssn.blocked_jobs.shared(lack, missing)
+            return None if openings.rows else RetryCondition(openings.freed)
         if missing:
             openings.none_left()
-            return self._ssn.grounds.shared(Lack(openings.room, missing, openings))
-        return Ground(openings.freed)
+            return self._ssn.blocked_jobs.shared(RetryHint(openings.room, missing, openings))
+        return RetryCondition(openings.freed)
 
     def _failed(self, task: Task, record: FitRecord) -> None:
         self._ssn.refusals.of_task(task, record)

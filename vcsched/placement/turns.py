@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
-from vcsched.framework.grounds import Chances
+from vcsched.framework.blocked_jobs import RetryCandidates
 
 if TYPE_CHECKING:
     from vcsched.columns.live import Waiting
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 
-NOBODY = Chances([], [], {})
+NOBODY = RetryCandidates([], [], {})
 
 
 class Turns:
@@ -29,10 +29,14 @@ class Turns:
     refused and have a chance now, but for those that are `done`."""
 
     def __init__(
-        self, ssn: Session, jobs: Collection[Job], chances: Chances = NOBODY, done: Collection[Job] = ()
+        self,
+        ssn: Session,
+        jobs: Collection[Job],
+        retry_candidates: RetryCandidates = NOBODY,
+        done: Collection[Job] = (),
     ) -> None:
         self._ssn = ssn
-        self._chances = chances
+        self._retry_candidates = retry_candidates
         self._done = done
         self._waiting: dict[Queue, Waiting[Job]] = {}  # of queues that have had a turn
         self._fresh = dict.fromkeys(jobs)
@@ -40,20 +44,20 @@ class Turns:
         for job in jobs:
             assert job.queue is not None
             self._listed.setdefault(job.queue, []).append(job)
-        self._open = list(chances.given_way)
+        self._open = list(retry_candidates.met)
         if self._open:
             voters = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
-            ssn.grounds.sorted_by((voters, ssn.total.tobytes()))  # shares are parts of what nodes offer
-            ssn.grounds.changed(ssn.touched.values())
-        self._queues = orders.queue_of_queues(ssn, chances.queues(self._listed))
+            ssn.blocked_jobs.sorted_by((voters, ssn.total.tobytes()))  # shares are parts of what nodes offer
+            ssn.blocked_jobs.changed(ssn.touched.values())
+        self._queues = orders.queue_of_queues(ssn, retry_candidates.queues(self._listed))
 
     def next_queue(self) -> Queue | None:
         """The queue with jobs whose turn it is; None when nobody is left who could be given something."""
-        while self._queues and (self._is_some_ground_open() or self._fresh):
+        while self._queues and (self._is_some_condition_met() or self._fresh):
             queue = self._queues.pop()
             waiting = self._waiting.get(queue)
             if waiting is None:
-                refused = self._chances.refused(queue) if self._open else ()
+                refused = self._retry_candidates.refused(queue) if self._open else ()
                 waiting = self._waiting[queue] = orders.job_queue(self._ssn, refused)
                 for job in self._listed.pop(queue, ()):
                     waiting.push(job)
@@ -81,7 +85,7 @@ class Turns:
         if waiting or isinstance(self._queues, LiveQueue):
             self._queues.push(queue)
 
-    def _is_some_ground_open(self) -> bool:
+    def _is_some_condition_met(self) -> bool:
         """False once all have closed; then only queues with jobs of which nothing is known go on taking turns."""
         if not self._open:
             return False

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from vcsched.framework.plugin import PERMIT, Plugin
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import COOLDOWN_TIME, POD_SCHEDULED
 from vcsched.model.gotext import parse_duration
 
@@ -26,10 +26,10 @@ class Cooldown(Plugin):
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
-        ssn.preemptable.add(self, self.cooled_down, Manner(judges_alike=True))
-        ssn.reclaimable.add(self, self.cooled_down, Manner(judges_alike=True))
+        ssn.preemptable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
+        ssn.reclaimable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
         if ssn.compat.gang_victim_scope == "protective":
-            ssn.unified_evictable.add(self, self.cooled_down, Manner(judges_alike=True))
+            ssn.unified_evictable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
 
     def cooled_down(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """The candidates that are not protected any more, in their order."""

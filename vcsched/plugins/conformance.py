@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.eviction.victims import is_critical
 from vcsched.framework.plugin import PERMIT, Plugin
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -18,11 +18,11 @@ class Conformance(Plugin):
     name = "conformance"
 
     def open(self, ssn: Session) -> None:
-        manner = Manner(judges_each=True, judges_alike=True, is_final=ssn.care.protects)
-        ssn.preemptable.add(self, not_critical, manner)
-        ssn.reclaimable.add(self, not_critical, manner)
-        ssn.unified_evictable.add(self, not_critical, manner)
-        if ssn.care.protects:
+        traits = VictimPolicyTraits(judges_each=True, judges_alike=True, is_final=ssn.eviction_policy.protects)
+        ssn.preemptable.add(self, not_critical, traits)
+        ssn.reclaimable.add(self, not_critical, traits)
+        ssn.unified_evictable.add(self, not_critical, traits)
+        if ssn.eviction_policy.protects:
             ssn.victim_tasks.protect(self, lambda victims: not_critical(None, victims)[0])
 
 

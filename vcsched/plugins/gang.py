@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.sparse import shrink
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import (
     REASON_NOT_ENOUGH_PODS_OF_TASK,
     REASON_NOT_ENOUGH_RESOURCES,
@@ -78,11 +78,11 @@ class Gang(Plugin):
         ssn.job_pipelined.add(self, lambda job: PERMIT if is_pipelined(job) else REJECT)
         ssn.sub_job_pipelined.add(self, lambda sub: PERMIT if sub.is_pipelined() else REJECT)
         ssn.job_starving.add(self, lambda job: job.is_starving())
-        manner = Manner(
+        traits = VictimPolicyTraits(
             counts_gone=True, judges_each=True, judges_alike=True, could_lose=has_surplus, losers=self._larger.values
         )
-        ssn.preemptable.add(self, above_minimum, manner)
-        ssn.reclaimable.add(self, above_minimum, manner)
+        ssn.preemptable.add(self, above_minimum, traits)
+        ssn.reclaimable.add(self, above_minimum, traits)
         ssn.unified_evictable.add(self, whole_gangs)
 
     def close(self, ssn: Session) -> None:
@@ -102,7 +102,7 @@ class Gang(Plugin):
         for key, job in ssn.touched.items():
             if job.whole_with:
                 self._pieces.pop(key, None)
-            elif key not in self._pieces and job.torn and _holds(job):
+            elif key not in self._pieces and job.partially_bound and _holds(job):
                 self._pieces[key] = Pieces(job.uid, ssn.steady + self._complete_within_s)
         for key, pieces in list(self._pieces.items()):
             held = ssn.jobs.get(key)
@@ -120,7 +120,7 @@ class Gang(Plugin):
             if task.status in (BOUND, RUNNING):
                 statement.evict(task, self.name)
         statement.commit()
-        job.torn = False
+        job.partially_bound = False
         job.retry_at = ssn.steady + pause
         ssn.set_back(job)
         sentence = f"the gang could not be completed and has given its room back; next try in {pause:.0f} s"
@@ -132,13 +132,13 @@ class Gang(Plugin):
             return
         lacking = 0
         if job.is_whole():
-            job.torn = False
+            job.partially_bound = False
         if job.is_ready():
             ssn.set_condition(job, REASON_SCHEDULED, "True", REASON_TASKS_READY, "")
         elif is_leaving(job):
             return
         else:
-            lacking = job.min_available - readiness.ready(job.counts) - placed_in_vain(job)
+            lacking = job.min_available - readiness.ready(job.counts) - placed_needlessly(job)
             message = texts.gang_message(lacking, job, whole=ssn.compat.whole_texts)
             ssn.set_condition(job, REASON_UNSCHEDULABLE, "True", REASON_NOT_ENOUGH_RESOURCES, message)
             self._unready[job.key] = job
@@ -152,7 +152,7 @@ def _look_at(job: Job) -> None:
     least = max(1, job.min_available)  # 0 where the PodGroup is still to come
     if least > job.whole_with and _shown(job) >= least:
         job.whole_with = least
-    job.torn = job.is_in_pieces() and not 0 < job.whole_with < job.min_available
+    job.partially_bound = job.is_partial_gang() and not 0 < job.whole_with < job.min_available
 
 
 def _shown(job: Job) -> int:
@@ -187,9 +187,9 @@ def unready_first(a: Job | SubJob, b: Job | SubJob) -> int:
 def progress(job: Job) -> int:
     """0: partly bound, so that its room is of no use until the others follow; 1: below its minimum; 2: at its
     minimum."""
-    if readiness.counted(job.counts) >= job.min_available and not (job.torn and job.is_in_pieces()):
+    if readiness.counted(job.counts) >= job.min_available and not (job.partially_bound and job.is_partial_gang()):
         return 2
-    return 0 if job.torn else 1
+    return 0 if job.partially_bound else 1
 
 
 def is_pipelined(job: Job) -> bool:
@@ -208,7 +208,7 @@ def is_leaving(job: Job) -> bool:
     )
 
 
-def placed_in_vain(job: Job) -> int:
+def placed_needlessly(job: Job) -> int:
     """Pending tasks that had been placed, in a statement that was undone because the gang was not complete."""
     return sum(t.attempt is not None and t.attempt.status in HOLDING for t in job.pending.values())
 

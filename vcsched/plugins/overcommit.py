@@ -15,11 +15,11 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.telling.shortages import dearest, needs_of
+from vcsched.framework.reporting.shortages import dearest, needs_of
 from vcsched.model import readiness
 from vcsched.model.amounts.limits import Excess, excesses, listed
 from vcsched.model.amounts.resources import human
-from vcsched.model.waiting.blocked import Lack
+from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import ANY, NO_ROOM, Why
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ _TEXT = "resource in cluster is overused"
 
 
 class _Expected(NamedTuple):
-    """Until when a job's missing pods are waited for; a namesake made anew is another job."""
+    """Until when a job's missing pods are waited for; a namesake made again is another job."""
 
     uid: str
     until: float
@@ -92,7 +92,7 @@ class Overcommit(Plugin):
         self._ssn.refusals.of_amounts(job, partial(self._why, job, found), listed(_TEXT, "overused", found))
         lacking = found[0]
         free = partial(self._free_of, job.priority, lacking.name)
-        lack = Lack(free, lacking.asked, ("overcommit", job.priority, lacking.name))
+        lack = RetryHint(free, lacking.asked, ("overcommit", job.priority, lacking.name))
         self._ssn.lacks(job, lack)
         return REJECT
 

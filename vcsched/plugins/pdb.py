@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 
 if TYPE_CHECKING:
@@ -120,10 +120,10 @@ class Pdb(Plugin):
     def open(self, ssn: Session) -> None:
         self._strict = ssn.compat.pdb_strict
         self._budgets.begin(ssn)
-        ssn.preemptable.add(self, self.vote, Manner(judges_alike=True))
-        ssn.reclaimable.add(self, self.vote, Manner(judges_alike=True))
+        ssn.preemptable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
+        ssn.reclaimable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
         if ssn.compat.gang_victim_scope == "protective":
-            ssn.unified_evictable.add(self, self.vote, Manner(judges_alike=True))
+            ssn.unified_evictable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
         if self._strict:
             ssn.victim_tasks.add(self, self.within_budgets)
         else:

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import PERMIT, Plugin, compare
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
@@ -30,9 +30,9 @@ class Priority(Plugin):
         ssn.job_order.add(self, higher_first, key=lambda job: -job.priority, lasts=True)
         ssn.sub_job_order.add(self, higher_first)
         ssn.task_order.add(self, higher_first, key=lambda task: -task.priority)
-        manner = Manner(judges_each=True, judges_alike=True, is_final=ssn.care.protects)
-        ssn.preemptable.add(self, lower_than_preemptor, manner)
-        ssn.unified_evictable.add(self, lower_than_job, manner)
+        traits = VictimPolicyTraits(judges_each=True, judges_alike=True, is_final=ssn.eviction_policy.protects)
+        ssn.preemptable.add(self, lower_than_preemptor, traits)
+        ssn.unified_evictable.add(self, lower_than_job, traits)
         ssn.job_starving.add(self, lacks_pods)
 
 

@@ -17,8 +17,8 @@ from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.waiting.notes import QUOTA, Why
 
 if TYPE_CHECKING:
+    from vcsched.framework.reporting.shortages import Needs
     from vcsched.framework.session import Session
-    from vcsched.framework.telling.shortages import Needs
     from vcsched.kube.objects import Quantity, ResourceQuota
     from vcsched.model.job import Job
 
@@ -92,7 +92,7 @@ class QuotaAdmission(Plugin):
 
 
 def _text(found: list[Excess]) -> str:
-    """The reference's."""
+    """Volcano's."""
     asked, used, hard = (
         ",".join(f"{name}={quantity}" for name, quantity in zip((e.name for e in found), column, strict=True))
         for column in ([e.asked for e in found], [e.used for e in found], [e.hard for e in found])

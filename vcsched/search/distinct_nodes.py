@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from vcsched.search.nodes import Nodes
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
 
 
 class NeedsRows(Exception):
@@ -22,9 +22,9 @@ class DistinctNodes(Nodes):
     """One row for each sample of `columns.distinct_rows`; `of` is the sample of each node now, and `living` tells
     which samples some node is equal to."""
 
-    def __init__(self, picture: Picture) -> None:
-        distinct = picture.distinct
-        distinct.refresh(picture.epoch)
+    def __init__(self, cluster_state: ClusterState) -> None:
+        distinct = cluster_state.distinct
+        distinct.refresh(cluster_state.epoch)
         self.samples = self._table = distinct.samples
         self.k = distinct.samples.n
         self._rows = slice(0, self.k)

@@ -19,14 +19,14 @@ from vcsched.search.kept_columns import FilterColumn
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.search.rules import Ask
     from vcsched.search.shape_state import ShapeState
 
 
-def tolerable(picture: Picture, state: ShapeState, *, room: bool) -> BoolArray:
+def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> BoolArray:
     """bool[n]: nothing but plain Unschedulable stands against these rows. Who asks makes no difference to that."""
-    fits = picture.nodes.alive[: state.n].copy()
+    fits = cluster_state.nodes.alive[: state.n].copy()
     if room:
         fits &= state.future_ok
     waiting = fits.copy()
@@ -44,23 +44,23 @@ def tolerable(picture: Picture, state: ShapeState, *, room: bool) -> BoolArray:
 @dataclass(slots=True)
 class Openable:
     """The rows that an eviction could open, and for which state of the nodes they stand: -1 if they follow from more
-    than the node objects, so that they have to be found anew each time."""
+    than the node objects, so that they have to be found again each time."""
 
     rows: IntArray
     changed: int
     steps: memoryview[int] | None = None  # `Sampling.steps`, once they were needed
 
 
-def openable(picture: Picture, state: ShapeState) -> Openable:
+def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
     """Found from columns that are up to date."""
-    rows = np.flatnonzero(tolerable(picture, state, room=False))
+    rows = np.flatnonzero(tolerable(cluster_state, state, room=False))
     follows = not state.live.looks_far and not any((kept.codes > UNSCHEDULABLE).any() for kept in state.room.filters)
     return Openable(rows, state.node.changed if follows else -1)
 
 
-def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
+def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
     """The reasons of all rows (or of `rows`), counted."""
-    nodes, n = picture.nodes, state.n
+    nodes, n = cluster_state.nodes, state.n
     waiting = nodes.alive[:n].copy()
     if rows is not None:
         waiting = only(waiting, rows)
@@ -68,7 +68,7 @@ def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | 
     counts: dict[str, int] = {}
     unresolvable = np.zeros(n, dtype=np.bool_)
     if room:
-        counts = _lacking(picture, state, waiting & ~state.future_ok)
+        counts = _lacking(cluster_state, state, waiting & ~state.future_ok)
         waiting &= state.future_ok
     for columns in _by_plugin(state.filters):
         failed = np.zeros(n, dtype=np.bool_)
@@ -87,16 +87,16 @@ def record(picture: Picture, state: ShapeState, *, room: bool, rows: IntArray | 
     return FitRecord(int(np.count_nonzero(examined & ~waiting)), counts, unresolvable)
 
 
-def _lacking(picture: Picture, state: ShapeState, short: BoolArray) -> dict[str, int]:
+def _lacking(cluster_state: ClusterState, state: ShapeState, short: BoolArray) -> dict[str, int]:
     """How many of the rows that are `short` of room lack which resource first."""
     counts: dict[str, int] = {}
     left = int(np.count_nonzero(short))
     for resource, amount in state.shape.request.items:
         if not left:
             break
-        short &= picture.nodes.future[resource, : state.n] > amount - EPSILON
+        short &= cluster_state.nodes.future[resource, : state.n] > amount - EPSILON
         if count := left - int(np.count_nonzero(short)):
-            counts[f"{INSUFFICIENT}{picture.space.names[resource]}"] = count
+            counts[f"{INSUFFICIENT}{cluster_state.space.names[resource]}"] = count
             left -= count
     return counts
 
@@ -110,11 +110,11 @@ def passes(state: ShapeState, row: int) -> bool:
 def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) -> list[tuple[int, str]]:
     """(code, reason) pairs of one row; `skip_pods` leaves out filters that read pods of the whole cluster."""
     if room and not state.future_ok[row]:
-        return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.picture, state, row)}")]
+        return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.cluster_state, state, row)}")]
     filters = state.filters
     state.room.judge(ask, row)
     if state.live.of_job:
-        state.live.judge(ask, state.picture, row)
+        state.live.judge(ask, state.cluster_state, row)
     if not any(column.code_cells[row] for column in filters):
         return []
     for columns in _by_plugin(filters):
@@ -137,12 +137,12 @@ def only(mask: BoolArray, rows: IntArray) -> BoolArray:
     return chosen
 
 
-def _short(picture: Picture, state: ShapeState, row: int) -> str:
+def _short(cluster_state: ClusterState, state: ShapeState, row: int) -> str:
     """The first resource that the row lacks."""
-    future = picture.nodes.cells.future
+    future = cluster_state.nodes.cells.future
     for resource, amount in state.shape.request.items:
         if future[resource][row] <= amount - EPSILON:
-            return picture.space.names[resource]
+            return cluster_state.space.names[resource]
     return ""
 
 

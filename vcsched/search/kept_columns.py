@@ -22,7 +22,7 @@ from vcsched.search.rules import Ask, Filter, OneVerdict, Score, Verdict, reason
 from vcsched.search.scalar import lifted_filter, lifted_score
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
 
 
 class FilterColumn:
@@ -81,10 +81,10 @@ class FilterColumn:
         self.note(ask)
         return True
 
-    def repair(self, ask: Ask, picture: Picture, rows: IntArray) -> None:
+    def repair(self, ask: Ask, cluster_state: ClusterState, rows: IntArray) -> None:
         """Ask for some rows, as arrays."""
         verdict = Verdict(len(rows), self.texts)
-        self.vector(ask, Nodes(picture, rows, len(rows)), verdict)
+        self.vector(ask, Nodes(cluster_state, rows, len(rows)), verdict)
         self.codes[rows], self.reasons[rows] = verdict.codes, verdict.reasons
 
     def judge(self, ask: Ask, one: OneNode) -> None:
@@ -148,10 +148,10 @@ class ScoreColumn:
         except NeedsRows:
             self.compute(ask, nodes, alive)
 
-    def repair(self, ask: Ask, picture: Picture, rows: IntArray) -> None:
+    def repair(self, ask: Ask, cluster_state: ClusterState, rows: IntArray) -> None:
         """Ask for some rows, as arrays."""
-        self.values[rows] = self.vector(ask, Nodes(picture, rows, len(rows)))
-        self.settle(ask, picture.nodes.alive[: picture.nodes.n])
+        self.values[rows] = self.vector(ask, Nodes(cluster_state, rows, len(rows)))
+        self.settle(ask, cluster_state.nodes.alive[: cluster_state.nodes.n])
 
     def lay_out(self, of: Numbers) -> None:
         """From samples to rows."""

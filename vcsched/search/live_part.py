@@ -15,7 +15,7 @@ from vcsched.search.nodes import Nodes, OneNode
 from vcsched.search.rules import Ask
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
 
 
 class LivePart:
@@ -28,10 +28,10 @@ class LivePart:
         self.looks_far = len(self.of_job) < len(filters)  # an answer about one node may follow from others
         self.refused: BoolArray | None = None  # by one of the filters; None: there are none, or none was asked yet
 
-    def refresh(self, ask: Ask, picture: Picture) -> bool:
+    def refresh(self, ask: Ask, cluster_state: ClusterState) -> bool:
         """Bring the filters up to date; whether some answer may have changed."""
-        n = picture.nodes.n
-        nodes = Nodes(picture, slice(0, n), n)
+        n = cluster_state.nodes.n
+        nodes = Nodes(cluster_state, slice(0, n), n)
         asked = [column.compute_live(ask, nodes) for column in self.filters]
         if not any(asked) and self.refused is not None:
             return False
@@ -41,12 +41,12 @@ class LivePart:
         self.refused = refused
         return True
 
-    def judge(self, ask: Ask, picture: Picture, row: int) -> bool:
+    def judge(self, ask: Ask, cluster_state: ClusterState, row: int) -> bool:
         """Bring the filters that read the job up to date for one row. Whether some filter refuses it."""
         if self.refused is None:
             return False
         for column in self.of_job:
-            column.judge(ask, OneNode(picture, row))
+            column.judge(ask, OneNode(cluster_state, row))
             column.version = None  # the other rows may be those of another job
         refused = self.refused[row] = any(column.code_cells[row] for column in self.filters)
         return refused

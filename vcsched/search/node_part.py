@@ -19,14 +19,14 @@ from vcsched.search.nodes import Nodes
 from vcsched.search.rules import Ask, Filter, Score
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
 
 
 class NodePart:
     """Kept columns of filters and scores, in their order, and what follows from all of them."""
 
-    def __init__(self, picture: Picture, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
+        self._cluster_state = cluster_state
         self.filters = [FilterColumn(rule) for rule in filters]
         self.scores = [ScoreColumn(rule, batch) for rule, batch in scores]
         self._watched = [column for column in self.filters if column.filter.version is not None]
@@ -42,11 +42,11 @@ class NodePart:
 
     def refresh(self, ask: Ask) -> None:
         """Bring the columns up to date."""
-        picture = self._picture
-        if len(self.refused) != picture.nodes.n or self._epoch != picture.epoch:
+        cluster_state = self._cluster_state
+        if len(self.refused) != cluster_state.nodes.n or self._epoch != cluster_state.epoch:
             self._ask_all(ask)
-        elif self._at != picture.node_log.position:
-            rows = picture.node_log.since(self._at, max(64, picture.nodes.n // 8))
+        elif self._at != cluster_state.node_log.position:
+            rows = cluster_state.node_log.since(self._at, max(64, cluster_state.nodes.n // 8))
             if rows is None:
                 self._ask_all(ask)
             else:
@@ -63,15 +63,15 @@ class NodePart:
     @property
     def is_current(self) -> bool:
         """Whether no node has changed since the columns were brought up to date."""
-        return self._at == self._picture.node_log.position and self._epoch == self._picture.epoch
+        return self._at == self._cluster_state.node_log.position and self._epoch == self._cluster_state.epoch
 
     def stands(self, ask: Ask) -> bool:
         """Whether the columns are up to date."""
         return self.is_current and not any(column.is_stale(ask) for column in self.versioned)
 
     def _everything(self) -> tuple[Nodes, BoolArray]:
-        picture, n = self._picture, self._picture.nodes.n
-        return Nodes(picture, slice(0, n), n), picture.nodes.alive[:n]
+        cluster_state, n = self._cluster_state, self._cluster_state.nodes.n
+        return Nodes(cluster_state, slice(0, n), n), cluster_state.nodes.alive[:n]
 
     def _ask_all(self, ask: Ask) -> None:
         nodes, alive = self._everything()
@@ -84,30 +84,30 @@ class NodePart:
 
     def _repair(self, ask: Ask, changed: list[int]) -> None:
         """Update the rows of nodes whose objects changed."""
-        picture, rows = self._picture, np.array(changed, dtype=np.int64)
+        cluster_state, rows = self._cluster_state, np.array(changed, dtype=np.int64)
         for column in self.filters:
-            column.repair(ask, picture, rows)
+            column.repair(ask, cluster_state, rows)
         for score in self.scores:
-            score.repair(ask, picture, rows)
+            score.repair(ask, cluster_state, rows)
         self._fold()
 
     def _fold(self) -> None:
-        picture = self._picture
-        refused: BoolArray = ~picture.nodes.alive[: picture.nodes.n]
+        cluster_state = self._cluster_state
+        refused: BoolArray = ~cluster_state.nodes.alive[: cluster_state.nodes.n]
         for column in self.filters:
             refused |= column.codes != 0
         self.refused, self.refused_cells = refused, cells(refused)
         self.refuses = bool(refused.any())
         self.is_flat = all(score.constant is not None for score in self.scores)
-        self._at, self._epoch = picture.node_log.position, picture.epoch
+        self._at, self._epoch = cluster_state.node_log.position, cluster_state.epoch
         self.changed += 1
 
 
 class NodeParts:
     """The node parts that some shape uses."""
 
-    def __init__(self, picture: Picture) -> None:
-        self.picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self.cluster_state = cluster_state
         self._kept: WeakValueDictionary[Hashable, NodePart] = WeakValueDictionary()
 
     def part(self, ask: Ask, filters: list[Filter], scores: list[tuple[Score, bool]]) -> NodePart:
@@ -115,7 +115,7 @@ class NodeParts:
         name = (tuple((f, _part(ask, f)) for f in filters), tuple((*pair, _part(ask, pair[0])) for pair in scores))
         part = self._kept.get(name)
         if part is None:
-            part = self._kept[name] = NodePart(self.picture, filters, scores)
+            part = self._kept[name] = NodePart(self.cluster_state, filters, scores)
         part.refresh(ask)
         return part
 

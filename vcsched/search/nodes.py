@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 class Columns:
     """Amounts by resource name over the rows in question: `nodes.idle["cpu"]` is float64[k]; unknown: zeros.
 
-    These are the picture's own arrays and not copies, so they must not be written.
+    These are the cluster state's own arrays and not copies, so they must not be written.
     """
 
     __slots__ = ("_array", "_index", "_k", "_rows")
@@ -82,6 +82,11 @@ class Nodes(NodeColumns[Any, Any, Any]):
 
     @property
     def cluster(self) -> Cluster:
+        return self._cluster
+
+    @property
+    def world(self) -> Cluster:
+        """Alias of `cluster`."""
         return self._cluster
 
     @property

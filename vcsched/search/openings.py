@@ -23,7 +23,7 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
     from vcsched.model.form import Shape
-    from vcsched.model.waiting.blocked import Lack
+    from vcsched.model.waiting.blocked import RetryHint
     from vcsched.model.waiting.fit_errors import FitRecord
     from vcsched.search.live_part import LivePart
     from vcsched.search.rules import Ask, Filter
@@ -47,15 +47,25 @@ class Openings:
     when no node takes a further pod. `rows` has for how many pods each row had room when `room` was last asked."""
 
     __slots__ = (
-        "__weakref__", "_freed", "_freed_at", "_freed_storage_at", "_lack_of_job", "_picture", "_room",
-        "_room_at", "_shape", "_states", "_storage_at", "rows",
+        "__weakref__",
+        "_cluster_state",
+        "_freed",
+        "_freed_at",
+        "_freed_storage_at",
+        "_lack_of_job",
+        "_room",
+        "_room_at",
+        "_shape",
+        "_states",
+        "_storage_at",
+        "rows",
     )  # fmt: skip
 
     def __init__(self, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
-        picture = self._picture = state.picture
+        cluster_state = self._cluster_state = state.cluster_state
         self._shape = state.shape
         self._states = states  # know the nodes that refuse a shape whatever room they have
-        self._freed_at = picture.freed_log.position
+        self._freed_at = cluster_state.freed_log.position
         self._freed_storage_at = self._storage
         self._freed = 0
         self._lack_of_job = state.live.of_job[0].filter.lack if state.live.of_job else None
@@ -63,11 +73,11 @@ class Openings:
         if self._lack_of_job is not None:
             self.only_kept_left(state)
 
-    def left_for(self, ask: Ask) -> Lack | None:
+    def left_for(self, ask: Ask) -> RetryHint | None:
         """For how many pods of this job there is room; None where all jobs have the same."""
         return None if self._lack_of_job is None else self._lack_of_job(ask, self)
 
-    def is_kept_alike(self, asks: Iterable[Ask], lack: Lack) -> bool:
+    def is_kept_alike(self, asks: Iterable[Ask], lack: RetryHint) -> bool:
         """Whether the same room is left for all these pods: one that says how long it runs may have more."""
         return all((each := self.left_for(ask)) is not None and each.name == lack.name for ask in asks)
 
@@ -79,7 +89,7 @@ class Openings:
 
     def none_left(self) -> None:
         """No node takes one more pod now."""
-        self._room_at, self._storage_at = self._picture.room_log.position, self._storage
+        self._room_at, self._storage_at = self._cluster_state.room_log.position, self._storage
         self._room = 0.0
         self.rows: dict[int, int] = {}
 
@@ -94,7 +104,7 @@ class Openings:
 
     def room(self) -> float:
         """For how many pods there is room now, at most."""
-        log = self._picture.room_log
+        log = self._cluster_state.room_log
         end = log.base + len(log.rows)
         if self._room_at != end:
             if self._room != inf:
@@ -114,7 +124,7 @@ class Openings:
         if self._freed_storage_at != self._storage:
             self._freed_storage_at = self._storage
             self._freed += 1
-        log = self._picture.freed_log
+        log = self._cluster_state.freed_log
         end = log.base + len(log.rows)
         if self._freed_at != end:
             rows = log.all_since(self._freed_at)
@@ -141,7 +151,7 @@ class Openings:
 
     def _take_each(self, rows: IntArray) -> dict[int, int]:
         """Those of many rows that take a pod, and how many."""
-        future, state = self._picture.nodes.future, self._states.get(self._shape)
+        future, state = self._cluster_state.nodes.future, self._states.get(self._shape)
         if state is not None and state.node.is_current and state.node.refuses:
             rows = rows[~state.node.refused.take(rows, mode="clip")]  # rows beyond the last have no room
         most: Any = MANY
@@ -152,7 +162,7 @@ class Openings:
 
     def _takes(self, row: int) -> int:
         """How many pods a row takes."""
-        future = self._picture.nodes.cells.future
+        future = self._cluster_state.nodes.cells.future
         most = inf
         for column, amount in self._shape.request.items:
             free = future[column][row] + EPSILON
@@ -229,7 +239,7 @@ class Full:
         if before is not None and before.room == room and before.changed == state.changed:
             record = before.record
         else:
-            record = failures.record(state.picture, state, room=room, rows=None)
+            record = failures.record(state.cluster_state, state, room=room, rows=None)
         self._refused[ask.shape] = _Refused(self._session, state.changed, room, record)
         openings = alive(self.openings, ask.shape)
         if room and openings is not None and (lack := openings.left_for(ask)) is not None:

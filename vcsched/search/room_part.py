@@ -19,14 +19,14 @@ from vcsched.search.nodes import Nodes, OneNode
 from vcsched.search.rules import Ask
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
 
 
 class RoomPart:
     """The filters and scores of a shape that read the room of a row."""
 
-    def __init__(self, picture: Picture, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
+        self._cluster_state = cluster_state
         self.filters = filters
         self.scores = scores
         self._versioned = [column for column in scores if column.score.version is not None]
@@ -46,8 +46,8 @@ class RoomPart:
 
     def judge_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
         """Bring the filters up to date for all rows, `by_sample` if that is possible for all of them. Whether it is."""
-        n = self._picture.nodes.n
-        rows = Nodes(self._picture, slice(0, n), n)
+        n = self._cluster_state.nodes.n
+        rows = Nodes(self._cluster_state, slice(0, n), n)
         for column in self.filters:
             column.compute_room(ask, distinct, rows)
         if by_sample and all(column.by_sample for column in self.filters):
@@ -58,23 +58,23 @@ class RoomPart:
 
     def score_all(self, ask: Ask, distinct: DistinctNodes) -> bool:
         """Bring the scores up to date for all rows. True if all are by sample now."""
-        picture, n = self._picture, self._picture.nodes.n
-        rows, alive = Nodes(picture, slice(0, n), n), picture.nodes.alive[:n]
+        cluster_state, n = self._cluster_state, self._cluster_state.nodes.n
+        rows, alive = Nodes(cluster_state, slice(0, n), n), cluster_state.nodes.alive[:n]
         for score in self.scores:
             score.compute_room(ask, distinct, rows, alive)
         return all(score.by_sample for score in self.scores)
 
     def score_some(self, ask: Ask, rows: IntArray) -> None:
         """The scores of these rows alone."""
-        nodes = Nodes(self._picture, rows, len(rows))
+        nodes = Nodes(self._cluster_state, rows, len(rows))
         for score in self.scores:
-            score.compute_some(ask, nodes, self._picture.nodes.n)
+            score.compute_some(ask, nodes, self._cluster_state.nodes.n)
 
     def judge_some(self, ask: Ask, rows: IntArray) -> BoolArray:
         """Bring the filters up to date for these rows, if they are by row. Whom one of them refuses."""
         refused = np.zeros(len(rows), dtype=np.bool_)
         for column in self.filters:
-            column.repair(ask, self._picture, rows)
+            column.repair(ask, self._cluster_state, rows)
             refused |= column.codes[rows] != 0
         return refused
 
@@ -87,7 +87,7 @@ class RoomPart:
         that changes what others are worth."""
         before = [column.constant for column in self._normalised]
         for column in self._normalised:
-            column.settle(ask, self._picture.nodes.alive[: self._picture.nodes.n])
+            column.settle(ask, self._cluster_state.nodes.alive[: self._cluster_state.nodes.n])
         return before != [column.constant for column in self._normalised]
 
     def lay_out(self, of: Numbers) -> None:
@@ -103,7 +103,7 @@ class RoomPart:
             column.code_cells[row] = code
             column.reason_cells[row] = reason
         if self._odd_filters:
-            one = OneNode(self._picture, row)
+            one = OneNode(self._cluster_state, row)
             for column in self._odd_filters:
                 column.judge(ask, one)
 
@@ -111,16 +111,16 @@ class RoomPart:
         """The same for the scores."""
         if not self._verdicts.is_noted:
             self._note(ask, row)
-        key = self._values.key(self._picture, row)
+        key = self._values.key(self._cluster_state, row)
         values = self._values.answers.get(key)
         if values is None:
-            one = OneNode(self._picture, row)
+            one = OneNode(self._cluster_state, row)
             values = [float(score.vector(ask, one)) for score in self._plain_scores]
             self._values.keep(key, values)
         for score, value in zip(self._plain_scores, values, strict=True):
             score.cells[row] = value
         if self._odd_scores:
-            one = OneNode(self._picture, row)
+            one = OneNode(self._cluster_state, row)
             for score in self._odd_scores:
                 score.cells[row] = float(score.vector(ask, one))
 
@@ -129,10 +129,10 @@ class RoomPart:
         verdicts = self._verdicts
         if not verdicts.is_noted:
             self._note(ask, row)
-        key = verdicts.key(self._picture, row)
+        key = verdicts.key(self._cluster_state, row)
         found: list[tuple[int, int]] | None = verdicts.answers.get(key)
         if found is None:
-            one = OneNode(self._picture, row)
+            one = OneNode(self._cluster_state, row)
             found = [column.at(ask, one) for column in self._plain_filters]
             verdicts.keep(key, found)
         return found
@@ -154,16 +154,16 @@ class RoomPart:
 
     def _note(self, ask: Ask, row: int) -> None:
         """Find out which functions read nothing but cells, and which cells."""
-        picture, read = self._picture, set[tuple[str, int]]()
+        cluster_state, read = self._cluster_state, set[tuple[str, int]]()
         for column in self.filters:
-            noting = NotingNode(picture, row)
+            noting = NotingNode(cluster_state, row)
             column.at(ask, noting)
             (self._plain_filters if noting.only_cells else self._odd_filters).append(column)
             read |= noting.read if noting.only_cells else set()
         self._verdicts.note(read)
         read = set()
         for score in self.scores:
-            noting = NotingNode(picture, row)
+            noting = NotingNode(cluster_state, row)
             score.vector(ask, noting)
             (self._plain_scores if noting.only_cells else self._odd_scores).append(score)
             read |= noting.read if noting.only_cells else set()

@@ -1,7 +1,7 @@
 """Node sampling: ending the search once enough nodes are found (spec 03 §8, 04 §2.5).
 
 Off by default, since all nodes are examined at once anyway. It is on with an explicit --percentage-nodes-to-find, and
-with the reference's rules in clusters of more than 100 nodes. Each search starts after the last node of the previous
+with Volcano's rules in clusters of more than 100 nodes. Each search starts after the last node of the previous
 one, so that all nodes are used.
 """
 

@@ -2,7 +2,7 @@
 
 For the next pod of a gang this means updating one row and taking the best. The order of choice is that of spec 04
 §2.5-2.6 and 03 §9: nodes with room now before those where room is being freed, then the highest total, then the
-first row among equals, or a random one where the reference's way is asked for.
+first row among equals, or a random one where Volcano's way is asked for.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ from vcsched.search.scalar import by_score, reduced
 from vcsched.search.shape_state import ShapeState
 
 if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.forms import Shapes
-    from vcsched.cache.picture import Picture
     from vcsched.model.form import Shape
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -45,7 +45,7 @@ class NodeSearch:
 
     def __init__(
         self,
-        picture: Picture,
+        cluster_state: ClusterState,
         shapes: Shapes,
         rng: random.Random,
         sampling: Sampling | None = None,
@@ -53,13 +53,13 @@ class NodeSearch:
         *,
         by_chance: bool = False,
     ) -> None:
-        self.picture = picture
+        self.cluster_state = cluster_state
         self._by_chance = by_chance
         self._sampling = sampling or Sampling(SamplingFlags(), adaptive=False)
         self.shapes = shapes
         self._random = rng.random
         self._kept_bytes = kept_bytes
-        self._node_parts = NodeParts(picture)
+        self._node_parts = NodeParts(cluster_state)
         self._states: OrderedDict[Shape, ShapeState] = OrderedDict()
         self._bytes = self._round = 0
         self._plain = False  # no plugin takes part in the choice between the best rows
@@ -78,7 +78,7 @@ class NodeSearch:
             for shape in list(self._states):
                 self._forget(shape)
         self.full.begin(rules.predicate.filters)
-        self._sampling.begin(self.picture.nodes)
+        self._sampling.begin(self.cluster_state.nodes)
         self._round += 1
         if self._round % SWEEP_EVERY == 0:
             for shape in [s for s, state in self._states.items() if state.used <= self._round - SWEEP_EVERY]:
@@ -222,7 +222,7 @@ class NodeSearch:
         return int(ties[self._among_equals(ask)(len(ties))] if len(ties) > 1 else ties[0])
 
     def _nodes_at(self, rows: IntArray) -> list[Node | None]:
-        return [self.picture.node_at[row] for row in rows]
+        return [self.cluster_state.node_at[row] for row in rows]
 
     def _totals(self, ask: Ask, state: ShapeState, rows: IntArray) -> FloatArray:
         totals = state.totals(ask, rows)
@@ -240,7 +240,7 @@ class NodeSearch:
         """Rows that an eviction could open: nothing but plain Unschedulable stands against them (spec 03 §7.6)."""
         if not room and rows is None:
             return self._sampling.reached(self.openable(ask))
-        return self._sampling.found(failures.tolerable(self.picture, self.state(ask), room=room), rows)
+        return self._sampling.found(failures.tolerable(self.cluster_state, self.state(ask), room=room), rows)
 
     def pass_over(self, ask: Ask) -> None:
         """Such a search would be in vain: where searches are sampled, the next one begins where it would have ended."""
@@ -264,13 +264,13 @@ class NodeSearch:
             state = self.state(ask)
         if state.openable is None or state.openable.changed != state.node.changed:
             state = self.state(ask)
-            state.openable = failures.openable(self.picture, state)
+            state.openable = failures.openable(self.cluster_state, state)
         return state.openable
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
         """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""
         if rows is not None:
-            return failures.record(self.picture, self.state(ask), room=room, rows=rows)
+            return failures.record(self.cluster_state, self.state(ask), room=room, rows=rows)
         return self.full.known(ask, room=room) or self.full.note(ask, self.state(ask), room=room)
 
     def openings(self, ask: Ask) -> Openings | None:

@@ -49,7 +49,7 @@ class ShapeState:
     _kept: list[ScoreColumn]  # all scores that are kept
 
     def __init__(self, parts: NodeParts, shape: Shape, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
-        self.picture, self._node_parts = parts.picture, parts
+        self.cluster_state, self._node_parts = parts.cluster_state, parts
         self.shape = shape
         self._all_filters, self._all_scores = filters, scores
         self.n = self._epoch = -1
@@ -73,8 +73,8 @@ class ShapeState:
 
     def refresh(self, ask: Ask) -> None:
         """Bring every kept column up to date."""
-        picture, room = self.picture, self.picture.room_log
-        if self.n != picture.nodes.n or self._epoch != picture.epoch:
+        cluster_state, room = self.cluster_state, self.cluster_state.room_log
+        if self.n != cluster_state.nodes.n or self._epoch != cluster_state.epoch:
             self._build(ask)
         else:
             self.node.refresh(ask)
@@ -89,28 +89,28 @@ class ShapeState:
                     self._ask_room(ask)
                 else:
                     self._repair_many(ask, many)
-        if self.live.filters and self.live.refresh(ask, picture):
+        if self.live.filters and self.live.refresh(ask, cluster_state):
             self.changed += 1
 
     def is_near(self) -> bool:
         """Whether only the room of nodes may have changed since all was up to date, so that rows can be read alone."""
-        if self.room.weighs_all or self.live.looks_far or self.n != self.picture.nodes.n:
+        if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
 
     def refresh_row(self, ask: Ask, row: int, *, scored: bool) -> None:
         """Bring one row up to date, and if `scored` its total; the others stay as they are until somebody asks."""
-        if self._room_at != self.picture.room_log.position:
+        if self._room_at != self.cluster_state.room_log.position:
             takes = self._judge_room(ask, row)
             if scored:
                 self._score_room(ask, row, takes)
-        self.live.judge(ask, self.picture, row)
+        self.live.judge(ask, self.cluster_state, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """The row with room now that is best, ties broken by `chance(number of equals)`; only `tops` is brought up to
         date. -1 if there is none, or if the columns are needed to find it."""
-        picture, node = self.picture, self.node
-        log, is_same = picture.room_log, self.n == picture.nodes.n and self._epoch == picture.epoch
+        cluster_state, node = self.cluster_state, self.node
+        log, is_same = cluster_state.room_log, self.n == cluster_state.nodes.n and self._epoch == cluster_state.epoch
         if not (self._picks and is_same and self._node_changed == node.changed and node.stands(ask)):
             return -1
         end = log.base + len(log.rows)
@@ -121,10 +121,10 @@ class ShapeState:
             tops = self.tops
             if tops.sources is None and not self._note(ask, changed[0]):
                 return -1
-            tops.move(picture, changed, self, ask, node.refused_cells if node.refuses else None)
+            tops.move(cluster_state, changed, self, ask, node.refused_cells if node.refuses else None)
             self._top_at = end
         best = self.tops.pick(chance)
-        return -1 if best >= 0 and self.live.filters and self.live.judge(ask, picture, best) else best
+        return -1 if best >= 0 and self.live.filters and self.live.judge(ask, cluster_state, best) else best
 
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """The same from the columns, which must be up to date and need no candidates."""
@@ -144,8 +144,8 @@ class ShapeState:
 
     def _build(self, ask: Ask) -> None:
         """Create all columns, for the filters and scores that apply to the shape."""
-        picture, n = self.picture, self.picture.nodes.n
-        self.n, self._epoch = n, picture.epoch
+        cluster_state, n = self.cluster_state, self.cluster_state.nodes.n
+        self.n, self._epoch = n, cluster_state.epoch
         filters = [f for f in self._all_filters if f.applies is None or f.applies(ask)]
         scores = [(s, batch) for s, batch in self._all_scores if s.applies is None or s.applies(ask)]
         node = self.node = self._node_parts.part(
@@ -156,25 +156,25 @@ class ShapeState:
         columns = [next(shared_scores) if s.reads == "node" else ScoreColumn(s, batch) for s, batch in scores]
         self._kept = [c for c in columns if c.score.reads in ("node", "room")]
         of_room = [c for c in self._kept if c.score.reads == "room"]
-        self.room = RoomPart(picture, [c for c in self._filters if c.filter.reads == "room"], of_room)
+        self.room = RoomPart(cluster_state, [c for c in self._filters if c.filter.reads == "room"], of_room)
         self.live = LivePart(
             [c for c in self._filters if c.filter.reads not in ("node", "room")],
             [c for c in columns if c.score.reads not in ("node", "room")],
         )
-        self.tops, self._totals = TopRows(), Totals(picture, self.room, self._kept)
+        self.tops, self._totals = TopRows(), Totals(cluster_state, self.room, self._kept)
         self._ask_room(ask)
         self._column_bytes = n * (2 * len(filters) + 8 * (len(scores) + 3) + 4)
 
     def _ask_room(self, ask: Ask) -> None:
         """Compute all rows of the room part; the node part must be up to date."""
-        picture, distinct = self.picture, DistinctNodes(self.picture)
+        cluster_state, distinct = self.cluster_state, DistinctNodes(self.cluster_state)
         self._of = distinct.of if self.room.judge_all(ask, distinct, by_sample=self.node.is_flat) else None
-        self._room_at, self._node_changed = picture.room_log.position, self.node.changed
+        self._room_at, self._node_changed = cluster_state.room_log.position, self.node.changed
         self.changed += 1
         if self._of is not None:
             self.summary.measure(distinct.samples, distinct.k, ~distinct.samples.alive[: distinct.k], self.room.filters)
         else:
-            self.summary.measure(picture.nodes, self.n, self.node.refused, self.room.filters)
+            self.summary.measure(cluster_state.nodes, self.n, self.node.refused, self.room.filters)
         takes = self.summary.taking
         takes = takes if self._of is None else takes[distinct.of] & ~self.node.refused
         are_few = not self.room.weighs_all and FEW * np.count_nonzero(takes) < self.n
@@ -189,7 +189,7 @@ class ShapeState:
 
     def _repair(self, ask: Ask, changed: list[int]) -> None:
         """Update the few rows whose room changed, on floats."""
-        has_best, self._room_at = self._top_at >= self._room_at, self.picture.room_log.position
+        has_best, self._room_at = self._top_at >= self._room_at, self.cluster_state.room_log.position
         self.changed += 1
         unscored = self._totals.unscored
         for row in changed:
@@ -206,11 +206,11 @@ class ShapeState:
 
     def _repair_many(self, ask: Ask, rows: IntArray) -> None:
         """The same for many as arrays; they are scored when somebody asks."""
-        self._room_at = self.picture.room_log.position
+        self._room_at = self.cluster_state.room_log.position
         self.changed += 1
         self._to_rows()
         refused = self.room.judge_some(ask, rows) | self.node.refused[rows]
-        self.summary.judge_some(self.picture.nodes, rows, refused)
+        self.summary.judge_some(self.cluster_state.nodes, rows, refused)
         self._totals.forget(rows)
 
     def _judge_room(self, ask: Ask, row: int) -> bool:
@@ -218,7 +218,7 @@ class ShapeState:
         self._to_rows()
         self.room.judge(ask, row)
         refused = self.node.refused_cells[row] or any(column.code_cells[row] for column in self.room.filters)
-        return self.summary.judge(self.picture.nodes, row, refused) and not refused
+        return self.summary.judge(self.cluster_state.nodes, row, refused) and not refused
 
     def _score_room(self, ask: Ask, row: int, takes: bool) -> None:
         """The same for the scores; the row is known to take the task now, or not."""
@@ -297,4 +297,4 @@ class ShapeState:
         totals = self._totals.at(ask, rows)
         if not self.needs_candidates or not len(rows):  # scores are never called without nodes
             return totals
-        return summed(ask, Nodes(self.picture, rows, len(rows)), (*self._kept, *self.live.scores))
+        return summed(ask, Nodes(self.cluster_state, rows, len(rows)), (*self._kept, *self.live.scores))

@@ -15,7 +15,7 @@ from vcsched.search.nodes import Nodes
 from vcsched.search.room_part import RoomPart
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.tables import NodeSums
     from vcsched.columns.distinct_rows import Numbers
     from vcsched.model.task import Request
@@ -102,8 +102,8 @@ class Totals:
     of others: `values` (float64[n]) has what was added up last, `unscored` (bool[n]) the rows where that is of no use,
     or None if there are none."""
 
-    def __init__(self, picture: Picture, room: RoomPart, kept: list[ScoreColumn]) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState, room: RoomPart, kept: list[ScoreColumn]) -> None:
+        self._cluster_state = cluster_state
         self._room = room
         self._kept = kept
         self.begin(0, None)
@@ -140,7 +140,7 @@ class Totals:
             else:
                 return
         self._room.score_some(ask, rows)
-        self.values[rows] = summed(ask, Nodes(self._picture, rows, len(rows)), self._kept)
+        self.values[rows] = summed(ask, Nodes(self._cluster_state, rows, len(rows)), self._kept)
         if self.unscored is not None:
             self.unscored[rows] = False
 

@@ -23,12 +23,12 @@ from typing import Literal, Unpack
 
 from vcsched.kube import keys
 from vcsched.simulator import fragments
-from vcsched.simulator.fragments import Amount, Obj, PodOptions
+from vcsched.simulator.fragments import Amount, NodeOptions, Obj, PodOptions
 from vcsched.simulator.gangs import Gang, Role, group_spec, role
-from vcsched.simulator.minting import owner_reference, running_status
+from vcsched.simulator.minting import Mint, owner_reference, running_status
 from vcsched.simulator.volumes import StorageObjects
 
-__all__ = ["Gang", "Role", "World", "role"]
+__all__ = ["Gang", "Mint", "NodeOptions", "PodOptions", "Role", "World", "role"]
 
 
 class World(StorageObjects):

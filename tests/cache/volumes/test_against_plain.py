@@ -111,7 +111,7 @@ def _takes_the_same(situation: Situation, obj: Obj, node: Any) -> None:
     world = situation.world
     waiting = [c for c in situation.claims if not c["spec"].get("volumeName") and not c["metadata"].get("annotations")]
     matched, _ = situation.plain.match(waiting, obj)
-    storage, task = world.cache.picture.storage, world.task("web")
+    storage, task = world.cache.cluster_state.storage, world.task("web")
     free = {name: pool.free() for name, pool in storage.pools.items()}
     storage.choices.choose(task, node)
     taken = {claim.name: claim.choice.volume for claim in task.volume_claims if claim.choice is not None}

@@ -46,7 +46,7 @@ def test_a_node_is_full_when_it_has_as_many_volumes_as_it_takes(world: SessionWo
     world.session()
 
     assert list(world.binds().values()) == ["n-0", "n-0"]
-    waiting = next(task for task in world.cache.picture.tasks.values() if not task.node)
+    waiting = next(task for task in world.cache.cluster_state.tasks.values() if not task.node)
     assert "node(s) exceed max volume count" in world.marks()[waiting.key].conditions[0].message
 
 

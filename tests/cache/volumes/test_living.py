@@ -22,9 +22,11 @@ def test_what_is_chosen_is_written_or_free_again(number: int) -> None:
         life.store()
     life.play()
 
-    storage = life.cache.picture.storage
+    storage = life.cache.cluster_state.storage
     waiting = [
-        task.key for task in life.cache.picture.tasks.values() if task.node is not None and not task.pod.spec.node_name
+        task.key
+        for task in life.cache.cluster_state.tasks.values()
+        if task.node is not None and not task.pod.spec.node_name
     ]
     assert waiting == []
     assert dict(storage.choices.jobs) == {}

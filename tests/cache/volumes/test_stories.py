@@ -142,12 +142,14 @@ class Story:
 
     def check(self) -> None:
         """After each event."""
-        picture = self.world.cache.picture
-        chosen = [c.choice.volume for c in picture.storage.claims.values() if c.choice is not None and c.choice.volume]
+        cluster_state = self.world.cache.cluster_state
+        chosen = [
+            c.choice.volume for c in cluster_state.storage.claims.values() if c.choice is not None and c.choice.volume
+        ]
         assert len(chosen) == len(set(chosen)), "a volume was chosen for two claims"
         binds = [message for message in self.world.writes if type(message) is Bind]
         for message in binds[self.binds :]:
-            task = picture.tasks.get(message.uid)
+            task = cluster_state.tasks.get(message.uid)
             for claim in task.volume_claims if task is not None else ():
                 assert claim.is_bound or not claim.exists, f"{message.name} was bound before {claim.key}"
         self.binds = len(binds)

@@ -15,7 +15,7 @@ from vcsched.kube.link import KeepVolume, SelectNode
 def waits(world: StorageWorld, gang: str) -> bool:
     """Whether the next session will pass over the gang."""
     job = world.job(gang)
-    return job.blocked is not None and job.blocked.stands() and job not in world.cache.picture.untried
+    return job.blocked is not None and job.blocked.stands() and job not in world.cache.cluster_state.untried
 
 
 def test_a_missing_claim_is_waited_for_and_not_asked_for_again() -> None:

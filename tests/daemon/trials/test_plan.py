@@ -50,7 +50,7 @@ def test_where_a_job_would_go(world: SessionWorld) -> None:
 
     assert (solver["job"], solver["nodes"]) == ("default/solver", [["n-0", 1], ["n-1", 1]])
     assert (ring["job"], ring["starts"], sum(pods for _, pods in ring["nodes"])) == ("research/ring", True, 3)
-    assert not world.cache.picture.jobs
+    assert not world.cache.cluster_state.jobs
 
 
 def test_a_pod_without_requests_waits_where_no_node_takes_it(world: SessionWorld) -> None:

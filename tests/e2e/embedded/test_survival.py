@@ -1,4 +1,4 @@
-"""A scheduler that dies, hands over, loses its lease or is told to end leaves no gang in pieces."""
+"""A scheduler that dies, hands over, loses its lease or is told to end leaves no partially bound gang."""
 
 from __future__ import annotations
 

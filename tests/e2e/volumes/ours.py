@@ -19,7 +19,7 @@ class Ours:
         mine = {**pod, "metadata": {**pod["metadata"], "uid": "asked"}, "status": {"phase": "Pending"}}
         mine["spec"] = {**pod["spec"], "schedulerName": "volcano"}
         self._world.upsert([*objects, mine])
-        self._task = next(task for task in self._world.cache.picture.tasks.values() if task.uid == "asked")
+        self._task = next(task for task in self._world.cache.cluster_state.tasks.values() if task.uid == "asked")
 
     def refusals(self) -> dict[str, str]:
         """For each node why the pod cannot go there, "" where it can."""

@@ -1,4 +1,4 @@
-"""Pods with volumes as the reference's own suite has them (spec 08 §10.3), as far as nothing must be mounted."""
+"""Pods with volumes as Volcano's own suite has them (spec 08 §10.3), as far as nothing must be mounted."""
 
 from __future__ import annotations
 

@@ -108,7 +108,7 @@ class Player(RuleBasedStateMachine):
 
     @rule(pod=which)
     def delete_pod(self, pod: int) -> None:
-        """It has time to end, and its controller makes it anew."""
+        """It has time to end, and its controller makes it again."""
         if found := self._pick("Pod", pod):
             self.world.stop(found["metadata"]["name"])
 
@@ -125,7 +125,7 @@ class Player(RuleBasedStateMachine):
 
     @rule(job=which)
     def add_pod(self, job: int) -> None:
-        """A job grows, or gets a pod anew under another name."""
+        """A job grows, or gets a pod again under another name."""
         if group := self._pick("PodGroup", job):
             self.world.pod(self._name("more"), cpu=1, gang=group["metadata"]["name"])
 

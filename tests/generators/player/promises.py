@@ -116,7 +116,7 @@ class Promises(logging.Handler):
         """What a scheduler binds that sees the cluster for the first time."""
         other = SessionWorld(self.world.scheduler.configuration, now=self.world.now)
         other.upsert(objects)
-        other.scheduler.cache.successors.find_torn()
+        other.scheduler.cache.successors.find_partially_bound()
         other.scheduler.run_once()
         other.writes.extend(other.cache.link.take())
         return other.binds()

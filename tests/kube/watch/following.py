@@ -18,14 +18,14 @@ from vcsched.kube.watch.reflector import Reflector
 
 
 class Follower:
-    """A running reflector; `told` is what it put on the link, `picture` what that adds up to."""
+    """A running reflector; `told` is what it put on the link, `cluster_state` what that adds up to."""
 
     def __init__(self, reflector: Reflector[Any], told: list[Any]) -> None:
         self.reflector = reflector
         self.told = told
 
     @property
-    def picture(self) -> set[str]:
+    def cluster_state(self) -> set[str]:
         there: set[str] = set()
         for message in self.told:
             if isinstance(message, Upsert):

@@ -47,10 +47,10 @@ async def test_a_watch_that_is_resumed_is_no_news(caplog: pytest.LogCaptureFixtu
     async with FakeServer() as server, following(server) as f:
         await until(lambda: server.watches)
         server.put(pod_path("a"), pod("a"))
-        await until(lambda: "a" in f.picture)
+        await until(lambda: "a" in f.cluster_state)
         server.cut_watches()
         server.put(pod_path("b"), pod("b"))
-        await until(lambda: "b" in f.picture)
+        await until(lambda: "b" in f.cluster_state)
     assert [record.getMessage() for record in caplog.records if "resuming" in record.getMessage()] == []
 
 
@@ -58,11 +58,11 @@ async def test_a_cut_watch_resumes_where_it_was() -> None:
     async with FakeServer() as server, following(server) as f:
         await until(lambda: server.watches)
         server.put(pod_path("a"), pod("a"))
-        await until(lambda: "a" in f.picture)
+        await until(lambda: "a" in f.cluster_state)
         server.cut_watches()
         server.put(pod_path("b"), pod("b"))
         server.remove(pod_path("a"))
-        await until(lambda: f.picture == {"b"})
+        await until(lambda: f.cluster_state == {"b"})
         assert f.upserts("a") == f.upserts("b") == 1
         assert len([r for r in server.sent("GET") if "watch" not in r.query]) == 1
 
@@ -76,7 +76,7 @@ async def test_an_event_cut_in_the_middle_comes_whole_after_the_resume() -> None
         server.cut_watches()
         await until(lambda: f.upserts("a") == 1)
         server.put(pod_path("b"), pod("b"))
-        await until(lambda: f.picture == {"a", "b"})
+        await until(lambda: f.cluster_state == {"a", "b"})
         assert f.upserts("a") == 1
 
 
@@ -85,7 +85,7 @@ async def test_a_silent_watch_is_given_up_and_loses_nothing() -> None:
     async with FakeServer() as server, following(server, pace=pace) as f:
         await until(lambda: server.watches)
         server.put(pod_path("a"), pod("a"), event=False)  # the server forgets to tell
-        await until(lambda: f.picture == {"a"})
+        await until(lambda: f.cluster_state == {"a"})
 
 
 async def test_a_forgotten_version_means_a_new_list_compared_with_what_is_known() -> None:
@@ -101,7 +101,7 @@ async def test_a_forgotten_version_means_a_new_list_compared_with_what_is_known(
             server.put(pod_path("new"), pod("new"), event=False)
             server.oldest = server.version
             server.cut_watches()
-            await until(lambda: f.picture == {"stays", "changes", "reborn", "new"} and len(f.told) == 10)
+            await until(lambda: f.cluster_state == {"stays", "changes", "reborn", "new"} and len(f.told) == 10)
             assert [type(m) for m in f.told[:5]] == [Upsert] * 4 + [Synced]
             assert f.upserts("stays") == 1
             assert Deleted(Pod, "ns/goes", "uid-goes") in f.told
@@ -114,7 +114,7 @@ async def test_410_as_an_event_of_the_stream_means_a_new_list() -> None:
         await until(lambda: server.watches)
         server.put(pod_path("a"), pod("a"), event=False)
         server.send(b'{"type":"ERROR","object":{"code":410,"reason":"Expired","message":"too old"}}\n')
-        await until(lambda: f.picture == {"a"})
+        await until(lambda: f.cluster_state == {"a"})
 
 
 async def test_a_bookmark_moves_the_place_to_resume_from() -> None:
@@ -140,7 +140,7 @@ async def test_a_list_that_expires_half_way_is_begun_anew() -> None:
         server._get = expired_once  # type: ignore[method-assign]
         async with following(server) as f:
             await until(lambda: f.reflector.synced)
-            assert len(f.picture) == 5
+            assert len(f.cluster_state) == 5
 
 
 async def test_a_heartbeat_is_dropped_but_its_version_kept() -> None:
@@ -181,15 +181,15 @@ async def test_filter_edges_are_additions_and_deletions() -> None:
         foreign = {"schedulerName": "other"}
         server.put(pod_path("foreign"), pod("foreign", **foreign))
         server.put(pod_path("own"), pod("own"))
-        await until(lambda: f.picture == {"own"})
+        await until(lambda: f.cluster_state == {"own"})
         server.put(pod_path("foreign"), pod("foreign", **foreign, nodeName="n1"))
-        await until(lambda: f.picture == {"own", "foreign"})
+        await until(lambda: f.cluster_state == {"own", "foreign"})
         server.put(pod_path("foreign"), pod("foreign", **foreign))
         server.put(pod_path("own"), pod("own", **foreign))
-        await until(lambda: f.picture == set())
+        await until(lambda: f.cluster_state == set())
         server.remove(pod_path("foreign"))
         server.put(pod_path("own"), pod("own"))
-        await until(lambda: f.picture == {"own"})
+        await until(lambda: f.cluster_state == {"own"})
 
 
 async def test_an_object_that_cannot_be_read_is_refused_with_its_field_and_value() -> None:
@@ -233,7 +233,7 @@ async def test_a_kind_that_is_not_served_is_one_line_and_found_when_it_comes(
             assert len([r for r in caplog.records if "not served" in r.getMessage()]) == 1
             server.put("/apis/scheduling.volcano.sh/v1beta1/namespaces/ns/podgroups/g", pod("g"))
             server.served = lambda path: True
-            await until(lambda: f.picture == {"g"})
+            await until(lambda: f.cluster_state == {"g"})
             assert f.told.count(Synced(PodGroup)) == 1
 
 
@@ -254,4 +254,4 @@ async def test_a_server_in_trouble_is_asked_again() -> None:
         server.fail("GET", "/pods", 429, headers={"Retry-After": "0.01"})
         server.fail("GET", "/pods", 0)
         async with following(server) as f:
-            await until(lambda: f.picture == {"a"})
+            await until(lambda: f.cluster_state == {"a"})

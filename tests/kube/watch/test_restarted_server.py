@@ -46,7 +46,7 @@ async def test_what_was_listed_before_is_asked_for_again_soon_whatever_a_restart
 
         await until(lambda: f.reflector.synced)
 
-        assert f.picture == {"a"}
+        assert f.cluster_state == {"a"}
         assert [type(m) for m in f.told] == [Synced, Unwatched, Upsert, Synced]
 
 
@@ -59,7 +59,7 @@ async def test_a_kind_that_a_restarting_server_does_not_know_for_a_moment_keeps_
             server.fail("GET", "/podgroups", 404, times=4)
             server.cut_watches()
             server.put(f"{path}/h", pod("h"), event=False)
-            await until(lambda: f.picture == {"g", "h"})
+            await until(lambda: f.cluster_state == {"g", "h"})
             assert not any(isinstance(message, Deleted) for message in f.told)
 
 

@@ -236,4 +236,4 @@ def test_absurd_pods_of_one_queue_leave_no_trace_in_what_others_deserve() -> Non
     world.scheduler.run_once()
 
     [capacity] = [plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Capacity)]
-    assert capacity.deserved[CPU, world.cache.picture.queues["b"].row] == 4000
+    assert capacity.deserved[CPU, world.cache.cluster_state.queues["b"].row] == 4000

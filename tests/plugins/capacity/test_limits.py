@@ -31,9 +31,9 @@ def limits_of(queues: Queues, *, tree: bool, cpu: int = 16, **resources: int) ->
 
 def of(world: SessionWorld, amounts: np.ndarray, resource: str = "cpu", unit: float = 1000.0) -> dict[str, float]:
     """Queue -> amount of a resource, in cores or devices."""
-    picture = world.cache.picture
-    column = picture.space.index[resource]
-    return {name: float(amounts[column, q.row]) / unit for name, q in picture.queues.items() if name != "default"}
+    cluster_state = world.cache.cluster_state
+    column = cluster_state.space.index[resource]
+    return {name: float(amounts[column, q.row]) / unit for name, q in cluster_state.queues.items() if name != "default"}
 
 
 def test_a_queue_may_have_what_the_guarantees_of_the_others_leave_up_to_its_capability() -> None:
@@ -57,7 +57,7 @@ def test_alone_a_queue_deserves_no_more_than_it_may_have_and_no_less_than_its_gu
     world, found = limits_of(queues, tree=False)
 
     assert of(world, found.deserved) == {"greedy": 5, "modest": 4, "nothing": 0}
-    assert [bool(found.nothing[world.cache.picture.queues[name].row]) for name in queues] == [False, False, True]
+    assert [bool(found.nothing[world.cache.cluster_state.queues[name].row]) for name in queues] == [False, False, True]
 
 
 @pytest.mark.parametrize(
@@ -73,7 +73,7 @@ def test_where_others_hold_a_part_of_the_cluster_all_deserve_less(left: int, des
     queues = {"a": {"deserved": {"cpu": 12}}, "b": {"deserved": {"cpu": 8}}, "sure": {"guarantee": {"cpu": 4}}}
     world, found = limits_of(queues, tree=False)
     total = world.open().total
-    rows = np.array([queue.row for queue in world.cache.picture.queues.values()])
+    rows = np.array([queue.row for queue in world.cache.cluster_state.queues.values()])
 
     assert of(world, found.within(total * left / 16, total, rows).deserved) == deserved
 
@@ -155,9 +155,9 @@ def test_guarantees_beyond_the_parents_capability_do_no_harm() -> None:
 def test_a_device_is_spoken_of_also_where_none_of_it_is_deserved(tree: bool) -> None:
     queues = {"root": {}, "zero": {"deserved": {"cpu": 0, GPU: 0}}, "silent": {"deserved": {"cpu": 1}}}
     world, found = limits_of(queues, tree=tree, **{GPU: 8})
-    picture = world.cache.picture
-    row = {name: queue.row for name, queue in picture.queues.items()}
-    gpu = picture.space.index[GPU]
+    cluster_state = world.cache.cluster_state
+    row = {name: queue.row for name, queue in cluster_state.queues.items()}
+    gpu = cluster_state.space.index[GPU]
 
     assert found.named[gpu, row["zero"]]
     assert not found.named[gpu, row["silent"]]

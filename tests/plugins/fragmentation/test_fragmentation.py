@@ -1,4 +1,4 @@
-"""Where pods go so that what they leave behind is of use, and when nodes are valued anew."""
+"""Where pods go so that what they leave behind is of use, and when nodes are valued again."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Scores asked directly: a picture filled by hand, one request, and both number worlds."""
+"""Scores asked directly: a cluster state filled by hand, one request, and both number worlds."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from vcsched.cache.picture import Picture
+from vcsched.cache.cluster_state import ClusterState
 from vcsched.columns.table import FloatArray
 from vcsched.framework.plugin import Ask, Nodes, OneNode
 from vcsched.kube.objects import ObjectMeta, Pod, PodSpec
@@ -18,22 +18,22 @@ Row = dict[str, dict[str, float]]
 """Column of the node table -> resource name -> amount."""
 
 
-def picture_of(rows: list[Row]) -> Picture:
+def cluster_state_of(rows: list[Row]) -> ClusterState:
     """Nodes with these amounts; `view_nonzero` holds what the scorers take pods to use."""
-    picture = Picture()
+    cluster_state = ClusterState()
     for row in rows:
-        number = picture.nodes.new_row()
+        number = cluster_state.nodes.new_row()
         for amounts in row.values():
             for name in amounts:
-                picture.space.offer([name])
-        picture.nodes.alive[number] = True
+                cluster_state.space.offer([name])
+        cluster_state.nodes.alive[number] = True
         for column, amounts in row.items():
             for name, amount in amounts.items():
                 if column == "view_nonzero":
-                    getattr(picture.nodes, f"view_nonzero_{name}")[number] = amount
+                    getattr(cluster_state.nodes, f"view_nonzero_{name}")[number] = amount
                 else:
-                    getattr(picture.nodes, column)[picture.space.index[name], number] = amount
-    return picture
+                    getattr(cluster_state.nodes, column)[cluster_state.space.index[name], number] = amount
+    return cluster_state
 
 
 def ask_for(asked: dict[str, float], nonzero: tuple[float, float] = (0.0, 0.0)) -> Ask:
@@ -43,14 +43,14 @@ def ask_for(asked: dict[str, float], nonzero: tuple[float, float] = (0.0, 0.0)) 
     return Ask(Shape(form, frozenset()), Task(Pod(metadata=ObjectMeta()), request, form), None, None)
 
 
-def on_arrays(picture: Picture, score: Callable[[Ask, Nodes], Any], ask: Ask) -> FloatArray:
+def on_arrays(cluster_state: ClusterState, score: Callable[[Ask, Nodes], Any], ask: Ask) -> FloatArray:
     """float64[n]: the scores of all nodes in one pass."""
-    n = picture.nodes.n
-    return np.broadcast_to(np.asarray(score(ask, Nodes(picture, slice(0, n), n)), dtype=np.float64), n)
+    n = cluster_state.nodes.n
+    return np.broadcast_to(np.asarray(score(ask, Nodes(cluster_state, slice(0, n), n)), dtype=np.float64), n)
 
 
-def on_floats(picture: Picture, score: Callable[[Ask, Nodes], Any], ask: Ask) -> list[float]:
+def on_floats(cluster_state: ClusterState, score: Callable[[Ask, Nodes], Any], ask: Ask) -> list[float]:
     """The scores of all nodes, one at a time, as plain numbers."""
-    values = [score(ask, OneNode(picture, row)) for row in range(picture.nodes.n)]
+    values = [score(ask, OneNode(cluster_state, row)) for row in range(cluster_state.nodes.n)]
     assert all(type(value) in (float, int) for value in values)
     return [float(value) for value in values]

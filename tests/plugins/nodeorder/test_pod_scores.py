@@ -43,14 +43,14 @@ def test_of_hundreds_of_preferred_terms_those_that_weigh_most_count(counts_all: 
     light, heavy = {"app": "a0"}, {"app": "a89"}
     stage.add(*hosts(3), pod("light", on="n1", labels=light), pod("heavy", on="n2", labels=heavy))
     stage.add(pod("a", affinity=affinity(preferred=wishes)))
-    stage.picture.counters.count_all_preferred(counts_all)
+    stage.cluster_state.counters.count_all_preferred(counts_all)
 
     assert stage.scores("ns1/a") == {
         "n1": float(counts_all) * AFFINITY_WEIGHT,
         "n2": 100.0 * AFFINITY_WEIGHT,
         "n3": 0.0,
     }
-    needs = stage.picture.counters.relations(stage.picture.counters.match(stage.task("ns1/a"))).needs
+    needs = stage.cluster_state.counters.relations(stage.cluster_state.counters.match(stage.task("ns1/a"))).needs
     assert len(needs.preferred) == (90 if counts_all else MOST_PREFERRED)
 
 

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from examples.plugins.headroom import Headroom
-from tests.plugins.nodeorder.scoring import Row, ask_for, on_arrays, on_floats, picture_of
+from tests.plugins.nodeorder.scoring import Row, ask_for, cluster_state_of, on_arrays, on_floats
 from vcsched.conf.arguments import Arguments
 from vcsched.plugins.binpack import Binpack
 from vcsched.plugins.fragmentation.mix import Asked
@@ -55,6 +55,6 @@ ROW = st.fixed_dictionaries(
 def test_a_formula_gives_the_same_on_arrays_and_on_numbers(
     name: str, rows: list[Row], asked: dict[str, float], nonzero: tuple[float, float]
 ) -> None:
-    picture, ask = picture_of(rows), ask_for(asked, nonzero)
+    cluster_state, ask = cluster_state_of(rows), ask_for(asked, nonzero)
 
-    assert on_arrays(picture, SCORES[name], ask).tolist() == on_floats(picture, SCORES[name], ask)
+    assert on_arrays(cluster_state, SCORES[name], ask).tolist() == on_floats(cluster_state, SCORES[name], ask)

@@ -40,8 +40,8 @@ class NumaWorld(SessionWorld):
 
     def free(self, node: str) -> str:
         """The CPUs of a node that are free for further pods."""
-        picture = self.cache.picture
-        known = picture.numa.known(picture.nodes.numa[picture.nodes_by_name[node].row])
+        cluster_state = self.cache.cluster_state
+        known = cluster_state.numa.known(cluster_state.nodes.numa[cluster_state.nodes_by_name[node].row])
         return write_set(known.free) if known is not None and known.free is not None else "nothing is known"
 
     def confirm(self) -> None:

@@ -69,14 +69,14 @@ def test_namespaces_chosen_by_label_follow_the_labels() -> None:
     assert stage.texts("ns1/a") == {"n1": []}
     stage.add(namespace({"team": "a"}))
     assert stage.texts("ns1/a") == {"n1": ["node(s) didn't match pod anti-affinity rules"]}
-    stage.picture.counters.verify()
+    stage.cluster_state.counters.verify()
 
     stage.evict("ns2/theirs")
     stage.move("ns1/a", "n1")
     assert stage.texts("ns2/b") == {"n1": ["node(s) didn't satisfy existing pods anti-affinity rules"]}
     stage.add(namespace({"team": "b"}))
     assert stage.texts("ns2/b") == {"n1": []}
-    stage.picture.counters.verify()
+    stage.cluster_state.counters.verify()
 
 
 # -------------------------------------------------------------------- spread
@@ -108,7 +108,7 @@ def test_a_pod_that_waited_for_its_deletion_stops_counting_when_it_comes() -> No
     stage.add(stage.pods["ns1/old"])
 
     assert not stage.texts("ns1/new")["n1"]
-    stage.picture.counters.verify()
+    stage.cluster_state.counters.verify()
 
 
 @pytest.mark.parametrize(

@@ -179,7 +179,7 @@ class Play:
             if key not in stage.where and not stage.problem(key):
                 assert stage.reasons(key) == stage.expected_reasons(key)
                 assert stage.scores(key) == stage.expected_scores(key)
-        stage.picture.counters.verify()
+        stage.cluster_state.counters.verify()
 
 
 @settings(max_examples=150, deadline=None)

@@ -33,7 +33,7 @@ def shuffled(world: SessionWorld, **percent: float) -> list[str]:
     world.session()
     world.now += 60
     for name, cpu in ({"busy": 90.0, "idle": 10.0, "middle": 50.0} | percent).items():
-        world.cache.picture.loads[name] = NodeLoad(cpu, 20.0, world.now)
+        world.cache.cluster_state.loads[name] = NodeLoad(cpu, 20.0, world.now)
     world.session()
     return [key.partition("/")[2] for key in world.evicted()]
 
@@ -59,8 +59,8 @@ def test_a_node_without_a_fresh_measurement_is_neither_busy_nor_idle() -> None:
     world = world_of()
     world.session()
     world.now += 400
-    world.cache.picture.loads["busy"] = NodeLoad(90.0, 20.0, world.now)
-    world.cache.picture.loads["idle"] = NodeLoad(0.0, 0.0, world.now - 301)
+    world.cache.cluster_state.loads["busy"] = NodeLoad(90.0, 20.0, world.now)
+    world.cache.cluster_state.loads["idle"] = NodeLoad(0.0, 0.0, world.now - 301)
     world.session()
     assert world.evicted() == []
 
@@ -77,7 +77,7 @@ def test_the_first_round_comes_an_interval_after_the_start_and_the_next_an_inter
     rounds = []
     for _ in range(5):
         for name, cpu in (("busy", 65.0), ("idle", 10.0)):
-            world.cache.picture.loads[name] = NodeLoad(cpu, 20.0, world.now)
+            world.cache.cluster_state.loads[name] = NodeLoad(cpu, 20.0, world.now)
         world.session()
         rounds.append(len(world.evicted()))
         world.now += 30

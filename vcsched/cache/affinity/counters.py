@@ -3,7 +3,7 @@
 `cache.accounting` reports every task that enters or leaves the Kubernetes view of a node; filters and scores read
 sums over topology domains. Nothing is counted until a placed pod has an affinity term or a pending pod needs a count.
 Then all placed pods are indexed once, and each counter is filled from the index when it is first needed. Counters
-follow allocations, evictions and their undoing at once; the reference's are partly frozen at the start of its cycle
+follow allocations, evictions and their undoing at once; Volcano's are partly frozen at the start of its cycle
 (spec 06 §2.12 rule 4, §11 no. 1, 2). Design-notes §2.7.
 """
 
@@ -224,7 +224,7 @@ class PodCounters:
     # ------------------------------------------------------------------ registry
 
     def _owned_terms(self, form: Form) -> tuple[PodTerm, ...]:
-        """The terms of placed pods of this form that affect other pods. Required affinity does not: the reference
+        """The terms of placed pods of this form that affect other pods. Required affinity does not: Volcano
         gives it weight 0 (spec 06 §3.6)."""
         rule = self.rule_of(form)
         return (*rule.anti_affinity, *rule.preferred)

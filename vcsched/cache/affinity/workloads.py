@@ -25,7 +25,8 @@ _OWNERS = {
 
 
 class WorkloadSelectors:
-    """`rule_of(pod)`; it reads the objects of the picture, and is told about changes with `changed(namespace)`."""
+    """`rule_of(pod)`; it reads the objects of the cluster state, and is told about changes with
+    `changed(namespace)`."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster

@@ -1,1 +1,1 @@
-"""The whole picture as a file or in the log, for people and tools; `dump` writes it."""
+"""The whole cluster state as a file or in the log, for people and tools; `dump` writes it."""

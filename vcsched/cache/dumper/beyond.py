@@ -1,4 +1,4 @@
-"""The seventh document of the dump: what the reference's six do not show, and the reasons of decisions."""
+"""The seventh document of the dump: what Volcano's six do not show, and the reasons of decisions."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from vcsched.model.status import NAMES
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
 
@@ -20,27 +20,30 @@ _SUMS = ("alloc", "requested", "inqueue", "admitted", "running_reserve", "elasti
 
 def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
     """Queues, objects that are not scheduled and why, writes in flight, evictions, and why each waiting job waits."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     refused: dict[str, dict[str, str]] = {}
     steady = cache.steady()
     for (kind, key), reason in cache.refused.items():
         refused.setdefault(kind, {})[key] = reason
     return {
-        "Queues": {name: _queue(picture, queue, resources) for name, queue in picture.queues.items()},
+        "Queues": {name: _queue(cluster_state, queue, resources) for name, queue in cluster_state.queues.items()},
         "JobsWithoutQueueOrPodGroup": {
-            key: job_document(picture, job, resources)
-            for key, job in picture.jobs.items()
-            if key not in picture.attached
+            key: job_document(cluster_state, job, resources)
+            for key, job in cluster_state.jobs.items()
+            if key not in cluster_state.attached
         },
         "ForeignTasksWithoutNode": {
             name: {task.key: task_document(task, resources) for task in tasks.values() if not task.job_key}
-            for name, tasks in picture.tasks_without_node.items()
+            for name, tasks in cluster_state.tasks_without_node.items()
         },
         "NodesNotSeen": {
-            name: as_set(task.key for task in tasks.values()) for name, tasks in picture.tasks_without_node.items()
+            name: as_set(task.key for task in tasks.values())
+            for name, tasks in cluster_state.tasks_without_node.items()
         },
         "Refused": refused,
-        "WaitingJobs": {key: _waiting(job, steady) for key, job in picture.attached.items() if not job.is_ready()},
+        "WaitingJobs": {
+            key: _waiting(job, steady) for key, job in cluster_state.attached.items() if not job.is_ready()
+        },
         "Evictions": [
             {
                 "At": e.at,
@@ -57,25 +60,25 @@ def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
         "EvictionsRefused": {
             r.pod: {"Times": r.times, "ForSeconds": max(0.0, r.until - steady), "Reason": r.reason}
             for uid, r in cache.evictor.ledger.refusals.items()
-            if uid in picture.tasks
+            if uid in cluster_state.tasks
         },
         "WritesInFlight": {
             "Count": cache.outbox.in_flight,
             "Tasks": {
                 task.key: {"Number": task.write, "Status": NAMES[task.status], "NodeName": task.node_name}
-                for task in picture.tasks.values()
+                for task in cluster_state.tasks.values()
                 if task.assumed
             },
-            "PodGroups": {key: job.status_write for key, job in picture.jobs.items() if job.status_write},
+            "PodGroups": {key: job.status_write for key, job in cluster_state.jobs.items() if job.status_write},
         },
         "Synced": sorted(kind.__name__ for kind in cache.synced),
-        "Changes": picture.changes,
-        "Upheavals": picture.upheavals,
+        "Changes": cluster_state.changes,
+        "Upheavals": cluster_state.global_version,
     }
 
 
-def _queue(picture: Picture, queue: Queue, resources: Resources) -> dict[str, Any]:
-    table = picture.queue_table
+def _queue(cluster_state: ClusterState, queue: Queue, resources: Resources) -> dict[str, Any]:
+    table = cluster_state.queue_table
     sums = {name.title().replace("_", ""): resources.row(getattr(table, name), queue.row) for name in _SUMS}
     return {"Name": queue.name, "Queue": wire(queue.obj), "Jobs": as_set(queue.jobs), **sums}
 
@@ -90,7 +93,7 @@ def _waiting(job: Job, steady: float) -> dict[str, Any]:
         "Invalid": job.invalid.message if job.invalid is not None else "",
         "Blocked": {
             "Action": blocked.action,
-            "Needed": [ground.needed for ground in blocked.grounds],  # plugins measure in sessions only
+            "Needed": [condition.needed for condition in blocked.conditions],  # plugins measure in sessions only
         }
         if blocked is not None
         else None,

@@ -1,10 +1,10 @@
-"""The dump: the whole picture for people and tools, as a JSON file or in the log (spec 02 §19).
+"""The dump: the whole cluster state for people and tools, as a JSON file or in the log (spec 02 §19).
 
 Made between sessions, so it is what a session would see. The first six lines of the file are the documents of the
 reference under the names of its fields; the seventh has what those leave out: queues, jobs that take no part, pods
 whose node has not come, refused objects, writes in flight, what each job is held back by. It contains no secrets: the
-picture has no environment variables of containers, and of annotations only those are written that are read here. Only
-its owner may read the file, which is written to a temporary name and then renamed.
+cluster state has no environment variables of containers, and of annotations only those are written that are read here.
+Only its owner may read the file, which is written to a temporary name and then renamed.
 """
 
 from __future__ import annotations
@@ -45,13 +45,13 @@ def dump_json(cache: SchedulerCache, directory: str | os.PathLike[str]) -> Path:
 
 def dump_log(cache: SchedulerCache) -> None:
     """Write nodes, jobs and a few numbers to the log, at info level."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     log.info("Dump of nodes info in scheduler cache")
-    for node in picture.nodes_by_name.values():
-        _log_lines(texts.node_text(picture, node))
+    for node in cluster_state.nodes_by_name.values():
+        _log_lines(texts.node_text(cluster_state, node))
     log.info("Dump of jobs info in scheduler cache")
-    for job in picture.jobs.values():
-        _log_lines(texts.job_text(picture, job))
+    for job in cluster_state.jobs.values():
+        _log_lines(texts.job_text(cluster_state, job))
     log.info("Dump of hyperNodes info in scheduler cache")
     log.info("%s", texts.statistics(cache))
 
@@ -62,14 +62,17 @@ def _log_lines(text: str) -> None:
 
 
 def _documents(cache: SchedulerCache) -> Iterator[bytes]:
-    """The six documents of the reference and our own, one per line, in pieces."""
-    picture = cache.picture
-    resources = Resources(picture.space)
-    images = count_images(picture)
+    """The six documents of Volcano and our own, one per line, in pieces."""
+    cluster_state = cache.cluster_state
+    resources = Resources(cluster_state.space)
+    images = count_images(cluster_state)
     yield from encode_map(
-        (name, node_document(picture, node, resources, images)) for name, node in sorted(picture.nodes_by_name.items())
+        (name, node_document(cluster_state, node, resources, images))
+        for name, node in sorted(cluster_state.nodes_by_name.items())
     )
     for _ in ("hypernode names by tier", "tier name -> tier", "real nodes", "hypernodes"):
         yield encode({})  # a flat cluster
-    yield from encode_map((key, job_document(picture, job, resources)) for key, job in sorted(picture.attached.items()))
+    yield from encode_map(
+        (key, job_document(cluster_state, job, resources)) for key, job in sorted(cluster_state.attached.items())
+    )
     yield encode(beyond(cache, resources))

@@ -13,7 +13,7 @@ from vcsched.model.status import DUMP_CODE
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
 NANOSECONDS = 1_000_000_000
 
 
-def job_document(picture: Picture, job: Job, resources: Resources) -> dict[str, Any]:
+def job_document(cluster_state: ClusterState, job: Job, resources: Resources) -> dict[str, Any]:
     """A PodGroup with its tasks, counts and sums."""
-    obj, table, row = job.obj, picture.job_table, job.row
+    obj, table, row = job.obj, cluster_state.job_table, job.row
     meta = obj.metadata if obj is not None else None
     notes = meta.annotations if meta is not None else {}
     return {

@@ -14,25 +14,27 @@ from vcsched.model.gotext import parse_bool
 from vcsched.model.status import DUMP_CODE
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
 READY = 1
 
 
-def count_images(picture: Picture) -> Counter[str]:
+def count_images(cluster_state: ClusterState) -> Counter[str]:
     """Image name -> number of nodes that have it."""
     return Counter(
         name
-        for node in picture.nodes_by_name.values()
+        for node in cluster_state.nodes_by_name.values()
         for name in {name for image in node.obj.status.images for name in image.names}
     )
 
 
-def node_document(picture: Picture, node: Node, resources: Resources, images: Counter[str]) -> dict[str, Any]:
+def node_document(
+    cluster_state: ClusterState, node: Node, resources: Resources, images: Counter[str]
+) -> dict[str, Any]:
     """A node with its sums and tasks."""
-    obj, table, row = node.obj, picture.nodes, node.row
+    obj, table, row = node.obj, cluster_state.nodes, node.row
     more = {name: amount for name, amount in oversubscription_of(obj).items() if amount}
     capacity = readable(obj.status.capacity)
     return {
@@ -47,7 +49,7 @@ def node_document(picture: Picture, node: Node, resources: Resources, images: Co
         "Capacity": resources.of({**capacity, **{name: capacity.get(name, 0.0) + a for name, a in more.items()}}),
         "ResourceUsage": {"MetricsTime": "0001-01-01T00:00:00Z", "CPUUsageAvg": {}, "MEMUsageAvg": {}},
         "Tasks": {task.key: task_document(task, resources) for task in node.tasks.values()},
-        **numa_fields(picture.numa, node.name),
+        **numa_fields(cluster_state.numa, node.name),
         "RevocableZone": node.labels.get(REVOCABLE_ZONE, ""),
         "Others": {},
         "OversubscriptionNode": parse_bool(node.labels.get(OVERSUBSCRIPTION, "")) is True,

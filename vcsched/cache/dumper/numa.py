@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def numa_fields(numa: NumaNodes, name: str) -> dict[str, Any]:
-    """The three fields of a node; pods are named as the reference names them, by an object written as text."""
+    """The three fields of a node; pods are named as Volcano names them, by an object written as text."""
     reported, left, chosen = numa.told(name)
     pods = {}
     for task, cpus in chosen.items():

@@ -16,15 +16,15 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
 
-def node_text(picture: Picture, node: Node) -> str:
+def node_text(cluster_state: ClusterState, node: Node) -> str:
     """A node with its sums and a line a task."""
-    obj, table = node.obj, picture.nodes
+    obj, table = node.obj, cluster_state.nodes
     sums = {name: resources.spell(table.amounts_of(name, node.row)) for name in ("alloc", "idle", "used", "releasing")}
     taints = [f"{t.key}={t.value}:{t.effect}" for t in obj.spec.taints]
     images = ", ".join(name for image in obj.status.images for name in image.names)
@@ -38,9 +38,9 @@ def node_text(picture: Picture, node: Node) -> str:
     )
 
 
-def job_text(picture: Picture, job: Job) -> str:
+def job_text(cluster_state: ClusterState, job: Job) -> str:
     """A job with what it has and a line a task."""
-    held = resources.spell(picture.job_table.amounts_of("alloc", job.row))
+    held = resources.spell(cluster_state.job_table.amounts_of("alloc", job.row))
     lacks = "" if job.queue is not None else " (takes no part)"
     return (
         f"Job ({job.key}): queue {job.queue_name or 'none'}{lacks}, phase {job.phase or 'none'}, "
@@ -50,11 +50,11 @@ def job_text(picture: Picture, job: Job) -> str:
 
 def statistics(cache: SchedulerCache) -> str:
     """How much there is, and how much memory the process has taken at most."""
-    picture = cache.picture
+    state = cache.cluster_state
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
     return (
-        f"{len(picture.nodes_by_name)} nodes, {len(picture.queues)} queues, {len(picture.jobs)} jobs, "
-        f"{len(picture.tasks)} tasks, {len(cache.refused)} refused objects, {cache.outbox.in_flight} writes in flight; "
+        f"{len(state.nodes_by_name)} nodes, {len(state.queues)} queues, {len(state.jobs)} jobs, "
+        f"{len(state.tasks)} tasks, {len(cache.refused)} refused objects, {cache.outbox.in_flight} writes in flight; "
         f"peak memory {peak // 1024} MiB, {gc.get_freeze_count()} objects frozen, garbage {gc.get_count()}"
     )
 

@@ -1,4 +1,4 @@
-"""Small values of the dump: lines of JSON as the reference writes them, and resource amounts.
+"""Small values of the dump: lines of JSON as Volcano writes them, and resource amounts.
 
 Keys are sorted, `<`, `>` and `&` escaped, sets are objects with empty objects as values (spec 02 §19).
 """
@@ -64,7 +64,7 @@ def annotations_of(meta: ObjectMeta) -> dict[str, str]:
 
 
 class Resources:
-    """Amounts in the reference's form and units."""
+    """Amounts in Volcano's form and units."""
 
     def __init__(self, space: Space) -> None:
         self._space = space

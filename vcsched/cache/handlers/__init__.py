@@ -1,4 +1,4 @@
-"""Event handlers, one module a kind: how an object that arrived changes the picture (spec 02 §10).
+"""Event handlers, one module a kind: how an object that arrived changes the cluster state (spec 02 §10).
 
 Each has `upsert(cache, obj)`, which gives what is wrong with the object if anything is, and
 `delete(cache, key, uid)`; `HANDLERS` says which kind goes where.

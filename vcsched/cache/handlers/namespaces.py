@@ -10,12 +10,12 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: Namespace) -> None:
-    old = cache.picture.namespaces.get(obj.metadata.name)
-    cache.picture.namespaces[obj.metadata.name] = obj
+    old = cache.cluster_state.namespaces.get(obj.metadata.name)
+    cache.cluster_state.namespaces[obj.metadata.name] = obj
     if old is None or old.metadata.labels != obj.metadata.labels:
-        cache.picture.counters.namespace_changed(obj.metadata.name)
+        cache.cluster_state.counters.namespace_changed(obj.metadata.name)
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    if cache.picture.namespaces.pop(key, None) is not None:
-        cache.picture.counters.namespace_changed(key)
+    if cache.cluster_state.namespaces.pop(key, None) is not None:
+        cache.cluster_state.counters.namespace_changed(key)

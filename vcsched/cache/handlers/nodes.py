@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
     """A node was added or changed. One that no longer matches --node-selector leaves."""
     name = obj.metadata.name
-    node = cache.picture.nodes_by_name.get(name)
+    node = cache.cluster_state.nodes_by_name.get(name)
     if not _selected(cache, obj):
         if node is not None:
             _remove(cache, node)
@@ -36,51 +36,51 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         if node is not None:
             _remove(cache, node)
         return f"status.allocatable: {error}; the node is left out until it changes"
-    new_resources = cache.picture.space.offer(capacity[0])
+    new_resources = cache.cluster_state.space.offer(capacity[0])
     if node is None:
         _add(cache, obj, capacity)
     else:
         labels_changed = node.labels != obj.metadata.labels or node.obj.spec.taints != obj.spec.taints
         node.obj = obj
         cache.accounting.set_capacity(node, *capacity)
-        cache.picture.storage.attachments.show(node)
-        cache.picture.read_node(node)
+        cache.cluster_state.storage.attachments.show(node)
+        cache.cluster_state.read_node(node)
         if labels_changed:
-            cache.picture.counters.nodes_changed()
+            cache.cluster_state.counters.nodes_changed()
     if new_resources:
         cache.resources_came()
     return ""
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    node = cache.picture.nodes_by_name.get(key)
+    node = cache.cluster_state.nodes_by_name.get(key)
     if node is not None and (not uid or node.obj.metadata.uid == uid):
         _remove(cache, node)
 
 
 def _add(cache: SchedulerCache, obj: NodeObject, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
-    picture = cache.picture
-    node = Node(obj, picture.nodes.new_row())
-    picture.new_node_row(node)
+    cluster_state = cache.cluster_state
+    node = Node(obj, cluster_state.nodes.new_row())
+    cluster_state.new_node_row(node)
     cache.accounting.set_capacity(node, *capacity)
-    picture.storage.attachments.show(node)
-    picture.counters.nodes_changed()
-    for task in picture.tasks_without_node.pop(node.name, {}).values():
+    cluster_state.storage.attachments.show(node)
+    cluster_state.counters.nodes_changed()
+    for task in cluster_state.tasks_without_node.pop(node.name, {}).values():
         cache.accounting.place(task, task.status, node)
-    if picture.numa:
-        picture.numa.node_came(node)
+    if cluster_state.numa:
+        cluster_state.numa.node_came(node)
 
 
 def _remove(cache: SchedulerCache, node: Node) -> None:
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     for task in list(node.tasks.values()):
         cache.accounting.place(task, task.status, None)
         if task.node_name == node.name:
-            picture.tasks_without_node.setdefault(node.name, {})[task.uid] = task
-    picture.counters.nodes_changed()
+            cluster_state.tasks_without_node.setdefault(node.name, {})[task.uid] = task
+    cluster_state.counters.nodes_changed()
     cache.accounting.drop_node(node)
-    picture.node_at[node.row] = None
-    del picture.nodes_by_name[node.name]
+    cluster_state.node_at[node.row] = None
+    del cluster_state.nodes_by_name[node.name]
 
 
 def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:

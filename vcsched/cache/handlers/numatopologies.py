@@ -21,7 +21,7 @@ class Senseless(Exception):
 def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
     """The agent of a node has reported. A report that cannot be read is left out: the one before it stays in force. A
     CPU that should be in two hands is not free."""
-    numa, spec = cache.picture.numa, obj.spec
+    numa, spec = cache.cluster_state.numa, obj.spec
     try:
         layout = numa.layout(_places(spec))
         free = _free(spec, layout.every)
@@ -43,7 +43,7 @@ def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.numa.report(key, None)
+    cache.cluster_state.numa.report(key, None)
 
 
 def _places(spec: NumatopologySpec) -> dict[int, Place]:

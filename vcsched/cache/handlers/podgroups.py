@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
     """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes."""
-    known = cache.picture.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
+    known = cache.cluster_state.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
     if known is None or known.obj is None or not is_older(obj, known.obj):
         if known is None or not _says_the_same(known, obj):
             return "; ".join(_flaws(cache, cache.groups.apply(obj), obj))
@@ -29,14 +29,14 @@ def _show_status(cache: SchedulerCache, job: Job, obj: PodGroup) -> None:
     job.obj = obj
     if job.status_write:
         return
-    was_untried = job in cache.picture.untried
+    was_untried = job in cache.cluster_state.untried
     cache.accounting.touch(job)
     if not was_untried:
-        cache.picture.untried.pop(job, None)
+        cache.cluster_state.untried.pop(job, None)
 
 
 def _says_the_same(job: Job, obj: PodGroup) -> bool:
-    """Whether nothing came but conditions and counts, as after a write of our own. The same object is to be read anew,
+    """Whether nothing came but conditions and counts, as after a write of our own. The same object is to be read again,
     as what is known beside it has changed."""
     known = job.obj
     return (
@@ -53,7 +53,7 @@ def _flaws(cache: SchedulerCache, job: Job, obj: PodGroup) -> list[str]:
     numbers = [("minMember", spec.min_member)]
     numbers += [(f"minTaskMember[{role}]", minimum) for role, minimum in spec.min_task_member.items()]
     flaws = [f"spec.{field} is {value}; it must be 0 or more (counts as 0)" for field, value in numbers if value < 0]
-    if spec.min_resources and not job.min_resources and (unreadable := minimum_of(obj, cache.picture.space)[1]):
+    if spec.min_resources and not job.min_resources and (unreadable := minimum_of(obj, cache.cluster_state.space)[1]):
         flaws.append(unreadable)
     return flaws
 
@@ -65,6 +65,6 @@ def is_older(obj: Object, known: Object) -> bool:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    job = cache.picture.jobs.get(key)
+    job = cache.cluster_state.jobs.get(key)
     if job is not None and job.obj is not None and (not uid or job.uid == uid):
         cache.groups.remove(job)

@@ -35,7 +35,7 @@ def _status(cache: SchedulerCache, pod: Pod) -> int:
 def upsert(cache: SchedulerCache, pod: Pod) -> str:
     """A pod was added or changed."""
     uid = pod.metadata.uid
-    known = cache.picture.tasks.get(uid)
+    known = cache.cluster_state.tasks.get(uid)
     ours = pod.spec.scheduler_name in cache.options.scheduler_names
     if not ours and not pod.spec.node_name:
         if known is not None:
@@ -46,7 +46,7 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
         status = _status(cache, pod)
         insert(cache, known, status)
         if status == PENDING:
-            arrived = cache.picture.arrived
+            arrived = cache.cluster_state.arrived
             arrived[known.created] = arrived.get(known.created, 0) + 1
     else:
         _update(cache, known, pod, ours)
@@ -55,7 +55,7 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     """A pod is gone. Looked up by uid, so that a successor of the same name is safe."""
-    known = cache.picture.tasks.get(uid)
+    known = cache.cluster_state.tasks.get(uid)
     if known is not None:
         remove(cache, known)
         if known.status != SUCCEEDED:
@@ -80,7 +80,7 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
     task.show(pod)
     _mark_flaw(cache, task)
     if terminating:
-        cache.picture.counters.terminating(task)
+        cache.cluster_state.counters.terminating(task)
     if not unconfirmed and (status != task.status or task.assumed or task.node_name != pod.spec.node_name):
         _unpark(cache, task)
         task.node_name = pod.spec.node_name
@@ -170,8 +170,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.accounting.touch(task.job)
         if status in (FAILED, RELEASING):
             cache.successors.lost(task)
-    if cache.picture.numa and task.cpus is None:
-        cache.picture.numa.follow(task)
+    if cache.cluster_state.numa and task.cpus is None:
+        cache.cluster_state.numa.follow(task)
 
 
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
@@ -214,30 +214,30 @@ def _mark_flaw(cache: SchedulerCache, task: Task) -> None:
 
 
 def insert(cache: SchedulerCache, task: Task, status: int) -> None:
-    """Bring a task into the picture."""
-    picture = cache.picture
-    picture.tasks[task.uid] = task
+    """Bring a task into the cluster state."""
+    cluster_state = cache.cluster_state
+    cluster_state.tasks[task.uid] = task
     if task.pod.spec.volumes:
-        picture.storage.join(task)
+        cluster_state.storage.join(task)
     if task.job_key:
         job = cache.groups.job(task.job_key)
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
     cache.accounting.add_task(task, status, _node(cache, task, status))
-    if picture.numa:
-        picture.numa.follow(task)
+    if cluster_state.numa:
+        cluster_state.numa.follow(task)
     _mark_flaw(cache, task)
 
 
 def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
     """Take a task out of it. `dropping`: for good."""
-    picture, node = cache.picture, task.node
+    cluster_state, node = cache.cluster_state, task.node
     cache.accounting.remove_task(task)
     if node is not None and task.cpus is not None:
-        picture.numa.release(task, node)
-    del picture.tasks[task.uid]
+        cluster_state.numa.release(task, node)
+    del cluster_state.tasks[task.uid]
     if task.volume_claims or task.disks:
-        picture.storage.leave(task)
+        cluster_state.storage.leave(task)
     _unpark(cache, task)
     if dropping:
         _forget_bind(cache, task)
@@ -247,7 +247,7 @@ def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
 
 def _unpark(cache: SchedulerCache, task: Task) -> None:
     """The task waits for its node no longer, or for another one."""
-    parked = cache.picture.tasks_without_node
+    parked = cache.cluster_state.tasks_without_node
     waiting = parked.get(task.node_name)
     if waiting is not None:
         waiting.pop(task.uid, None)
@@ -267,9 +267,9 @@ def _node(cache: SchedulerCache, task: Task, status: int) -> Node | None:
     name = task.node_name
     if not name or status in TERMINATED:
         return None
-    node = cache.picture.nodes_by_name.get(name)
+    node = cache.cluster_state.nodes_by_name.get(name)
     if node is None:
-        cache.picture.tasks_without_node.setdefault(name, {})[task.uid] = task
+        cache.cluster_state.tasks_without_node.setdefault(name, {})[task.uid] = task
     return node
 
 
@@ -287,7 +287,7 @@ def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
 
 def revert(cache: SchedulerCache, task: Task) -> None:
     """What was assumed about a task did not come true: it is what its pod says."""
-    if task.uid in cache.picture.tasks:
+    if task.uid in cache.cluster_state.tasks:
         _unpark(cache, task)
         task.node_name = task.pod.spec.node_name
         _move(cache, task, _status(cache, task.pod))

@@ -16,22 +16,22 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: QueueObject) -> str:
-    picture = cache.picture
-    queue = picture.queues.get(obj.metadata.name)
+    cluster_state = cache.cluster_state
+    queue = cluster_state.queues.get(obj.metadata.name)
     if queue is None:
-        queue = picture.queues[obj.metadata.name] = Queue(obj, picture.queue_table.new_row())
+        queue = cluster_state.queues[obj.metadata.name] = Queue(obj, cluster_state.queue_table.new_row())
         flaw = _read(cache, queue)
         cache.groups.queue_came(queue)
     else:
         if _read_of(queue.obj) == _read_of(obj):
             queue.obj = obj
             if queue.status_sent is None or queue.status_sent != obj.status.allocated:
-                picture.touched_queues[queue.name] = queue
+                cluster_state.touched_queues[queue.name] = queue
             return cache.refused.get(("Queue", queue.name), "")  # not read, so what was wrong still is
         queue.replace(obj)
         flaw = _read(cache, queue)
-    picture.upheavals += 1
-    picture.touched_queues[queue.name] = queue
+    cluster_state.global_version += 1
+    cluster_state.touched_queues[queue.name] = queue
     return flaw
 
 
@@ -41,15 +41,15 @@ def _read_of(obj: QueueObject) -> tuple[object, ...]:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    picture = cache.picture
-    queue = picture.queues.get(key)
+    cluster_state = cache.cluster_state
+    queue = cluster_state.queues.get(key)
     if queue is None or (uid and queue.uid != uid):
         return
-    del picture.queues[key]
-    picture.upheavals += 1
+    del cluster_state.queues[key]
+    cluster_state.global_version += 1
     cache.groups.queue_gone(queue)
-    picture.touched_queues.pop(key, None)
-    picture.queue_table.free(queue.row)
+    cluster_state.touched_queues.pop(key, None)
+    cluster_state.queue_table.free(queue.row)
     cache.gone_queues.append(key)
 
 
@@ -72,8 +72,8 @@ def limits_of(obj: QueueObject, space: Space) -> dict[str, tuple[resources.Amoun
 
 def _read(cache: SchedulerCache, queue: Queue) -> str:
     """Limits of the spec into the queue table; a list that cannot be read counts as not given. Gives what is wrong."""
-    limits = limits_of(queue.obj, cache.picture.space)
-    table, index, row = cache.picture.queue_table, cache.picture.space.index, queue.row
+    limits = limits_of(queue.obj, cache.cluster_state.space)
+    table, index, row = cache.cluster_state.queue_table, cache.cluster_state.space.index, queue.row
     table.alive[row] = True
     table.weight[row] = queue.obj.spec.weight
     table.capability[:, row] = math.inf

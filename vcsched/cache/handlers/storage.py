@@ -23,72 +23,72 @@ if TYPE_CHECKING:
 
 
 def upsert_claim(cache: SchedulerCache, obj: PersistentVolumeClaim) -> str:
-    flaw, users = cache.picture.storage.claim_came(obj)
+    flaw, users = cache.cluster_state.storage.claim_came(obj)
     _tell(cache, users)
     return f"{flaw}; its pods wait until it changes" if flaw else ""
 
 
 def delete_claim(cache: SchedulerCache, key: str, uid: str) -> None:
-    _tell(cache, cache.picture.storage.claim_gone(key, uid))
+    _tell(cache, cache.cluster_state.storage.claim_gone(key, uid))
 
 
 def upsert_volume(cache: SchedulerCache, obj: PersistentVolume) -> str:
-    flaw, users = cache.picture.storage.volume_came(obj)
+    flaw, users = cache.cluster_state.storage.volume_came(obj)
     _tell(cache, users)
     return f"{flaw}; pods that have the volume wait until it changes" if flaw else ""
 
 
 def delete_volume(cache: SchedulerCache, key: str, uid: str) -> None:
-    _tell(cache, cache.picture.storage.volume_gone(key, uid))
+    _tell(cache, cache.cluster_state.storage.volume_gone(key, uid))
 
 
 def upsert_class(cache: SchedulerCache, obj: StorageClass) -> None:
-    storage = cache.picture.storage
+    storage = cache.cluster_state.storage
     storage.offers.class_came(obj)
     _tell(cache, storage.users_of_class(obj.metadata.name))
 
 
 def delete_class(cache: SchedulerCache, key: str, uid: str) -> None:
-    storage = cache.picture.storage
+    storage = cache.cluster_state.storage
     if storage.offers.class_gone(key):
         _tell(cache, storage.users_of_class(key))
 
 
 def upsert_driver(cache: SchedulerCache, obj: CSIDriver) -> None:
-    cache.picture.storage.offers.driver_came(obj)
+    cache.cluster_state.storage.offers.driver_came(obj)
 
 
 def delete_driver(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.storage.offers.driver_gone(key)
+    cache.cluster_state.storage.offers.driver_gone(key)
 
 
 def upsert_capacity(cache: SchedulerCache, obj: CSIStorageCapacity) -> str:
-    return cache.picture.storage.offers.capacity_came(obj)
+    return cache.cluster_state.storage.offers.capacity_came(obj)
 
 
 def delete_capacity(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.storage.offers.capacity_gone(key)
+    cache.cluster_state.storage.offers.capacity_gone(key)
 
 
 def upsert_csi_node(cache: SchedulerCache, obj: CSINode) -> None:
-    storage = cache.picture.storage
+    storage = cache.cluster_state.storage
     storage.topologies.came(obj)
     if storage.attachments.limits_came(obj):
         _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
 
 
 def delete_csi_node(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.storage.attachments.limits_gone(key)
-    cache.picture.storage.topologies.gone(key)
+    cache.cluster_state.storage.attachments.limits_gone(key)
+    cache.cluster_state.storage.topologies.gone(key)
 
 
 def upsert_attachment(cache: SchedulerCache, obj: VolumeAttachment) -> None:
-    storage = cache.picture.storage
+    storage = cache.cluster_state.storage
     storage.attachments.attachment_came(obj, storage.volumes.get(obj.spec.source.persistent_volume_name or ""))
 
 
 def delete_attachment(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.storage.attachments.attachment_gone(key)
+    cache.cluster_state.storage.attachments.attachment_gone(key)
 
 
 def _tell(cache: SchedulerCache, users: Iterable[Task]) -> None:

@@ -11,15 +11,15 @@ if TYPE_CHECKING:
 
 def upsert(cache: SchedulerCache, obj: VolcanoJob) -> None:
     """A job that waits is tried again if its vcjob says something new: nodes that are kept may be open to it."""
-    meta, estimates = obj.metadata, cache.picture.running_estimates
+    meta, estimates = obj.metadata, cache.cluster_state.running_estimates
     before = estimates.pop(meta.uid, "")
     if obj.spec.running_estimate:
         estimates[meta.uid] = obj.spec.running_estimate
     if obj.spec.running_estimate != before:
         for name in (f"{meta.name}-{meta.uid}", meta.name):  # as its controller names the PodGroup, and once did
-            if (job := cache.picture.placeable.get(f"{meta.namespace}/{name}")) is not None:
+            if (job := cache.cluster_state.placeable.get(f"{meta.namespace}/{name}")) is not None:
                 cache.accounting.touch(job)
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
-    cache.picture.running_estimates.pop(uid, None)
+    cache.cluster_state.running_estimates.pop(uid, None)

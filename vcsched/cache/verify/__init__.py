@@ -1,6 +1,6 @@
-"""Checks the picture: everything that is kept is recomputed from the objects and compared.
+"""Checks the cluster state: everything that is kept is recomputed from the objects and compared.
 
-Run after every session in every test, between sessions; it costs as much as building the picture. With
+Run after every session in every test, between sessions; it costs as much as building the cluster state. With
 `inside_session` it may also be run while statements are open. Design-notes §4, invariants 1, 2, 3, 6, 7.
 """
 
@@ -22,14 +22,14 @@ if TYPE_CHECKING:
 def verify(cache: SchedulerCache, *, inside_session: bool = False) -> None:
     """Raise `Inconsistent` unless every column, count, index set, tally and pod counter equals its
     recomputation from the objects."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     verify_tasks(cache, inside_session=inside_session)
-    verify_nodes(picture, inside_session=inside_session)
-    verify_jobs(picture, inside_session=inside_session)
-    verify_queues(picture)
-    verify_storage(picture, inside_session=inside_session)
+    verify_nodes(cluster_state, inside_session=inside_session)
+    verify_jobs(cluster_state, inside_session=inside_session)
+    verify_queues(cluster_state)
+    verify_storage(cluster_state, inside_session=inside_session)
     try:
-        picture.counters.verify()
+        cluster_state.counters.verify()
     except AssertionError as difference:
         raise Inconsistent(f"pod counters: {difference}") from None
 

@@ -40,7 +40,7 @@ def _few(keys: Collection[str]) -> str:
 
 
 class Recomputed:
-    """The columns of a table, filled anew from nothing. `label(row)` names the object of a row."""
+    """The columns of a table, filled again from nothing. `label(row)` names the object of a row."""
 
     def __init__(self, table: Table, label: Callable[[int], str]) -> None:
         self._table = table

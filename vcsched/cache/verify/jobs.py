@@ -16,41 +16,46 @@ from vcsched.model.subgroups import assignment
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.task import Counts, Task
 
 _INDEXES = ("attached", "waiting_admission", "placeable", "best_effort")
 
 
-def verify_jobs(picture: Picture, *, inside_session: bool) -> None:
+def verify_jobs(cluster_state: ClusterState, *, inside_session: bool) -> None:
     """Every job, every column of the job table, and the sets that say which jobs a session looks at."""
-    table = picture.job_table
-    names = {job.row: key for key, job in picture.jobs.items()}
+    table = cluster_state.job_table
+    names = {job.row: key for key, job in cluster_state.jobs.items()}
     same("job table", "rows in use", table.in_use, len(names))
-    same("job table", "one row a job", len(names), len(picture.jobs))
-    same("jobs", "priorities", picture.priorities.counts, Counter(job.priority for job in picture.attached.values()))
+    same("job table", "one row a job", len(names), len(cluster_state.jobs))
+    same(
+        "jobs",
+        "priorities",
+        cluster_state.priorities.counts,
+        Counter(job.priority for job in cluster_state.attached.values()),
+    )
 
-    members: dict[str, dict[str, Task]] = {key: {} for key in picture.jobs}
-    for uid, task in picture.tasks.items():
+    members: dict[str, dict[str, Task]] = {key: {} for key in cluster_state.jobs}
+    for uid, task in cluster_state.tasks.items():
         if task.job_key:
             members[task.job_key][uid] = task
     fresh = Recomputed(table, lambda row: f"job {names.get(row, f'of row {row}, which is gone')}")
-    for key, job in picture.jobs.items():
+    for key, job in cluster_state.jobs.items():
         same(f"job {key}", "key", job.key, key)
         same(f"job {key}", "kept although empty", job.obj is None and not job.tasks, False)
         same_objects(f"job {key}", "tasks", job.tasks, members[key])
         _verify_counts(job)
-        _verify_rules(picture, job)
-        _recompute(picture, job, fresh)
+        _verify_rules(cluster_state, job)
+        _recompute(cluster_state, job, fresh)
     fresh.compare()
     if not inside_session:
         same("job table", "charged = alloc outside a session", bool((table.charged == table.alloc).all()), True)
-    _verify_indexes(picture)
-    _verify_passed_over(picture)
-    for key, job in picture.jobs.items():
-        if job.queue is not None and key not in picture.stale_contributions:
-            same(f"job {key}", "contribution", job.contribution, contribution(job, picture))
+    _verify_indexes(cluster_state)
+    _verify_passed_over(cluster_state)
+    for key, job in cluster_state.jobs.items():
+        if job.queue is not None and key not in cluster_state.stale_contributions:
+            same(f"job {key}", "contribution", job.contribution, contribution(job, cluster_state))
 
 
 # ---------------------------------------------------------------- one job
@@ -94,13 +99,13 @@ def _verify_counts(job: Job) -> None:
             same(f"sub-job {key}", "min_available", sub.min_available, minimum)
 
 
-def _verify_rules(picture: Picture, job: Job) -> None:
+def _verify_rules(cluster_state: ClusterState, job: Job) -> None:
     """What is derived from the PodGroup and from other objects with it."""
     who, obj = f"job {job.key}", job.obj
-    wanted = picture.queues.get(job.queue_name) if obj is not None or job.bare else None
+    wanted = cluster_state.queues.get(job.queue_name) if obj is not None or job.bare else None
     same(who, "queue", job.queue, wanted)
     if obj is not None or job.bare:
-        same(who, "priority", job.priority, picture.job_priority(job.priority_class))
+        same(who, "priority", job.priority, cluster_state.job_priority(job.priority_class))
     if obj is None:
         if not job.bare:  # otherwise a pod said it that may have gone
             same(who, "min_available without PodGroup", job.min_available, 0)
@@ -114,7 +119,7 @@ def _verify_rules(picture: Picture, job: Job) -> None:
         same(who, "queue_name", job.queue_name, obj.spec.queue)
 
 
-def _recompute(picture: Picture, job: Job, fresh: Recomputed) -> None:
+def _recompute(cluster_state: ClusterState, job: Job, fresh: Recomputed) -> None:
     row = job.row
     for task in job.tasks.values():
         items = task.request.items
@@ -124,17 +129,17 @@ def _recompute(picture: Picture, job: Job, fresh: Recomputed) -> None:
                 fresh.add(name, row, items)
         if task.flaw or any(gate != QUEUE_ALLOCATION_GATE for gate in task.gates):
             fresh.add("gated", row, items)
-    index = picture.space.index
+    index = cluster_state.space.index
     fresh.add("minimum", row, [(index[name], amount) for name, amount in (job.min_resources or {}).items()])
 
 
 # ---------------------------------------------------------------- sets of jobs
 
 
-def _verify_indexes(picture: Picture) -> None:
+def _verify_indexes(cluster_state: ClusterState) -> None:
     expected: dict[str, dict[str, Job]] = {name: {} for name in _INDEXES}
     waiting: dict[str, dict[str, Job]] = {}
-    for key, job in picture.jobs.items():
+    for key, job in cluster_state.jobs.items():
         if job.queue is None:
             if job.obj is not None or job.bare:
                 waiting.setdefault(job.queue_name, {})[key] = job
@@ -148,29 +153,29 @@ def _verify_indexes(picture: Picture) -> None:
         if any(task.best_effort for task in pending):
             expected["best_effort"][key] = job
     for name, jobs in expected.items():
-        same_objects("index sets", name, getattr(picture, name), jobs)
-    same("jobs without queue", "queue names", set(picture.jobs_without_queue), set(waiting))
+        same_objects("index sets", name, getattr(cluster_state, name), jobs)
+    same("jobs without queue", "queue names", set(cluster_state.jobs_without_queue), set(waiting))
     for name, jobs in waiting.items():
-        same_objects(f"queue {name}, which has not come", "jobs", picture.jobs_without_queue[name], jobs)
-    waits = {key: job for key, job in picture.jobs.items() if job.is_waiting()}
-    same_objects("index sets", "who waits", picture.who_waits(), waits)
+        same_objects(f"queue {name}, which has not come", "jobs", cluster_state.jobs_without_queue[name], jobs)
+    waits = {key: job for key, job in cluster_state.jobs.items() if job.is_waiting()}
+    same_objects("index sets", "who waits", cluster_state.pending_jobs(), waits)
     for name in ("touched", "stale_contributions"):
-        for key, job in getattr(picture, name).items():
-            same("index sets", f"{name}: {key}", picture.jobs.get(key), job)
+        for key, job in getattr(cluster_state, name).items():
+            same("index sets", f"{name}: {key}", cluster_state.jobs.get(key), job)
 
 
-def _verify_passed_over(picture: Picture) -> None:
+def _verify_passed_over(cluster_state: ClusterState) -> None:
     """A job that has changed counts as it was until the next session begins."""
-    passed_over = picture.passed_over
+    passed_over = cluster_state.passed_over
     for key, job in passed_over.jobs.items():
-        same("index sets", f"passed over: {key}", (picture.jobs.get(key), job.phase), (job, "Inqueue"))
+        same("index sets", f"passed over: {key}", (cluster_state.jobs.get(key), job.phase), (job, "Inqueue"))
     counted = passed_over.jobs if passed_over.is_counted else {}
     same("passed over", "who is counted", set(passed_over.counted), set(counted))
     asked: Counter[tuple[int, str]] = Counter()
     for key, job in counted.items():
         priority, minimum = passed_over.counted[key]
-        if key not in picture.stale_contributions:
-            now = job.priority, admission_minimum(job, picture.job_table)
+        if key not in cluster_state.stale_contributions:
+            now = job.priority, admission_minimum(job, cluster_state.job_table)
             same(f"job {key}", "asked in vain", (priority, minimum), now)
         for name, amount in minimum.items():
             asked[priority, name] += int(amount)

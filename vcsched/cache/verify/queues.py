@@ -10,33 +10,33 @@ from vcsched.cache.handlers.queues import limits_of
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
 
 
-def verify_queues(picture: Picture) -> None:
+def verify_queues(cluster_state: ClusterState) -> None:
     """Every column of the queue table. Columns of jobs must have been found right before."""
-    table = picture.queue_table
-    names = {queue.row: name for name, queue in picture.queues.items()}
+    table = cluster_state.queue_table
+    names = {queue.row: name for name, queue in cluster_state.queues.items()}
     same("queue table", "rows in use", table.in_use, len(names))
-    same("queue table", "one row a queue", len(names), len(picture.queues))
+    same("queue table", "one row a queue", len(names), len(cluster_state.queues))
 
-    attached: dict[str, dict[str, Job]] = {name: {} for name in picture.queues}
-    for key, job in picture.jobs.items():
+    attached: dict[str, dict[str, Job]] = {name: {} for name in cluster_state.queues}
+    for key, job in cluster_state.jobs.items():
         if job.queue is not None:
             attached[job.queue.name][key] = job
     fresh = Recomputed(table, lambda row: f"queue {names.get(row, f'of row {row}, which is gone')}")
-    for name, queue in picture.queues.items():
+    for name, queue in cluster_state.queues.items():
         same_objects(f"queue {name}", "jobs", queue.jobs, attached[name])
-        _recompute(picture, queue, fresh)
+        _recompute(cluster_state, queue, fresh)
     fresh.compare()
-    for name, queue in picture.touched_queues.items():
-        same("touched queues", name, picture.queues.get(name), queue)
+    for name, queue in cluster_state.touched_queues.items():
+        same("touched queues", name, cluster_state.queues.get(name), queue)
 
 
-def _recompute(picture: Picture, queue: Queue, fresh: Recomputed) -> None:
-    row, jobs = queue.row, picture.job_table
+def _recompute(cluster_state: ClusterState, queue: Queue, fresh: Recomputed) -> None:
+    row, jobs = queue.row, cluster_state.job_table
     for job in queue.jobs.values():
         for name in ("alloc", "charged", "requested"):
             fresh[name][:, row] += getattr(jobs, name)[:, job.row]
@@ -46,6 +46,6 @@ def _recompute(picture: Picture, queue: Queue, fresh: Recomputed) -> None:
     fresh["alive"][row] = True
     fresh["weight"][row] = queue.obj.spec.weight
     fresh["capability"][:, row] = math.inf
-    for field, (amounts, _) in limits_of(queue.obj, picture.space).items():
+    for field, (amounts, _) in limits_of(queue.obj, cluster_state.space).items():
         for name, amount in amounts.items():
-            fresh[field][picture.space.index[name], row] = amount
+            fresh[field][cluster_state.space.index[name], row] = amount

@@ -10,15 +10,15 @@ from vcsched.model.rules.volumes.wishes import suits
 from vcsched.model.status import BINDING
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.volumes.pools import Pool
 
 
-def verify_storage(picture: Picture, *, inside_session: bool) -> None:
+def verify_storage(cluster_state: ClusterState, *, inside_session: bool) -> None:
     """Claims know their pods, pools have the free volumes, and outside a session only binds hold a choice."""
-    storage = picture.storage
+    storage = cluster_state.storage
     users: dict[str, set[str]] = {}
-    for task in picture.tasks.values():
+    for task in cluster_state.tasks.values():
         keys = tuple(f"{task.namespace}/{name}" for name in claims_of(task.pod))
         same(f"task {task.key}", "claims", tuple(claim.key for claim in task.volume_claims), keys)
         for key in keys:
@@ -33,10 +33,10 @@ def verify_storage(picture: Picture, *, inside_session: bool) -> None:
             if claim.choice.volume is not None:
                 chosen.add(claim.choice.volume.name)
             for uid in claim.choice.holders if not inside_session else ():
-                holder = picture.tasks.get(uid)
+                holder = cluster_state.tasks.get(uid)
                 same(who, "chosen outside a session for", holder is not None and holder.status == BINDING, True)
     same("claims", "used and not known", users, {})
-    _verify_used(picture)
+    _verify_used(cluster_state)
     free: dict[str, set[str]] = {name: set() for name in storage.pools}
     for name, volume in storage.volumes.items():
         same(f"volume {name}", "chosen", volume.is_chosen, name in chosen)
@@ -44,20 +44,20 @@ def verify_storage(picture: Picture, *, inside_session: bool) -> None:
             free[volume.traits.class_name].add(name)
     for name, pool in storage.pools.items():
         same(f"volumes of class {name}", "free", pool.free(), free[name])
-        _verify_counts(picture, pool)
+        _verify_counts(cluster_state, pool)
 
 
-def _verify_used(picture: Picture) -> None:
-    attachments = picture.storage.attachments
-    for node in picture.nodes_by_name.values():
+def _verify_used(cluster_state: ClusterState) -> None:
+    attachments = cluster_state.storage.attachments
+    for node in cluster_state.nodes_by_name.values():
         seen = [task for task in node.tasks.values() if not task.hidden]
         there = {claim.handle for task in seen for claim in task.volume_claims if claim.handle is not None}
         known = {handle for handle in attachments.volumes_on(node.name) if attachments.is_used(node, handle)}
         same(f"node {node.name}", "volumes of its pods", known, there.union(*[task.disks for task in seen]))
 
 
-def _verify_counts(picture: Picture, pool: Pool) -> None:
-    nodes = [node for node in picture.node_at if node is not None]
+def _verify_counts(cluster_state: ClusterState, pool: Pool) -> None:
+    nodes = [node for node in cluster_state.node_at if node is not None]
     for wish in pool.asked:
         counts = pool.counts(wish)
         for node in nodes:

@@ -10,39 +10,39 @@ from vcsched.model.status import ALLOCATED, BINDING, NAMES, PENDING, PIPELINED, 
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.task import Task
 
 
 def verify_tasks(cache: SchedulerCache, *, inside_session: bool) -> None:
     """What every task has read off its pod, its node, job and parking place; session-only state must be gone
     after a session."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     parked: dict[str, dict[str, Task]] = {}
-    for uid, task in picture.tasks.items():
+    for uid, task in cluster_state.tasks.items():
         who = f"task {task.key}"
         same(who, "uid", uid, task.uid)
         same(who, "best effort", task.best_effort, task.request.best_effort)
         same(who, "gated", task.gated, bool(task.gates or task.flaw))
-        job = picture.jobs.get(task.job_key)
+        job = cluster_state.jobs.get(task.job_key)
         same(who, "job", task.job, job)
         same(who, "among the job's tasks", job is not None, job is not None and job.tasks.get(uid) is task)
-        _verify_place(picture, task, who)
+        _verify_place(cluster_state, task, who)
         _verify_reading(cache, task, who)
         if task.node is None and task.node_name and task.status not in TERMINATED:
             parked.setdefault(task.node_name, {})[uid] = task
         if not inside_session:
             _verify_settled(task, who)
-    same("tasks without node", "node names", set(picture.tasks_without_node), set(parked))
+    same("tasks without node", "node names", set(cluster_state.tasks_without_node), set(parked))
     for name, waiting in parked.items():
-        same_objects(f"node {name}, which has not come", "tasks", picture.tasks_without_node[name], waiting)
+        same_objects(f"node {name}, which has not come", "tasks", cluster_state.tasks_without_node[name], waiting)
 
 
-def _verify_place(picture: Picture, task: Task, who: str) -> None:
+def _verify_place(cluster_state: ClusterState, task: Task, who: str) -> None:
     node = task.node
     if node is None:
         return
-    same(who, "node", node, picture.nodes_by_name.get(node.name))
+    same(who, "node", node, cluster_state.nodes_by_name.get(node.name))
     same(who, "among the node's tasks", node.tasks.get(task.uid), task)
     same(who, "on a node although finished", task.status in TERMINATED, False)
 
@@ -52,8 +52,8 @@ def _verify_reading(cache: SchedulerCache, task: Task, who: str) -> None:
     fresh = pods.build(cache, task.pod, task.pod.spec.scheduler_name in cache.options.scheduler_names)
     for field in pods.READ:
         same(who, field, getattr(task, field), getattr(fresh, field))
-    if task.match_version == cache.picture.counters.version:
-        same(who, "match", set(task.shape.match), set(cache.picture.counters.match(task)))
+    if task.match_version == cache.cluster_state.counters.version:
+        same(who, "match", set(task.shape.match), set(cache.cluster_state.counters.match(task)))
     same(who, "node name", task.node_name, fresh.node_name or (task.node_name if task.assumed else ""))
 
 

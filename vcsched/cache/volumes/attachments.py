@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.kube.objects import CSINode, VolumeAttachment
     from vcsched.model.node import Node
     from vcsched.model.rules.volumes.objects import Claim, Volume
@@ -38,8 +38,8 @@ def resource_of(driver: str) -> str:
 class Attachments:
     """Nodes are known by name, since what is attached to them may be heard of first."""
 
-    def __init__(self, picture: Picture) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
         self._limits: dict[str, dict[str, int]] = {}  # node -> resource -> how many
         self._used: Volumes = {}  # node -> volume -> pods there that have it
         self._attached: Volumes = {}  # the same by VolumeAttachments
@@ -93,9 +93,9 @@ class Attachments:
             self._show_change(name, handle[0], -1)
 
     def _show_change(self, name: str, resource: str, sign: int) -> None:
-        column = self._picture.space.index.get(resource)
-        if column is not None and (node := self._picture.nodes_by_name.get(name)) is not None:
-            self._picture.nodes.cells.view_used[column][node.row] += sign
+        column = self._cluster_state.space.index.get(resource)
+        if column is not None and (node := self._cluster_state.nodes_by_name.get(name)) is not None:
+            self._cluster_state.nodes.cells.view_used[column][node.row] += sign
 
     def identify(self, claim: Claim, driver: str, volume: str) -> None:
         """Which volume of which driver a claim has; without a driver it does not count."""
@@ -108,7 +108,7 @@ class Attachments:
                 self._take(self._used, self._attached, node.name, claim.handle)
             if handle is not None:
                 self._add(self._used, self._attached, node.name, handle)
-            self._picture.room_log.rows.append(node.row)
+            self._cluster_state.room_log.rows.append(node.row)
         claim.handle = handle
 
     # ------------------------------------------------------------------ what CSINodes and VolumeAttachments say
@@ -131,20 +131,20 @@ class Attachments:
         self._limits[name] = limits
         if not limits:
             del self._limits[name]
-        known = self._picture.space.index
+        known = self._cluster_state.space.index
         if new := [resource for resource in limits if resource not in known]:
-            self._picture.space.offer(new)
+            self._cluster_state.space.offer(new)
             self.limited += len(new)
-            for node in self._picture.nodes_by_name.values():
+            for node in self._cluster_state.nodes_by_name.values():
                 self.show(node)
-        if name in self._picture.nodes_by_name:
-            self.show(self._picture.nodes_by_name[name])
+        if name in self._cluster_state.nodes_by_name:
+            self.show(self._cluster_state.nodes_by_name[name])
         self._log(name)
         return bool(new)
 
     def has_limit(self, resource: str) -> bool:
         """Whether some node has one."""
-        return resource in self._picture.space.index
+        return resource in self._cluster_state.space.index
 
     def attachment_came(self, obj: VolumeAttachment, volume: Volume | None) -> None:
         """A volume is attached to a node, or is being attached. It counts by what its driver calls it."""
@@ -171,17 +171,21 @@ class Attachments:
             self._log(place[0])
 
     def _log(self, name: str) -> None:
-        node = self._picture.nodes_by_name.get(name)
+        node = self._cluster_state.nodes_by_name.get(name)
         if node is not None:
-            for log in (self._picture.room_log, self._picture.freed_log):
+            for log in (self._cluster_state.room_log, self._cluster_state.freed_log):
                 log.rows.append(node.row)
 
     # ------------------------------------------------------------------ the node table
 
     def show(self, node: Node) -> None:
-        """Write limits and numbers of a node whose row was filled anew. A limit is shown as one more than it is: 0 says
-        that there is none."""
-        cells, index, limits = self._picture.nodes.cells, self._picture.space.index, self._limits.get(node.name, {})
+        """Write limits and numbers of a node whose row was filled again. A limit is shown as one more than it is: 0
+        says that there is none."""
+        cells, index, limits = (
+            self._cluster_state.nodes.cells,
+            self._cluster_state.space.index,
+            self._limits.get(node.name, {}),
+        )
         there = Counter(resource for resource, _ in self.volumes_on(node.name))
         for resource, column in index.items():
             if resource.startswith(_PREFIX):

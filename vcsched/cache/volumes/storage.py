@@ -1,7 +1,7 @@
 """Storage: all claims and volumes, by name.
 
-It belongs to the picture. `cache.handlers.storage` tells it of every object, and is given the pods about whom something
-changed. A cluster without claims has nothing here, and no pod asks (spec 06 §2.14-2.15).
+It belongs to the cluster state. `cache.handlers.storage` tells it of every object, and is given the pods about whom
+something changed. A cluster without claims has nothing here, and no pod asks (spec 06 §2.14-2.15).
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from vcsched.model.rules.volumes.objects import Claim, Volume
 from vcsched.model.rules.volumes.uses import attached_disks_of, claims_of, own_claims_of
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import BoolArray
     from vcsched.kube.objects import PersistentVolume, PersistentVolumeClaim
     from vcsched.model.node import Node
@@ -41,7 +41,7 @@ class Storage:
     """Claims by "namespace/name", volumes by name, free ones also by class in `pools`."""
 
     def __init__(
-        self, picture: Picture, ignored_provisioners: Iterable[str] = (), *, scores_capacity: bool = False
+        self, cluster_state: ClusterState, ignored_provisioners: Iterable[str] = (), *, scores_capacity: bool = False
     ) -> None:
         self.scores_capacity = scores_capacity
         self.claims: dict[str, Claim] = {}
@@ -51,12 +51,12 @@ class Storage:
         self.offers = Offers(clock)
         self.patience_s = PATIENCE_S  # how long a pod that was given a node waits for its volumes
         self._clock = clock
-        reaching = self.reaching = Reaching(picture, picture.counters.topology)
-        self.attachments = Attachments(picture)
+        reaching = self.reaching = Reaching(cluster_state, cluster_state.counters.topology)
+        self.attachments = Attachments(cluster_state)
         self._uncounted = frozenset(map(driver_of, ignored_provisioners))
         self._kept: dict[str, Volume] = {}  # by claim: volumes that are free for it alone
         self._reading = Reading(self.offers)
-        self.topologies = Topologies(picture.nodes_by_name, self._reading)
+        self.topologies = Topologies(cluster_state.nodes_by_name, self._reading)
         self.choices = Choices(self.pools, self._kept)
         self._needs = Needs(self)
         self._matching = Matching(self.pools, reaching)

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from vcsched.cache.accounting import Accounting
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.cache.writes.status_writer import StatusWriter
     from vcsched.model.job import Job
@@ -49,14 +49,14 @@ class Binder:
     def __init__(
         self,
         outbox: Outbox,
-        picture: Picture,
+        cluster_state: ClusterState,
         accounting: Accounting,
         status_writer: StatusWriter,
         revert: Callable[[Task], None],
         steady: Callable[[], float],
     ) -> None:
         self._outbox = outbox
-        self._picture = picture
+        self._cluster_state = cluster_state
         self._accounting = accounting
         self._status_writer = status_writer
         self._revert = revert
@@ -64,7 +64,7 @@ class Binder:
         self.sent = 0
         self.failed = 0
         self.refusing = RefusingNodes()
-        self.volume_binds = VolumeBinds(outbox, picture.storage, steady, self._lacks_volumes)
+        self.volume_binds = VolumeBinds(outbox, cluster_state.storage, steady, self._lacks_volumes)
         self.times: list[tuple[float, float]] = []
         self._gang = ""  # job whose bind was sent last
 
@@ -121,7 +121,7 @@ class Binder:
         if is_refusal(wrote.status):
             self.refusing.refused(node, task.job_key, self._steady())
         if job is not None:
-            job.torn = True
+            job.partially_bound = True
         why = Why(BIND, f"pod {task.key} could not be bound to node {node}: {wrote.reason}", wrote.reason)
         is_first = wrote.status > 0  # others of the gang are held back because of it, and have no status
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
@@ -134,7 +134,7 @@ class Binder:
         node, job = task.node_name, task.job
         self._revert(task)
         if job is not None:
-            job.torn = job.is_in_pieces()
+            job.partially_bound = job.is_partial_gang()
         if not why:
             return
         log.warning("pod %s gets no volumes on node %s: %s", task.key, node, why)
@@ -144,7 +144,7 @@ class Binder:
         self._tell(task, Why(BIND, f"pod {task.key} got no volumes on node {node}: {why}", why), text, is_first=True)
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
-        """The job waits for a while, and it and the pod say why; `text` is the reference's."""
+        """The job waits for a while, and it and the pod say why; `text` is Volcano's."""
         job = task.job
         if job is not None:
             self._back_off(job)

@@ -123,7 +123,7 @@ class EvictionLedger:
 
 
 def _origin(job: Job) -> str:
-    """What a job is known by, also when its controller has made its PodGroup anew."""
+    """What a job is known by, also when its controller has made its PodGroup again."""
     owners = job.obj.metadata.owner_references if job.obj is not None else ()
     return next((owner.uid for owner in owners if owner.controller), "") or job.uid or job.key
 

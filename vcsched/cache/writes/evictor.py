@@ -12,7 +12,7 @@ import logging
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
-from vcsched.cache.writes.nominations import promised_node
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.partings import Partings
 from vcsched.cache.writes.status_writer import DASH, reference_of
 from vcsched.kube.keys import DISRUPTION_TARGET, POD_READY, REASON_EVICT, REASON_EVICTION_REFUSED, REASON_PREEMPTION
@@ -22,7 +22,7 @@ from vcsched.model.status import RELEASING
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.cache.writes.status_writer import StatusWriter
     from vcsched.kube.objects import PodCondition
@@ -40,7 +40,7 @@ class Evictor:
     def __init__(
         self,
         outbox: Outbox,
-        picture: Picture,
+        cluster_state: ClusterState,
         status_writer: StatusWriter,
         revert: Callable[[Task], None],
         clock: Callable[[], float],
@@ -48,7 +48,7 @@ class Evictor:
         component: str,
     ) -> None:
         self._outbox = outbox
-        self._picture = picture
+        self._cluster_state = cluster_state
         self._status_writer = status_writer
         self._revert = revert
         self._clock = clock
@@ -57,11 +57,11 @@ class Evictor:
         self.sent = 0
         self.failed = 0
         self.ledger = EvictionLedger()
-        self.partings = Partings(outbox, picture, steady)
+        self.partings = Partings(outbox, cluster_state, steady)
 
     def evict(self, task: Task, reason: str, beneficiary: str = "") -> None:
-        """Send the eviction of a task, which is Releasing in the picture already."""
-        winner = self._picture.jobs.get(beneficiary)
+        """Send the eviction of a task, which is Releasing in the cluster state already."""
+        winner = self._cluster_state.jobs.get(beneficiary)
         whom = _for_whom(task, winner)
         message = f"Pod is evicted, because of {reason}{whom}"
         entry = Evicted(
@@ -107,7 +107,7 @@ class Evictor:
     def _deleted(self, task: Task, loser: Job | None, entry: Evicted, reason: str) -> None:
         self.ledger.end(entry, DELETED)
         self.ledger.let_go(task)
-        winner = self._picture.jobs.get(entry.beneficiary)
+        winner = self._cluster_state.jobs.get(entry.beneficiary)
         if winner is not None:
             self.ledger.won(winner, loser, entry.queue, self._steady())
         if task.job is not None:
@@ -126,13 +126,13 @@ class Evictor:
         said = f"pod {task.key} could not be evicted: {wrote.reason}; {again}"
         log.warning("%s (%s, for job %s)", said, entry.reason, entry.beneficiary)
         self._take_back(task, was_ready)
-        winner = self._picture.jobs.get(entry.beneficiary)
+        winner = self._cluster_state.jobs.get(entry.beneficiary)
         if winner is not None:
             self._outbox.send(
                 Event(about=reference_of(winner), type="Warning", reason=REASON_EVICTION_REFUSED, message=said)
             )
             for waiting in winner.pending.values():
-                if promised_node(waiting) == task.node_name:
+                if nominated_node_name(waiting) == task.node_name:
                     self._status_writer.clear_nomination(waiting)
 
     def _readiness(self, task: Task) -> PodCondition | None:

@@ -14,7 +14,7 @@ from vcsched.kube.link import Evict, Wrote
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.model.job import Job
 
@@ -32,9 +32,9 @@ class Follower(NamedTuple):
 class Partings:
     """Evictions on their way to the outbox; `advance` sends those whose time has come."""
 
-    def __init__(self, outbox: Outbox, picture: Picture, steady: Callable[[], float]) -> None:
+    def __init__(self, outbox: Outbox, cluster_state: ClusterState, steady: Callable[[], float]) -> None:
         self._outbox = outbox
-        self._picture = picture
+        self._cluster_state = cluster_state
         self._steady = steady
         self._new: dict[str, list[Evict]] = {}  # by job, of this session
         self._followers: list[Follower] = []
@@ -51,7 +51,7 @@ class Partings:
         if self._new:
             now = self._steady()
             for key, messages in self._new.items():
-                job = self._picture.jobs.get(key)
+                job = self._cluster_state.jobs.get(key)
                 is_whole = job is not None and not readiness.holding(job.counts)
                 at_once = 1 if is_whole else len(messages)
                 for message in messages[:at_once]:
@@ -72,7 +72,7 @@ class Partings:
         self._followers = []
         for follower in followers:
             message = follower.message
-            task = self._picture.tasks.get(message.uid)
+            task = self._cluster_state.tasks.get(message.uid)
             if task is None or task.pod.metadata.deletion_timestamp is not None:
                 self._outbox.ended(Wrote(message.no, True))  # its controller has ended it
             elif follower.at <= now:

@@ -16,7 +16,7 @@ from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.kube.objects import Queue as QueueObject
     from vcsched.kube.objects import scheduling
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 DASH = " — "
-"""Stands between the reference's text and our sentence."""
+"""Stands between Volcano's text and our sentence."""
 
 
 def _said_by(task: Task) -> Mark:
@@ -42,9 +42,9 @@ def _said_by(task: Task) -> Mark:
 class StatusWriter:
     """Sends status writes. A write in flight counts as written: only what differs from it is sent after it."""
 
-    def __init__(self, outbox: Outbox, picture: Picture, accounting: Accounting) -> None:
+    def __init__(self, outbox: Outbox, cluster_state: ClusterState, accounting: Accounting) -> None:
         self._outbox = outbox
-        self._picture = picture
+        self._cluster_state = cluster_state
         self._accounting = accounting
         self._clearing: set[str] = set()  # uids of pods whose nomination is being cleared
 
@@ -53,7 +53,7 @@ class StatusWriter:
     ) -> bool:
         """Write on the pod why it waits: condition PodScheduled=False and an event, if either is new.
 
-        `text` is the reference's, `sentence` ours behind it. Both are full of numbers that change all the time, so they
+        `text` is Volcano's, `sentence` ours behind it. Both are full of numbers that change all the time, so they
         are written only with a new reason or obstacle; without an obstacle, with a new message. An empty nominated node
         does not clear one that was set.
         """
@@ -97,7 +97,7 @@ class StatusWriter:
     def _marked(self, task: Task, wrote: Wrote) -> None:
         if not wrote.ok and wrote.status != 404:
             task.marked = None  # the next session says it again
-            if task.job is not None and task.uid in self._picture.tasks:
+            if task.job is not None and task.uid in self._cluster_state.tasks:
                 self._accounting.touch(task.job)
 
     def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:
@@ -159,8 +159,8 @@ class StatusWriter:
             queue.status_sent = None
         if wrote.ok and (queue.obj is before or queue.obj.status.allocated == allocated):
             return
-        if self._picture.queues.get(queue.name) is queue:
-            self._picture.touched_queues[queue.name] = queue
+        if self._cluster_state.queues.get(queue.name) is queue:
+            self._cluster_state.touched_queues[queue.name] = queue
 
 
 def reference_of(job: Job) -> Reference:

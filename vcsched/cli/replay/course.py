@@ -47,7 +47,7 @@ class Moved(NamedTuple):
 
 
 class _Job:
-    """One job on its way; `begun` counts its runs, since it may be evicted and begin anew."""
+    """One job on its way; `begun` counts its runs, since it may be evicted and begin again."""
 
     __slots__ = ("arrival", "begun", "number", "placed", "waiting")
 
@@ -97,8 +97,8 @@ class Course:
 
     def _run(self, until_s: float) -> Iterator[Moved]:
         arrivals, changes = self.workload.arrivals, self.workload.changes
-        is_busy, in_vain = True, 0
-        while self.now_s <= until_s and in_vain < PATIENCE:
+        is_busy, failed = True, 0
+        while self.now_s <= until_s and failed < PATIENCE:
             while self._changed < len(changes) and changes[self._changed].at_s <= self.now_s:
                 self._put(changes[self._changed].news)
                 self._changed += 1
@@ -113,9 +113,9 @@ class Course:
             is_due = wake is not None and wake <= self.now_s
             if is_busy or is_due:
                 self.cache.drain()
-                before = self.cache.picture.changes
+                before = self.cache.cluster_state.changes
                 decided = self._session() if is_due or self._is_worth_it() else []
-                in_vain = 0 if decided or self._ends else in_vain + 1
+                failed = 0 if decided or self._ends else failed + 1
                 is_busy = bool(decided) or (self._waits() and self._has_changed(before))
                 yield from self._answer(decided)
             events = [self.now_s] if is_busy else []
@@ -135,13 +135,13 @@ class Course:
 
     def _waits(self) -> bool:
         """Whether anybody waits for admission or for a node."""
-        picture = self.cache.picture
-        return bool(picture.placeable or picture.best_effort or picture.waiting_admission)
+        cluster_state = self.cache.cluster_state
+        return bool(cluster_state.placeable or cluster_state.best_effort or cluster_state.waiting_admission)
 
     def _has_changed(self, before: int) -> bool:
         """Whether another session may decide otherwise, though nothing has happened since."""
-        picture = self.cache.picture
-        return picture.changes != before or bool(picture.stale_contributions)
+        cluster_state = self.cache.cluster_state
+        return cluster_state.changes != before or bool(cluster_state.stale_contributions)
 
     def _session(self) -> list[Bind | Evict]:
         """One session, and what it did to pods."""

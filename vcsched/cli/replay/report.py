@@ -1,4 +1,4 @@
-"""The report: one HTML file with its pictures in it, and the same figures as JSON."""
+"""The report: one HTML file with its cluster states in it, and the same figures as JSON."""
 
 from __future__ import annotations
 
@@ -105,13 +105,15 @@ def _stack(hours: Sequence[float], levels: Mapping[str, Sequence[float]], most: 
         areas.append(f'<polygon points="{" ".join(edge)}" fill="{colour}"/>')
         keys.append(f'<span><i style="background:{colour}"></i>{escape(name)}</span>')
         below = above
-    return _picture(hours, most, "".join(areas)) + f'<p class="key">{"".join(keys)}</p>'
+    return _cluster_state(hours, most, "".join(areas)) + f'<p class="key">{"".join(keys)}</p>'
 
 
 def _line(hours: Sequence[float], values: Sequence[float]) -> str:
     most = max([*values, 1])
     edge = " ".join(_points(hours, values, most))
-    return _picture(hours, most, f'<polyline points="{edge}" fill="none" stroke="{COLOURS[0]}" stroke-width="1.5"/>')
+    return _cluster_state(
+        hours, most, f'<polyline points="{edge}" fill="none" stroke="{COLOURS[0]}" stroke-width="1.5"/>'
+    )
 
 
 def _points(hours: Sequence[float], values: Sequence[float], most: float) -> Iterator[str]:
@@ -120,7 +122,7 @@ def _points(hours: Sequence[float], values: Sequence[float], most: float) -> Ite
         yield f"{hour / last * WIDTH:.1f},{HEIGHT - value / (most or 1.0) * HEIGHT:.1f}"
 
 
-def _picture(hours: Sequence[float], most: float, drawn: str) -> str:
+def _cluster_state(hours: Sequence[float], most: float, drawn: str) -> str:
     days = hours[-1] / 24.0
     span = f"{days:,.1f} days" if days >= 2 else f"{hours[-1]:,.1f} hours"
     return (

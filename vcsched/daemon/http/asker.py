@@ -19,7 +19,7 @@ ANSWER_S = 20.0
 """How long a question waits for the end of a session."""
 
 FRESH_S, RARELY = 1.0, 5.0
-"""So long what is shown is not asked for anew, and so many times as long as it took to find out: who looks on costs a
+"""So long what is shown is not asked for again, and so many times as long as it took to find out: who looks on costs a
 fifth of a core at most."""
 
 TRIAL_S = 60.0

@@ -1,4 +1,4 @@
-"""The flags of the scheduler daemon: the reference's (spec 02 §1.2), and three of our own.
+"""The flags of the scheduler daemon: Volcano's (spec 02 §1.2), and three of our own.
 
 `read_options` gives a frozen `Options` whose fields are the flags' names with underscores. What a flag
 means is its text in the table. Feature gates are checked in `gates`, which knows the server.
@@ -180,7 +180,7 @@ FLAGS: tuple[Flag, ...] = (
 _FIELDS = frozenset(Options.__slots__)
 
 SILENT_VARIABLES = frozenset({"BATCH_BIND_NUM", "PANIC_ON_ERROR"})
-"""Variables of the environment that the reference reads and we do not: binds leave one by one, and sums never panic."""
+"""Variables of the environment that Volcano reads and we do not: binds leave one by one, and sums never panic."""
 
 
 def parse_options(arguments: Sequence[str]) -> tuple[Options, tuple[str, ...]]:

@@ -1,6 +1,6 @@
 """Feature gates: ours, and Kubernetes' with the defaults of the connected server's version (spec 02 §1.4).
 
-The reference links one Kubernetes release; the defaults it uses are nevertheless those of the API server it
+Volcano links one Kubernetes release; the defaults it uses are nevertheless those of the API server it
 talks to, so that a filter does not count on objects the server does not have. An explicit flag wins.
 """
 

@@ -1,4 +1,4 @@
-"""Hash sharding as the reference's environment asks for it: which of how many schedulers this one is (spec 02 §9.3)."""
+"""Hash sharding as Volcano's environment asks for it: which of how many schedulers this one is (spec 02 §9.3)."""
 
 from __future__ import annotations
 

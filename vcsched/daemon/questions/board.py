@@ -22,7 +22,7 @@ from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
 
@@ -33,18 +33,20 @@ _UNITS = {resources.MEMORY: 2.0**30}
 
 def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) -> dict[str, Any]:
     """Every queue with its shares, and how many jobs wait for what."""
-    picture = cache.picture
-    shown = resources_shown(picture)
-    queues = sorted((queue for queue in picture.queues.values() if queue.name != ROOT), key=lambda queue: queue.name)
+    cluster_state = cache.cluster_state
+    shown = resources_shown(cluster_state)
+    queues = sorted(
+        (queue for queue in cluster_state.queues.values() if queue.name != ROOT), key=lambda queue: queue.name
+    )
     at = {queue.name: number for number, queue in enumerate(queues)}
     waits, why = Counter[str](), Counter[str]()
-    for job in waiting_jobs(picture):
+    for job in waiting_jobs(cluster_state):
         waits[job.queue_name] += 1
         why[_stage(cache, scheduler, job)] += 1
     columns: dict[str, dict[str, list[float]]] = {}
-    table = picture.queue_table
+    table = cluster_state.queue_table
     for name in shown:
-        column, unit = picture.space.index[name], _UNITS.get(name, 1000.0)
+        column, unit = cluster_state.space.index[name], _UNITS.get(name, 1000.0)
         asked = table.requested[column] - table.alloc[column]
         held = [scheduler.queue_statuses.held(queue) for queue in queues]
         due = [deserved_of(scheduler, queue, name) for queue in queues]
@@ -59,7 +61,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         }
     return {
         "resources": shown,
-        "total": _totals(picture, shown),
+        "total": _totals(cluster_state, shown),
         "waiting": sum(waits.values()),
         "why": [list(pair) for pair in why.most_common()],
         "queues": {
@@ -74,10 +76,14 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
 
 def nodes(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> dict[str, Any]:
     """Every node: what it has of the main resource and of CPUs, what is free of them, and whether it takes pods."""
-    picture = cache.picture
-    shown = resources_shown(picture)
-    table, main, cpu = picture.nodes, picture.space.index[shown[0]], picture.space.index[resources.CPU]
-    found = sorted(picture.nodes_by_name.values(), key=lambda node: (node.labels.get(ZONE, ""), node.name))
+    cluster_state = cache.cluster_state
+    shown = resources_shown(cluster_state)
+    table, main, cpu = (
+        cluster_state.nodes,
+        cluster_state.space.index[shown[0]],
+        cluster_state.space.index[resources.CPU],
+    )
+    found = sorted(cluster_state.nodes_by_name.values(), key=lambda node: (node.labels.get(ZONE, ""), node.name))
     rows = [node.row for node in found]
     unit = _UNITS.get(shown[0], 1000.0)
     return {
@@ -96,12 +102,12 @@ def nodes(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> dict[st
 
 def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
     """Jobs that wait, the oldest first, or with `state=runs` that run; of a queue, a stage, with a text in the name."""
-    picture = cache.picture
+    cluster_state = cache.cluster_state
     text, queue, stage = args.get("text", ""), args.get("queue", ""), args.get("why", "")
     runs, after = args.get("state") == "runs", int(args.get("after") or 0)
     found = [
         job
-        for job in (picture.attached.values() if runs else waiting_jobs(picture))
+        for job in (cluster_state.attached.values() if runs else waiting_jobs(cluster_state))
         if (not runs or readiness.ready(job.counts))
         and (not queue or job.queue_name == queue)
         and (text in called(job) or text in job.queue_name)
@@ -111,7 +117,7 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     named = [(job, "" if runs else _stage(cache, scheduler, job)) for job in found]
     lines = [(job, name) for job, name in named if not stage or stage == name]
     stages = Counter(name for _, name in named if name)
-    main = resources_shown(picture)[0]
+    main = resources_shown(cluster_state)[0]
     return {
         "resource": main,
         "count": len(lines),
@@ -121,7 +127,7 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
 
 
 def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
-    """What holds the job back, as it was last told: to find out anew costs a sentence."""
+    """What holds the job back, as it was last told: to find out again costs a sentence."""
     if job.verdict is not None:
         return job.verdict.obstacle.partition(":")[0]
     found = reasons.why(cache, scheduler.compat, job)
@@ -145,26 +151,26 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stag
     }
 
 
-def waiting_jobs(picture: Picture) -> list[Job]:
+def waiting_jobs(cluster_state: ClusterState) -> list[Job]:
     """Gangs that have not started."""
-    likely = picture.placeable | picture.best_effort | picture.waiting_admission
+    likely = cluster_state.placeable | cluster_state.best_effort | cluster_state.waiting_admission
     return [job for job in likely.values() if not job.has_started()]
 
 
-def main_resource(picture: Picture) -> tuple[int, float]:
+def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
     """The column of what the cluster is bought for, and how much of it is one."""
-    name = resources_shown(picture)[0]
-    return picture.space.index[name], _UNITS.get(name, 1000.0)
+    name = resources_shown(cluster_state)[0]
+    return cluster_state.space.index[name], _UNITS.get(name, 1000.0)
 
 
-def resources_shown(picture: Picture) -> list[str]:
+def resources_shown(cluster_state: ClusterState) -> list[str]:
     """The device of which the cluster has most, if it has any, then cpu and memory."""
-    total = dict(zip(picture.space.names, picture.total("alloc").tolist(), strict=False))
+    total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
     devices = {name: amount for name, amount in total.items() if amount and "/" in name}
     main = max(devices, key=devices.__getitem__, default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
 
 
-def _totals(picture: Picture, shown: list[str]) -> dict[str, float]:
-    total = picture.total("alloc")
-    return {name: round(float(total[picture.space.index[name]]) / _UNITS.get(name, 1000.0), 1) for name in shown}
+def _totals(cluster_state: ClusterState, shown: list[str]) -> dict[str, float]:
+    total = cluster_state.total("alloc")
+    return {name: round(float(total[cluster_state.space.index[name]]) / _UNITS.get(name, 1000.0), 1) for name in shown}

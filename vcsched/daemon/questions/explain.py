@@ -46,7 +46,7 @@ def explain(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 def _bare_pod(cache: SchedulerCache, key: str) -> str:
     """A pod of the Job, Deployment … of this name, if its pods have no PodGroup."""
     start = f"{key}-"
-    for task in cache.picture.tasks.values():
+    for task in cache.cluster_state.tasks.values():
         if task.job is not None and task.job.bare and task.key.startswith(start):
             return task.key
     return ""

@@ -16,5 +16,5 @@ if TYPE_CHECKING:
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
     """The group of the owner `args["key"]` ("namespace/name"); None if there is none."""
-    found = owned_by(cache.picture, args["key"])
+    found = owned_by(cache.cluster_state, args["key"])
     return podgroup(cache, scheduler, {"key": found.key}) if found is not None else None

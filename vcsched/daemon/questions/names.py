@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
 
 
@@ -17,13 +17,13 @@ def called(job: Job) -> str:
     return f"{job.namespace}/{job.owner or next(iter(job.tasks.values())).name}"
 
 
-def owned_by(picture: Picture, key: str) -> Job | None:
+def owned_by(cluster_state: ClusterState, key: str) -> Job | None:
     """The group of the owner "namespace/name", whichever kind it is, or of the pod of that name that nobody owns; None
     if the scheduler knows none."""
     namespace, _, name = key.partition("/")
     # groups are named after their owner, or after its uid: so few have to be looked at
     starts = key, f"{namespace}/podgroup-"
-    likely = (group for known, group in picture.jobs.items() if known.startswith(starts))
+    likely = (group for known, group in cluster_state.jobs.items() if known.startswith(starts))
     return next((group for group in likely if _owns(name, group)), None)
 
 

@@ -20,13 +20,17 @@ SHOWN = 10
 
 def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutNode | None:
     """The node named `args["key"]`; None if there is none."""
-    found = cache.picture.nodes_by_name.get(args["key"])
+    found = cache.cluster_state.nodes_by_name.get(args["key"])
     if found is None:
         return None
-    table, spec = cache.picture.nodes, found.obj.spec
+    table, spec = cache.cluster_state.nodes, found.obj.spec
     total, free = table.amounts_of("alloc", found.row), table.amounts_of("idle", found.row)
     jobs = Counter(called(task.job) if task.job is not None else task.key for task in found.tasks.values())
-    kept = [called(job) for job in cache.picture.attached.values() if job.reserved and found.name in job.reserved.nodes]
+    kept = [
+        called(job)
+        for job in cache.cluster_state.attached.values()
+        if job.reserved and found.name in job.reserved.nodes
+    ]
     return AboutNode(
         node=found.name,
         cordoned=spec.unschedulable,

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 def pod(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPod | None:
     """The pod with key `args["key"]` ("namespace/name"); None if there is none, or another scheduler's without a
     node."""
-    task = next((task for task in cache.picture.tasks.values() if task.key == args["key"]), None)
+    task = next((task for task in cache.cluster_state.tasks.values() if task.key == args["key"]), None)
     if task is None:
         return None
     group = podgroup(cache, scheduler, {"key": task.job_key}) if task.job is not None else None

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
     """The PodGroup with key `args["key"]` ("namespace/name"); None if there is none."""
-    job = cache.picture.jobs.get(args["key"])
+    job = cache.cluster_state.jobs.get(args["key"])
     if job is None:
         return None
     return AboutPodGroup(

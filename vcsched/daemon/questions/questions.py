@@ -1,4 +1,4 @@
-"""Questions about the picture, asked from other threads and answered by the session thread between sessions.
+"""Questions about the cluster state, asked from other threads and answered by the session thread between sessions.
 
 A question comes as `link.Question`; its answer is a plain value, or the text of an error in `Failed`. What must be
 tried out is answered by a `Branch`, beside the sessions. `ask` is the asking side for coroutines.

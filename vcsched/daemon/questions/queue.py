@@ -23,8 +23,8 @@ SHOWN = 10
 def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutQueue | None:
     """The queue named `args["key"]`; None if there is none and no job asks for it."""
     name: str = args["key"]
-    found = cache.picture.queues.get(name)
-    jobs = cache.picture.jobs_without_queue.get(name, {}) if found is None else found.jobs
+    found = cache.cluster_state.queues.get(name)
+    jobs = cache.cluster_state.jobs_without_queue.get(name, {}) if found is None else found.jobs
     if found is None and not jobs:
         return None
     return AboutQueue(
@@ -41,7 +41,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
 def usage(cache: SchedulerCache, scheduler: Scheduler, queue: Queue) -> QueueUsage:
     """What the queue and those below it hold, what it deserves, and its limits where the Queue has some; amounts as
     quantities."""
-    space = cache.picture.space.names
+    space = cache.cluster_state.space.names
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
     limit, due = resources.amounts(queue.obj.spec.capability or {}), deserved(scheduler, queue)
     names = resources.in_order({"cpu", "memory", *held, *limit, *due} - {"pods"})
@@ -61,7 +61,7 @@ def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:
     dealt = _dealt(scheduler, queue)
     if dealt is None:
         return resources.amounts(queue.obj.spec.deserved or {})
-    space = scheduler.cache.picture.space.names
+    space = scheduler.cache.cluster_state.space.names
     return {name: due for name, due in zip(space, dealt.tolist(), strict=False) if 0 < due < math.inf}
 
 
@@ -70,7 +70,7 @@ def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
     dealt = _dealt(scheduler, queue)
     if dealt is None:
         return resources.amounts(queue.obj.spec.deserved or {}).get(name)
-    column = scheduler.cache.picture.space.index[name]
+    column = scheduler.cache.cluster_state.space.index[name]
     due = float(dealt[column]) if column < len(dealt) else 0.0
     return due if 0 < due < math.inf else None
 

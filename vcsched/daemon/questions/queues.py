@@ -23,12 +23,12 @@ if TYPE_CHECKING:
 def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Queues | None:
     """Every queue, below its parent; None if no node has the resource `args["resource"]`. Without one it is the device
     of which the cluster has most, else cpu."""
-    total = dict(zip(cache.picture.space.names, cache.picture.total("alloc").tolist(), strict=False))
-    name = args.get("resource") or resources_shown(cache.picture)[0]
+    total = dict(zip(cache.cluster_state.space.names, cache.cluster_state.total("alloc").tolist(), strict=False))
+    name = args.get("resource") or resources_shown(cache.cluster_state)[0]
     if not total.get(name):
         return None
-    column, picture = cache.picture.space.index[name], cache.picture
-    waits = Counter([job.queue_name for job in picture.who_waits().values()])
+    column, cluster_state = cache.cluster_state.space.index[name], cache.cluster_state
+    waits = Counter([job.queue_name for job in cluster_state.pending_jobs().values()])
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
     return Queues(
         resource=name,
@@ -41,7 +41,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
                 len(queue.jobs),
                 **_amounts(scheduler, queue, name, column, written),
             )
-            for queue, depth in _tree(picture.queues)
+            for queue, depth in _tree(cluster_state.queues)
         ],
     )
 
@@ -67,7 +67,7 @@ def _amounts(
     leaves to others, borrowed is what it holds beyond it."""
     sums = scheduler.queue_statuses.held(queue)
     held = sums[column] if column < len(sums) else 0.0
-    due, limits = deserved_of(scheduler, queue, name), scheduler.cache.picture.queue_table.cells
+    due, limits = deserved_of(scheduler, queue, name), scheduler.cache.cluster_state.queue_table.cells
     amounts = {
         "deserved": due,
         "guaranteed": limits.guarantee[column][queue.row],

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.framework import reasons
-from vcsched.framework.telling.shortages import lack_of_nodes, needs_of
+from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.model import readiness
 from vcsched.model.waiting.notes import NO_ROOM
 
@@ -30,8 +30,8 @@ _CREATED = attrgetter("created")
 def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AllWaiting:
     """What waits in the namespace `args["key"]`, or in all of them if that is empty. Those of namespaces that are
     `hidden` are counted only."""
-    namespace, picture = args.get("key", ""), cache.picture
-    jobs, others = picture.jobs, picture.who_waits()
+    namespace, cluster_state = args.get("key", ""), cache.cluster_state
+    jobs, others = cluster_state.jobs, cluster_state.pending_jobs()
     held = [jobs[key] for key in cache.binder.volume_binds.jobs() if key in jobs and key not in others]
     waits = [*others.values(), *waiting_of(cache, held)]
     if namespace:
@@ -50,7 +50,7 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
 
 def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> list[str]:
     """All that have jobs."""
-    return list({job.namespace for job in cache.picture.jobs.values()})
+    return list({job.namespace for job in cache.cluster_state.jobs.values()})
 
 
 def waiting_of(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
@@ -97,7 +97,7 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
 
 def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job. It is refused once and not again while nothing has helped it, so who has the room is
-    looked up anew."""
+    looked up again."""
     why = reasons.why(cache, compat, job) or reasons.waits_for_volumes(cache, job)
     if why is not None and why is job.refusal and why.stage == NO_ROOM:
         return lack_of_nodes(cache.holdings, job, needs_of(job)) or why

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.schema import Ahead
 from vcsched.daemon.trials.life import Life
 from vcsched.framework import orders
-from vcsched.framework.telling.shortages import named
+from vcsched.framework.reporting.shortages import named
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Ahead | None:
     """Counts, and a name for each: of the first that waits before the job `args["key"]`, and of the last that has
     passed it. None if the job does not wait. To be asked in a branch."""
-    job = cache.picture.jobs.get(args["key"])
+    job = cache.cluster_state.jobs.get(args["key"])
     if job is None or job.queue is None or not _waits(job):
         return None
     life = Life(cache, scheduler)

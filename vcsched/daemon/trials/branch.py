@@ -1,9 +1,9 @@
 """A branch: a copy of this process in which anything may be tried, and which then ends.
 
 The kernel copies a page only when somebody changes it, so a branch of a large cluster is there in some milliseconds,
-and nothing that it does can reach the picture, the API server or a later decision. It runs beside the sessions, not
-instead of them. Only the thread that made it goes on in the branch: what is tried there must not wait for others, so
-it gets a link and metrics of its own (`life.Life`).
+and nothing that it does can reach the cluster state, the API server or a later decision. It runs beside the sessions,
+not instead of them. Only the thread that made it goes on in the branch: what is tried there must not wait for others,
+so it gets a link and metrics of its own (`life.Life`).
 """
 
 from __future__ import annotations

@@ -47,8 +47,8 @@ class Estimates:
 
     def note(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> None:
         """Remember an answer."""
-        picture, between = cache.picture, args.get("between")
-        job = picture.jobs.get(args["job"]) or owned_by(picture, args["job"])
+        cluster_state, between = cache.cluster_state, args.get("between")
+        job = cluster_state.jobs.get(args["job"]) or owned_by(cluster_state, args["job"])
         if job is not None and between is not None and None not in between:
             now = cache.clock()
             self._open[job.key] = _Estimate(job.uid, now + between[0] - SLACK_S, now + between[1] + SLACK_S)
@@ -57,7 +57,7 @@ class Estimates:
         """Take note of jobs that have started since, and of those that should have."""
         now = cache.clock()
         for key, estimate in list(self._open.items()):
-            job = cache.picture.jobs.get(key)
+            job = cache.cluster_state.jobs.get(key)
             if job is None or job.uid != estimate.uid:
                 del self._open[key]  # whether it has started nobody knows
             elif (started := _started(job)) or now > estimate.latest:

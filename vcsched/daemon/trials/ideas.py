@@ -26,7 +26,7 @@ from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.kube.link import Inbound
     from vcsched.kube.objects import Node as NodeObject
     from vcsched.kube.objects import Object, Taint
@@ -55,16 +55,16 @@ class Idea(NamedTuple):
         return Idea(f"{self.text}, and {other.text}", [*self.news, *other.news])
 
 
-def ideas(picture: Picture, job: Job) -> Iterator[Idea]:
+def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Idea]:
     """Everything worth trying for this job."""
     needed = _needed(job)
     if not needed:
         return
-    yield from _other_nodes(picture, job, needed[0])
-    yield from _more_share(picture, job, needed)
+    yield from _other_nodes(cluster_state, job, needed[0])
+    yield from _more_share(cluster_state, job, needed)
     without_room = [task for task in needed if task.attempt is None] or needed
-    yield from _more_nodes(picture, without_room)
-    yield from _others_gone(picture, job, without_room)
+    yield from _more_nodes(cluster_state, without_room)
+    yield from _others_gone(cluster_state, job, without_room)
 
 
 def _needed(job: Job) -> list[Task]:
@@ -92,7 +92,7 @@ def any_number(job: Job) -> list[Inbound]:
     return upserts([replace(job.obj, spec=spec)])
 
 
-def _other_nodes(picture: Picture, job: Job, task: Task) -> Iterator[Idea]:
+def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
     """Let the pods run on nodes that they leave out themselves."""
     spec = task.pod.spec
     if spec.node_selector:
@@ -101,15 +101,15 @@ def _other_nodes(picture: Picture, job: Job, task: Task) -> Iterator[Idea]:
     if spec.affinity is not None and spec.affinity.node_affinity is not None:
         other = replace(spec.affinity, node_affinity=None)
         yield Idea("without the node affinity", _pods(job, affinity=other))
-    taints = Counter(_repelling(picture, task))
+    taints = Counter(_repelling(cluster_state, task))
     for taint, _ in taints.most_common(1):
         tolerated = (*spec.tolerations, Toleration(key=taint.key, operator="Exists", effect=taint.effect))
         name = f"{taint.key}={taint.value}" if taint.value else taint.key
         yield Idea(f"with a toleration of the taint {name}", _pods(job, tolerations=tolerated))
 
 
-def _repelling(picture: Picture, task: Task) -> Iterator[Taint]:
-    nodes = list(picture.nodes_by_name.values())
+def _repelling(cluster_state: ClusterState, task: Task) -> Iterator[Taint]:
+    nodes = list(cluster_state.nodes_by_name.values())
     for node in nodes[:: len(nodes) // ENOUGH + 1]:
         if node.obj.spec.taints:
             taint = untolerated(node.obj.spec.taints, task.pod.spec.tolerations)
@@ -125,16 +125,16 @@ def _pods(job: Job, **changes: object) -> list[Inbound]:
 # ------------------------------------------------------------------ the cluster
 
 
-def _more_share(picture: Picture, job: Job, needed: list[Task]) -> Iterator[Idea]:
+def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task]) -> Iterator[Idea]:
     """Raise what its queue, and each one above it, may hold or deserves by what is missing."""
     assert job.queue is not None
     wanted = _sum(needed)
     for field in ("capability", "deserved"):
         raised: list[Object] = []
         said = []
-        for queue in _way(picture.queues, job.queue):
+        for queue in _way(cluster_state.queues, job.queue):
             limits = resources.amounts(getattr(queue.obj.spec, field) or {})
-            held = _held(picture, queue, job)
+            held = _held(cluster_state, queue, job)
             short = {
                 name: held.get(name, 0.0) + wanted[name] - limit
                 for name, limit in limits.items()
@@ -161,21 +161,21 @@ def _way(queues: Mapping[str, Queue], queue: Queue) -> list[Queue]:
     return way
 
 
-def _held(picture: Picture, queue: Queue, job: Job) -> dict[str, float]:
+def _held(cluster_state: ClusterState, queue: Queue, job: Job) -> dict[str, float]:
     """What a queue and those below it hold and have promised to admitted jobs, without this one."""
-    table, queues = picture.queue_table, picture.queues
+    table, queues = cluster_state.queue_table, cluster_state.queues
     rows = [other.row for other in queues.values() if queue in _way(queues, other)]
     total = (table.charged[:, rows] + table.inqueue[:, rows]).sum(axis=1)
-    held = dict(zip(picture.space.names, total.tolist(), strict=False))
-    if job.phase == "Inqueue" and job.key not in picture.passed_over:
+    held = dict(zip(cluster_state.space.names, total.tolist(), strict=False))
+    if job.phase == "Inqueue" and job.key not in cluster_state.passed_over:
         for name, amount in (job.min_resources or {}).items():
             held[name] = held.get(name, 0.0) - amount
     return held
 
 
-def _more_nodes(picture: Picture, needed: list[Task]) -> Iterator[Idea]:
+def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Idea]:
     """Add nodes like the smallest on which such a pod has room when it is empty."""
-    like, holds = _kind_for(picture, needed[0])
+    like, holds = _kind_for(cluster_state, needed[0])
     if like is None:
         return
     count = math.ceil(len(needed) / holds)
@@ -184,15 +184,15 @@ def _more_nodes(picture: Picture, needed: list[Task]) -> Iterator[Idea]:
         yield Idea(text, upserts(_copy(like, number) for number in range(count)), "room")
 
 
-def _kind_for(picture: Picture, task: Task) -> tuple[Node | None, int]:
+def _kind_for(cluster_state: ClusterState, task: Task) -> tuple[Node | None, int]:
     """A node of the smallest kind that the pod may run on, and how many such pods it takes when it is empty."""
-    table, spec = picture.nodes, task.pod.spec
+    table, spec = cluster_state.nodes, task.pod.spec
     holds = np.full(table.n, np.inf)
     for column, amount in task.request.items:
         if amount > 0:
             np.minimum(holds, table.alloc[column, : table.n] // amount, out=holds)
     for row in np.argsort(holds, kind="stable").tolist():
-        node = picture.node_at[row]
+        node = cluster_state.node_at[row]
         if holds[row] < 1 or node is None or node.obj.spec.unschedulable:
             continue
         if not untolerated(node.obj.spec.taints, spec.tolerations) and rule_of(task.form).matches(node.labels, ""):
@@ -207,14 +207,14 @@ def _copy(node: Node, number: int) -> NodeObject:
     return replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels))
 
 
-def _others_gone(picture: Picture, job: Job, needed: list[Task]) -> Iterator[Idea]:
+def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task]) -> Iterator[Idea]:
     """End another job of the queue: the smallest that holds what is missing."""
     assert job.queue is not None
     wanted = {name: amount for name, amount in _sum(needed).items() if amount > 0}
     found = []
     for other in job.queue.jobs.values():
         if readiness.ready(other.counts):
-            held = picture.job_table.amounts_of("alloc", other.row)
+            held = cluster_state.job_table.amounts_of("alloc", other.row)
             if all(held.get(name, 0.0) >= amount for name, amount in wanted.items()):
                 found.append((sum(held[name] / amount for name, amount in wanted.items()), other.key, other))
     if found:

@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import called
-from vcsched.framework.grounds import Grounds
+from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.metrics.metrics import Metrics
 from vcsched.model.status import STATUSES
-from vcsched.placement.promises import has_promise
+from vcsched.placement.nominations import has_nomination
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -39,15 +39,20 @@ class Life:
         self.placed: list[str] = []  # uids of pods
         self._first: Job | None = None
         # What is replaced is kept for good: to take it down would touch, and so copy, most of the cluster.
-        self._before: list[object] = [self, cache.link, scheduler.metrics, scheduler.grounds]
+        self._before: list[object] = [self, cache.link, scheduler.metrics, scheduler.blocked_jobs]
         self._link = cache.detach()
         scheduler.metrics = Metrics()  # another thread may have held a lock of the old ones
 
     def turn_of(self, job: Job) -> None:
         """From now on it is this job's turn: others that wait are not tried, except for those with a promise."""
-        picture = self.cache.picture
+        cluster_state = self.cache.cluster_state
         self._first = job
-        self._before += [picture.placeable, picture.best_effort, picture.waiting_admission, picture.untried]
+        self._before += [
+            cluster_state.placeable,
+            cluster_state.best_effort,
+            cluster_state.waiting_admission,
+            cluster_state.untried,
+        ]
         self._keep_others_waiting()
 
     def happen(self, news: Iterable[Inbound]) -> None:
@@ -73,20 +78,24 @@ class Life:
         self.happen(news)
 
     def _keep_others_waiting(self) -> None:
-        picture, first = self.cache.picture, self._first
+        cluster_state, first = self.cache.cluster_state, self._first
         assert first is not None
         # who has a promise is tried in each session, so nothing is known against it
-        placeable = {job.key: job for job in picture.untried if job.key in picture.placeable and has_promise(job)}
+        placeable = {
+            job.key: job for job in cluster_state.untried if job.key in cluster_state.placeable and has_nomination(job)
+        }
         if first.placeable:
             placeable[first.key] = first
-        picture.placeable = placeable
-        picture.best_effort = {first.key: first} if first.counts[STATUSES] else {}
-        picture.waiting_admission = {first.key: first} if first.pending_phase else {}
-        picture.untried = dict.fromkeys((first, *placeable.values()))
-        self.scheduler.grounds = Grounds(picture)  # nothing is known against them, nor asked about the others
+        cluster_state.placeable = placeable
+        cluster_state.best_effort = {first.key: first} if first.counts[STATUSES] else {}
+        cluster_state.waiting_admission = {first.key: first} if first.pending_phase else {}
+        cluster_state.untried = dict.fromkeys((first, *placeable.values()))
+        self.scheduler.blocked_jobs = BlockedJobs(
+            cluster_state
+        )  # nothing is known against them, nor asked about the others
 
     def _successor(self, evicted: Evict) -> list[Inbound]:
-        task = self.cache.picture.tasks[evicted.uid]
+        task = self.cache.cluster_state.tasks[evicted.uid]
         self.evicted[called(task.job) if task.job is not None else task.key] += 1
         key, pod = task.key, task.pod
         news: list[Inbound] = [Deleted(Pod, key, evicted.uid)]

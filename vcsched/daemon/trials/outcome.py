@@ -33,12 +33,12 @@ ALL_S = 3.0
 
 def outcome(life: Life, key: str) -> Outcome:
     """Let the cluster go on until a job has started, or some sessions have not helped."""
-    picture = life.cache.picture
+    cluster_state = life.cache.cluster_state
     for _ in range(SESSIONS):
         life.session()
-        if picture.jobs[key].has_started():
+        if cluster_state.jobs[key].has_started():
             break
-    job = picture.jobs[key]
+    job = cluster_state.jobs[key]
     starts = job.has_started()
     return Outcome(
         starts=starts,
@@ -52,7 +52,7 @@ def outcome(life: Life, key: str) -> Outcome:
 
 def unfinished(life: Life, key: str) -> Outcome:
     """The same in the middle of a session, when there is no more time."""
-    job = life.cache.picture.jobs[key]
+    job = life.cache.cluster_state.jobs[key]
     nodes, gone = _places(job), life.evicted.total()
     placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
     sentence = f"to try this out takes longer; so far {placed}" + (f", and {gone:,} would leave for it" if gone else "")
@@ -68,12 +68,12 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     branch; each idea gets its own."""
     key: str = args["key"]
     life = Life(cache, scheduler)
-    job = cache.picture.jobs[key]
+    job = cache.cluster_state.jobs[key]
     life.turn_of(job)
     tries = _Tries(life, key)
     if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
         tries.found.append(Help(**seen, change=f"minMember {fits:,} instead of {job.min_available:,}"))
-    singles = list(ideas(cache.picture, job))
+    singles = list(ideas(cache.cluster_state, job))
     tries.go_through(singles)
     if not tries.found:
         shares, rooms = ([idea for idea in singles if idea.gives == what] for what in ("share", "room"))

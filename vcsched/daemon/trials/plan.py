@@ -26,7 +26,7 @@ from vcsched.model.amounts.quantity import QuantityError
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.scheduler import Scheduler
 
 SESSIONS = 3
@@ -48,21 +48,23 @@ def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
 
 def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
-    picture, schedulers = life.cache.picture, life.cache.options.scheduler_names
+    cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
     try:
-        objects = read_manifest(text, namespace, schedulers, picture.priority_classes)
+        objects = read_manifest(text, namespace, schedulers, cluster_state.priority_classes)
     except ManifestError as error:
         raise UnusableError(str(error)) from None
     life.happen(upserts(objects))
-    keys = list(dict.fromkeys(picture.tasks[obj.metadata.uid].job_key for obj in objects if type(obj) is Pod))
+    keys = list(dict.fromkeys(cluster_state.tasks[obj.metadata.uid].job_key for obj in objects if type(obj) is Pod))
     planned: list[Planned] = []
 
     def told(key: str, found: Outcome) -> Planned:
-        return Planned(**structs.asdict(found), job=called(picture.jobs[key]), queue=picture.jobs[key].queue_name)
+        return Planned(
+            **structs.asdict(found), job=called(cluster_state.jobs[key]), queue=cluster_state.jobs[key].queue_name
+        )
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]])
     for key in keys:
-        life.turn_of(picture.jobs[key])
+        life.turn_of(cluster_state.jobs[key])
         life.evicted.clear()
         planned.append(told(key, outcome(life, key)))
     return planned
@@ -79,7 +81,7 @@ def _other_rules(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str,
         except ConfigurationError as error:
             raise UnusableError(str(error).splitlines()[0]) from None
         return lambda life: life.scheduler.configure(configuration)
-    queue = cache.picture.queues.get(args["queue"])
+    queue = cache.cluster_state.queues.get(args["queue"])
     if queue is None:
         raise UnusableError(f"there is no queue {args['queue']}")
     field, name, value = args["field"], args.get("resource", ""), args["value"]
@@ -130,25 +132,29 @@ def _nothing(_: Life) -> None:
 
 
 def _course(life: Life, change: Callable[[Life], None]) -> dict[str, Any]:
-    picture = life.cache.picture
-    waiting = [job.key for job in picture.attached.values() if not readiness.ready(job.counts)]
+    cluster_state = life.cache.cluster_state
+    waiting = [job.key for job in cluster_state.attached.values() if not readiness.ready(job.counts)]
     change(life)
     bound = life.cache.binder.sent
     for _ in range(SESSIONS):
         life.session()
-    started = [called(picture.jobs[key]) for key in waiting if key in picture.jobs and picture.jobs[key].has_started()]
+    started = [
+        called(cluster_state.jobs[key])
+        for key in waiting
+        if key in cluster_state.jobs and cluster_state.jobs[key].has_started()
+    ]
     return {
         "placed": life.cache.binder.sent - bound,
         "evicted": Counter(life.evicted).total(),
-        "queues": _held(picture),
+        "queues": _held(cluster_state),
         "started": started,
     }
 
 
-def _held(picture: Picture) -> dict[str, dict[str, str]]:
+def _held(cluster_state: ClusterState) -> dict[str, dict[str, str]]:
     """What the jobs of each queue hold."""
     return {
         name: {r: resources.human(r, a) for r, a in held.items() if r != "pods"}
-        for name, queue in picture.queues.items()
-        if (held := picture.queue_table.amounts_of("alloc", queue.row))
+        for name, queue in cluster_state.queues.items()
+        if (held := cluster_state.queue_table.amounts_of("alloc", queue.row))
     }

@@ -42,7 +42,7 @@ ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
     """In how many seconds the PodGroup or job `args["key"]` starts; None if there is none. To be asked in a branch."""
-    job = cache.picture.jobs.get(args["key"]) or owned_by(cache.picture, args["key"])
+    job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
     if job is None:
         return None
     if job.has_started():
@@ -66,18 +66,18 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
         between=(low, high),
         why=Reason(**why) if why is not None else None,
         ground=Ground(*(courses[1][key] for key in ("ahead", "ended", "known"))),
-        learned_from=cache.picture.lengths.seen,
+        learned_from=cache.cluster_state.lengths.seen,
     )
 
 
 def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
     """Let pods end and sessions run until the job has started."""
     cache = life.cache
-    picture, lengths, began = cache.picture, cache.picture.lengths, cache.clock()
+    cluster_state, lengths, began = cache.cluster_state, cache.cluster_state.lengths, cache.clock()
     steady = cache.steady()
     passed = 0.0
     cache.clock, cache.steady = lambda: began + passed, lambda: steady + passed
-    queue = picture.jobs[key].queue
+    queue = cluster_state.jobs[key].queue
     before = [job for job in (queue.jobs.values() if queue is not None else ()) if not job.has_started()]
     known = ended = 0
     ends: list[tuple[float, str, bool]] = []
@@ -91,25 +91,25 @@ def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
         left_s = end - began if end is not None and is_known else passed + lengths.left_s(task, began + passed, chance)
         heapq.heappush(ends, (left_s, task.uid, is_known))
 
-    for task in picture.tasks.values():
+    for task in cluster_state.tasks.values():
         if task.status in ON_NODES:
             runs(task)
     until = time.monotonic() + COURSE_S
     life.session()
     while True:
         for uid in life.placed:
-            runs(picture.tasks[uid])
+            runs(cluster_state.tasks[uid])
         life.placed.clear()
-        if picture.jobs[key].has_started():
+        if cluster_state.jobs[key].has_started():
             break
         if not ends or passed > HORIZON_S or time.monotonic() > until:
-            why = reason(reasons.why(cache, life.scheduler.compat, picture.jobs[key]))
+            why = reason(reasons.why(cache, life.scheduler.compat, cluster_state.jobs[key]))
             return {"seconds": None, "why": why, "ended": ended, "known": known, "ahead": 0}
         passed = max(passed, ends[0][0])
         over = []
         while ends and ends[0][0] <= passed * (1 + GRAIN):
             _, uid, is_known = heapq.heappop(ends)
-            ending = picture.tasks.get(uid)
+            ending = cluster_state.tasks.get(uid)
             if ending is not None and ending.status in ON_NODES:
                 over.append(replace(ending.pod, status=PodStatus(phase="Succeeded")))
                 ended += 1

@@ -1,6 +1,7 @@
-"""Failed attempts of an action, remembered while the picture does not change, so that equal tasks are not tried again.
+"""Failed attempts of an action, remembered while the cluster state does not change, so that equal tasks are not tried
+again.
 
-Every commit and every event from outside changes the picture and clears this memory.
+Every commit and every event from outside changes the cluster state and clears this memory.
 """
 
 from __future__ import annotations
@@ -31,12 +32,12 @@ class Memory:
 
     def begin(self, ssn: Session) -> None:
         """Forget outdated attempts, and sometimes all of them, since a random choice among equals may help."""
-        if self._changes != ssn.picture.changes or self._search is not ssn.search or self._until <= ssn.steady:
-            self._changes, self._search, self._until = ssn.picture.changes, ssn.search, ssn.steady + RETRY_S
+        if self._changes != ssn.cluster_state.changes or self._search is not ssn.search or self._until <= ssn.steady:
+            self._changes, self._search, self._until = ssn.cluster_state.changes, ssn.search, ssn.steady + RETRY_S
             self._failed.clear()
 
     def has(self, ssn: Session, key: Hashable) -> bool:
-        """Whether such an attempt failed in this picture."""
+        """Whether such an attempt failed in this cluster state."""
         self.begin(ssn)
         return key in self._failed
 
@@ -66,7 +67,7 @@ def stage(right: Hashable, job: Job, statement: Statement) -> Hashable:
     return (job.key, len(statement.ops)) if statement else right
 
 
-class Likeness:
+class Signatures:
     """Keys that determine whether an action can help a job: jobs with equal keys fail alike. What their pods ask for is
     kept, since thousands may wait unchanged."""
 
@@ -84,13 +85,13 @@ class Likeness:
     def of(self, ssn: Session, job: Job, voters: Victims) -> Hashable:
         """The key of a job as it is now."""
         version, asked = self._asked.get(job, (-1, ()))
-        if version != ssn.picture.counters.version:
-            asked = tuple([task_likeness(ssn, task) for task in waiting_tasks(ssn, job)])
-            self._asked[job] = ssn.picture.counters.version, asked
+        if version != ssn.cluster_state.counters.version:
+            asked = tuple([task_signature(ssn, task) for task in waiting_tasks(ssn, job)])
+            self._asked[job] = ssn.cluster_state.counters.version, asked
         return claim(ssn, job, voters), job.min_available, asked
 
 
-def task_likeness(ssn: Session, task: Task) -> Hashable:
+def task_signature(ssn: Session, task: Task) -> Hashable:
     """What of a task decides the same, beside the claim of its job. Where it was nominated does not: a node that
     takes it without an eviction is found whoever asks."""
     return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.never_preempts

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from vcsched.eviction.freeable import Freeable
 
 if TYPE_CHECKING:
-    from vcsched.eviction.waiting.claimants import Preemptors
+    from vcsched.eviction.waiting.preemptors import Preemptors
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -33,29 +33,33 @@ class LowerJobs:
 
     def begin(self, ssn: Session) -> None:
         """A session begins. Jobs are not touched when a node comes or goes under their pods, so nodes are counted."""
-        picture = ssn.picture
+        cluster_state = ssn.cluster_state
         voters = [entry.plugin for entry in ssn.preemptable.registered]
-        rests_on = picture.upheavals, ssn.node_table.n, len(ssn.nodes), ssn.space.width, voters
-        is_known = picture.earlier[0] is self._seen and rests_on == self._rested_on
+        rests_on = cluster_state.global_version, ssn.node_table.n, len(ssn.nodes), ssn.space.width, voters
+        is_known = cluster_state.earlier[0] is self._seen and rests_on == self._rested_on
         self._earlier, self._now = self._now if is_known else {}, {}
-        self._seen, self._rested_on = picture.touched, rests_on
+        self._seen, self._rested_on = cluster_state.touched, rests_on
 
     def of(self, ssn: Session, queue: Queue, priority: int) -> Freeable:
         """What the jobs hold that could be victims of one of this priority; the same throughout a session."""
-        key = queue, priority if ssn.care.protects else 0
+        key = queue, priority if ssn.eviction_policy.protects else 0
         held = self._now.get(key)
         if held is None:
             held = self._now[key] = self._up_to_date(ssn, queue, priority, self._earlier.get(key))
-            held.freeable.ask_anew()
+            held.freeable.invalidate()
         return held.freeable
 
     def _up_to_date(self, ssn: Session, queue: Queue, priority: int, held: _Held | None) -> _Held:
         """That of the last session, unless the jobs are others, or one has changed since that session began."""
-        picture = ssn.picture
-        earlier, queues = picture.earlier
-        if held is not None and queue.name not in queues and queue.name not in picture.touched_queues:
+        cluster_state = ssn.cluster_state
+        earlier, queues = cluster_state.earlier
+        if held is not None and queue.name not in queues and queue.name not in cluster_state.touched_queues:
             return held
-        jobs = self._preemptors.losers(queue, priority) if ssn.care.protects else list(queue.jobs.values())
-        if held is None or held.jobs != jobs or any(job.key in earlier or job.key in picture.touched for job in jobs):
+        jobs = self._preemptors.losers(queue, priority) if ssn.eviction_policy.protects else list(queue.jobs.values())
+        if (
+            held is None
+            or held.jobs != jobs
+            or any(job.key in earlier or job.key in cluster_state.touched for job in jobs)
+        ):
             return _Held(jobs, Freeable(ssn, jobs))
         return held

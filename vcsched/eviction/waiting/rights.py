@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from vcsched.eviction.waiting.claimants import pre_filters_have_seen
+from vcsched.eviction.waiting.preemptors import pre_filters_have_seen
 from vcsched.model import podflags
 from vcsched.model.status import EVICTABLE, UNRESOLVABLE
 
@@ -20,13 +20,13 @@ Right = Callable[["Task", "Task"], bool]
 
 
 def may_preempt(ssn: Session, ask: Ask) -> bool:
-    """Whether a task may preempt. In the reference not while its nominated node would take it, whatever room
+    """Whether a task may preempt. In Volcano not while its nominated node would take it, whatever room
     there is, nor while victims of an earlier preemption are leaving there (§6.4); here such a node is simply
     found free. There no node takes a task that the pre-filters have not seen."""
     if ask.task.never_preempts:
         return False
     nominated = ask.task.nominated
-    if not nominated or ssn.care.preempt_spares:
+    if not nominated or ssn.eviction_policy.preempt_spares:
         return True
     node = ssn.nodes.get(nominated)
     if node is None:

@@ -43,8 +43,8 @@ class QueueGauges:
 
     def leave(self, ssn: Session, numbers: Callable[[], QueueNumbers]) -> None:
         """At the close of a session; `numbers` must read nothing that another session changes."""
-        if self._named_at != ssn.picture.upheavals:
-            self._named_at = ssn.picture.upheavals
+        if self._named_at != ssn.cluster_state.global_version:
+            self._named_at = ssn.cluster_state.global_version
             self._names = {queue.row: (queue.name, queue.uid) for queue in ssn.queues.values()}
         names, resources, metrics = self._names, list(ssn.space.names), ssn.metrics.queues
         metrics.show(lambda: self._write(metrics, names, resources, numbers()))

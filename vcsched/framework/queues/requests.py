@@ -1,4 +1,4 @@
-"""What queues have requested lately: while pods are made anew, a queue requests nothing for a moment."""
+"""What queues have requested lately: while pods are made again, a queue requests nothing for a moment."""
 
 from __future__ import annotations
 

@@ -65,7 +65,7 @@ class QueueStatuses:
         moved = [status for row in self._changed(ssn) if (status := self._at[row]) is not None]
         if ssn.cache.options.is_part:
             return
-        touched = [status for queue in ssn.picture.touched_queues.values() if (status := self._at[queue.row])]
+        touched = [status for queue in ssn.cluster_state.touched_queues.values() if (status := self._at[queue.row])]
         for status in moved:
             status.has_moved = True
         statuses = touched + moved
@@ -82,11 +82,11 @@ class QueueStatuses:
 
     def _changed(self, ssn: Session) -> list[int]:
         """Bring the sums up to date; returns the rows where they may be others."""
-        table, picture = ssn.queue_table, ssn.picture
-        seen, self._seen = self._seen, picture.touched_queues
-        made_for = (picture.upheavals, table.n, ssn.space.width)
+        table, cluster_state = ssn.queue_table, ssn.cluster_state
+        seen, self._seen = self._seen, cluster_state.touched_queues
+        made_for = (cluster_state.global_version, table.n, ssn.space.width)
         if made_for == self._made_for:
-            return list(self._sums.update([queue.row for queue in picture.queues_since(seen)], table.cells.alloc))
+            return list(self._sums.update([queue.row for queue in cluster_state.queues_since(seen)], table.cells.alloc))
         self._made_for = made_for
         statuses = {queue.row: _Status(queue) for queue in ssn.queues.values()}
         self._at = [statuses.get(row) for row in range(table.n)]

@@ -78,7 +78,7 @@ class SessionEnd(Link):
             try:
                 taken += self._unpacker.feed(data)
             except Exception:
-                log.critical("what came over the link cannot be read; the picture would be wrong from now on")
+                log.critical("what came over the link cannot be read; the cluster state would be wrong from now on")
                 self._sock.shutdown(socket.SHUT_RDWR)  # which ends the other side, and with it the daemon
                 raise
         return taken

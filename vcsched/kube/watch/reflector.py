@@ -6,7 +6,7 @@
 - A kind that the cluster does not serve is one log line; it counts as synced, and is looked for again.
 - A server that restarts may answer anything for a moment, 404 and "wait an hour" too. What was listed before is asked
   for again at once and then every few seconds, whatever the answer was.
-- While nodes or pods are not watched the session thread is told so (`Unwatched`), as no decision on an old picture is
+- While nodes or pods are not watched the session thread is told so (`Unwatched`), as no decision on stale state is
   right. Only a whole new list ends that: a resumed watch does not say when it has caught up.
 
 Spec 02 §8 and W9. `known` turns events into changes.
@@ -77,7 +77,7 @@ class Reflector(Generic[O]):
     """Follows one kind and puts its changes on the link.
 
     `vital` kinds without the right to list them never count as synced, since no decision without them
-    could be right; other kinds are then taken as empty. `lag` says why the picture of the kind is not complete. A
+    could be right; other kinds are then taken as empty. `lag` says why the cluster state of the kind is not complete. A
     long list waits for `room` after each page.
     """
 
@@ -145,7 +145,7 @@ class Reflector(Generic[O]):
     # ---------------------------------------------------------------- list
 
     async def _list(self) -> None:
-        """Take everything there is, page by page. A list that expires half-way is begun anew, unpaged."""
+        """Take everything there is, page by page. A list that expires half-way is begun again, unpaged."""
         try:
             await self._pages(self._pace.page)
         except ApiError as error:

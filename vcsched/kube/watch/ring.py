@@ -1,6 +1,6 @@
 """The ring: which of several schedulers a node or job belongs to, by a hash of its name (spec 02 §9.3).
 
-The points are those of the reference, so that its replicas and ours divide a cluster in the same way.
+The points are those of Volcano, so that its replicas and ours divide a cluster in the same way.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 Every function either returns the result of the write or raises an `ApiError`. The writer decides whether and when to
 try again; data for the next attempt is kept in the `PendingWrite`. Statuses are patched; where our role has no patch,
-or after a conflict, the fresh object is read, our fields are laid into it and it is put back whole. The reference's
+or after a conflict, the fresh object is read, our fields are laid into it and it is put back whole. Volcano's
 exact role and our own both work (spec 08 §8.1, §0.1, §2.7).
 """
 

@@ -28,7 +28,7 @@ class PendingWrite:
     """One write on its way, with what its next try has to know.
 
     `numbers` are the messages it stands for; `unsure`: an earlier try may have succeeded unseen; `stale`:
-    the object has to be read anew first; `marked`: the conditions of an eviction are done with.
+    the object has to be read again first; `marked`: the conditions of an eviction are done with.
     """
 
     __slots__ = (

@@ -1,6 +1,6 @@
 """Verbs that our role does not allow, remembered for a while after a 403.
 
-The reference's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); a wider role has.
+Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); a wider role has.
 Both work: the better way is tried first, and tried again some time later in case the role was changed.
 """
 

@@ -1,7 +1,7 @@
 """Writes of claims and volumes, before a pod is bound (spec 06 §2.15, "PreBind").
 
 Both objects belong to others as well, so the newest one is read, our field laid into it, and it is put back whole. This
-needs neither `get` nor `patch`, which the reference's role lacks (spec 08 §8.1).
+needs neither `get` nor `patch`, which Volcano's role lacks (spec 08 §8.1).
 """
 
 from __future__ import annotations

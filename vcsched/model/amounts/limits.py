@@ -46,7 +46,7 @@ def spell(found: Iterable[Excess], taken: str, of: str = "") -> str:
 
 
 def listed(text: str, word: str, found: Iterable[Excess]) -> str:
-    """The reference's text: `queue resource quota insufficient: insufficient cpu, insufficient memory`."""
+    """Volcano's text: `queue resource quota insufficient: insufficient cpu, insufficient memory`."""
     return f"{text}: " + ", ".join(f"{word} {excess.name}" for excess in found)
 
 

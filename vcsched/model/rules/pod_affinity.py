@@ -31,7 +31,7 @@ class PodTerm(NamedTuple):
 
     `weight` is 0 for a required term, positive for preferred affinity, negative for preferred
     anti-affinity. `by_namespace_labels`: the selector's namespaces were found by their labels and must be
-    found anew when those change.
+    found again when those change.
     """
 
     selector: Selector

@@ -21,7 +21,7 @@ RETRY_S = 10.0
 Measure = Callable[[], float]
 
 
-class Ground:
+class RetryCondition:
     """A refusal stands while `measure()` is below `needed`; by default, while it does not grow from what it was at
     the last refusal."""
 
@@ -39,7 +39,7 @@ class Ground:
 
 
 @dataclass(slots=True)
-class Lack:
+class RetryHint:
     """What a plugin says of its refusal: a number to ask for in later sessions, too, and how much is needed for one
     more pod or job. `name` is the same for all that measure the same."""
 
@@ -48,7 +48,7 @@ class Lack:
     name: Hashable
 
 
-STANDS = Lack(lambda: 0.0, 1.0, "stands")
+STANDS = RetryHint(lambda: 0.0, 1.0, "stands")
 """Of what does not loosen by itself: it takes a change of the queue or of the configuration."""
 
 
@@ -58,11 +58,15 @@ class Blocked:
 
     action: str
     queue: Queue
-    grounds: tuple[Ground, ...]
+    conditions: tuple[RetryCondition, ...]
     may_be_bad_luck: bool  # another choice among equal nodes could have ended otherwise
 
     def stands(self) -> bool:
-        for ground in self.grounds:  # noqa: SIM110 (asked for many jobs: a loop costs half of all())
-            if ground.measure() >= ground.needed:
+        for condition in self.conditions:  # noqa: SIM110 (asked for many jobs: a loop costs half of all())
+            if condition.measure() >= condition.needed:
                 return False
         return True
+
+
+Ground = RetryCondition  # the released names
+Lack = RetryHint

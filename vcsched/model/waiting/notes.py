@@ -35,7 +35,7 @@ def _without_numbers(sentence: str) -> str:
 @dataclass(slots=True)
 class Why:
     """The first obstacle: a short stage name and the sentence; both empty where nothing holds a job back. `cause` tells
-    obstacles of a stage apart where the sentence does not. `text`: the reference's, where it has one for this."""
+    obstacles of a stage apart where the sentence does not. `text`: Volcano's, where it has one for this."""
 
     stage: str = ""
     sentence: str = ""

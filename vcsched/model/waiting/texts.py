@@ -1,6 +1,6 @@
 """The messages about waiting jobs and pods that users and tools read (spec 01 §3.9, 03 §15).
 
-Tools match on these texts, so they are exactly the reference's: its first clause, or `whole` with the long tail. Our
+Tools match on these texts, so they are exactly Volcano's: its first clause, or `whole` with the long tail. Our
 own sentence follows after a dash, and is made in `framework.reasons`.
 """
 

@@ -20,17 +20,17 @@ from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
-from vcsched.framework.rule_points import Manner, Spares, TakesBack
-from vcsched.framework.telling.shortages import needs_of
+from vcsched.framework.reporting.shortages import needs_of
+from vcsched.framework.rule_points import Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import listed
 from vcsched.model.queue import ROOT
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.gauges import numbers_of
-from vcsched.plugins.capacity.lacks import Lacks
 from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
 from vcsched.plugins.capacity.order import QueueOrder
+from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import Held
 from vcsched.plugins.capacity.tree import Tree, flat, grow
 from vcsched.plugins.capacity.tree_queue import TreeQueue
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
-    from vcsched.model.waiting.blocked import Lack
+    from vcsched.model.waiting.blocked import RetryHint
 
 log = logging.getLogger(__name__)
 
@@ -76,7 +76,7 @@ class Capacity(Plugin):
         self._left: list[float] | None = None  # what they were cut to
         self._told: frozenset[str] = frozenset()
         self._gauges = QueueGauges()
-        self._lacks = Lacks()
+        self._lacks = RetryHints()
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -117,8 +117,10 @@ class Capacity(Plugin):
         ssn.preemptive.add(self, self.may_reclaim)
         spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
         # with levels of ancestors it depends on what the two queues share
-        manner = Manner.of_shares(spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks))
-        ssn.reclaimable.add(self, reclaim.victims, manner)
+        traits = VictimPolicyTraits.of_shares(
+            spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
+        )
+        ssn.reclaimable.add(self, reclaim.victims, traits)
         ssn.unified_evictable.add(self, reclaim.gang_victims)
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_enqueued.add(self, self.admitted)
@@ -129,7 +131,7 @@ class Capacity(Plugin):
     def _renew(self, ssn: Session) -> None:
         """Compute tree and limits again, if something they depend on has changed."""
         table, queues, is_tree = ssn.queue_table, ssn.queues, ssn.configuration.is_hierarchical(self.name)
-        grown_for = (table.n, ssn.space.width, ssn.cluster.upheavals)
+        grown_for = (table.n, ssn.space.width, ssn.cluster.global_version)
         seen = (ssn.total.tolist(), grown_for)
         if seen == self._seen:
             return
@@ -160,7 +162,7 @@ class Capacity(Plugin):
             self._held.forget_shares()
 
     def _fault_of_all(self, ssn: Session) -> str:
-        """An error that stops the jobs of all queues, as in the reference; "" if there is none."""
+        """An error that stops the jobs of all queues, as in Volcano; "" if there is none."""
         if not ssn.configuration.is_hierarchical(self.name):
             return ""
         if ROOT not in ssn.queues:
@@ -212,7 +214,7 @@ class Capacity(Plugin):
         row, found = self._whys.first_excess(queue, needs.amounts)
         return (self._whys.no_more(queue, row, found, needs) if found else None) or ""
 
-    def lack(self, queue: Queue, task: Task) -> Lack:
+    def lack(self, queue: Queue, task: Task) -> RetryHint:
         """What has to change before the queue takes the task."""
         return (self._lacks.of_task(queue, task) if self._is_open(queue) else None) or self._lacks.of_queue()
 

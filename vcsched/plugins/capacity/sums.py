@@ -84,4 +84,4 @@ class Held(Ledger):
             amount *= sign
             column_cells = self.cells[column]
             for row in path:
-                column_cells[row] = column_cells[row] + amount  # in machine code += would make objects
+                column_cells[row] = column_cells[row] + amount  # in the compiled extension += would make objects

@@ -192,4 +192,4 @@ class Reclaim:
 
 def _take(rest: Rest, task: Task) -> None:
     for column, amount in task.request.items:
-        rest[column] = rest[column] - amount  # in machine code -= would make objects
+        rest[column] = rest[column] - amount  # in the compiled extension -= would make objects

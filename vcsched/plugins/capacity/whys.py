@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
-from vcsched.framework.telling.shortages import Needs, dearest, guaranteed_away, over_limit
+from vcsched.framework.reporting.shortages import Needs, dearest, guaranteed_away, over_limit
 from vcsched.model.amounts.limits import Excess, excesses
 
 if TYPE_CHECKING:

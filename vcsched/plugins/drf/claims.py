@@ -15,7 +15,7 @@ from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
 from vcsched.framework.plugin import Ledger, Op
 from vcsched.framework.queues.surplus import Surplus
-from vcsched.framework.rule_points import Manner, Spares
+from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 
 if TYPE_CHECKING:
@@ -42,11 +42,11 @@ class Claims(Ledger):
         self._highest: dict[int, list[float]] = {}  # row of a queue -> by column who could lose something of it
 
     @property
-    def manner(self) -> Manner:
+    def traits(self) -> VictimPolicyTraits:
         """How `victims` votes."""
         surplus = self._surplus
         spares = Spares(surplus.could_spare, self._parts.due, surplus.under_limit, surplus.is_open, self.most)
-        return Manner.of_shares(spares, surplus.takes_back)
+        return VictimPolicyTraits.of_shares(spares, surplus.takes_back)
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Whether the tasks are within the queue's part, and somebody holds more than his of what they ask for."""

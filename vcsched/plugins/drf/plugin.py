@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT, Plugin, compare
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.plugins.drf.claims import Claims
 from vcsched.plugins.drf.parts import Parts
 from vcsched.plugins.drf.share import Amounts, Shares
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 SHARE_DELTA = 1e-6
 """Shares that differ by no more than this count as equal when victims are chosen."""
 
-MANNER = Manner(counts_gone=True, judges_each=True, judges_alike=True)
+TRAITS = VictimPolicyTraits(counts_gone=True, judges_each=True, judges_alike=True)
 
 
 class Drf(Plugin):
@@ -46,21 +46,21 @@ class Drf(Plugin):
         self._shares = Shares(ssn.space, ssn.total, ssn.job_table.cells.charged)
         ssn.job_order.add(self, self.smaller_share_first, key=self._shares.of, lasts=True)
         self._pods_of = ssn.job_table.cells.charged[PODS]
-        self._leaves_some = ssn.care.protects
+        self._leaves_some = ssn.eviction_policy.protects
         could_lose = self.could_lose if self._leaves_some else None
-        ssn.preemptable.add(self, self.richer, MANNER._replace(could_lose=could_lose))
+        ssn.preemptable.add(self, self.richer, TRAITS._replace(could_lose=could_lose))
         if ssn.configuration.is_hierarchical(self.name):
             self._tree.begin(ssn)
             ssn.ledgers.add(self, self._tree)
             ssn.queue_order.add(self, self._tree.compare, waiting=self._tree.waiting)
             if ssn.compat.later_queues_lose:
-                ssn.reclaimable.add(self, self.of_later_queues, MANNER._replace(weighs_queues=True))
+                ssn.reclaimable.add(self, self.of_later_queues, TRAITS._replace(weighs_queues=True))
             elif "reclaim" in ssn.configuration.actions:
                 self._parts.begin(ssn, self._tree.hierarchy)
                 claims = Claims(ssn, self._parts)
                 ssn.ledgers.add(self, claims)
                 ssn.preemptive.add(self, claims.may_reclaim)
-                ssn.reclaimable.add(self, claims.victims, claims.manner)
+                ssn.reclaimable.add(self, claims.victims, claims.traits)
 
     def close(self, ssn: Session) -> None:
         self._parts.smallest.end(ssn)
@@ -78,7 +78,7 @@ class Drf(Plugin):
 
         Each candidate is subtracted from its job's share, chosen or not, so later candidates of the job see a smaller
         share. Who would hold nothing is not as rich as the preemptor, though in a large cluster the share of a single
-        pod is as good as none; the reference lets it go there.
+        pod is as good as none; Volcano lets it go there.
         """
         job = preemptor.job
         if job is None or not job.attached:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 JOBS = 300  # the latest ones that count
 PODS = 32  # of a job that count: one large gang is not all that will ever be asked for
-NEWS = 0.2  # part of the jobs that must be new, or of what is asked that must differ, before nodes are valued anew
+NEWS = 0.2  # part of the jobs that must be new, or of what is asked that must differ, before nodes are valued again
 ONE = 1000  # a whole device: amounts are in thousandths
 
 
@@ -34,7 +34,7 @@ class Asked(NamedTuple):
     memory: float  # per device, in bytes
 
     def differs(self, other: Asked) -> bool:
-        """Whether it is worth it to value all nodes anew."""
+        """Whether it is worth it to value all nodes again."""
         moved = sum(abs(self.kinds.get(k, 0.0) - other.kinds.get(k, 0.0)) for k in {*self.kinds, *other.kinds}) / 2
         amounts = (self.cpu, other.cpu), (self.memory, other.memory)
         return moved > NEWS or any(abs(a - b) > NEWS * max(a, b) for a, b in amounts)

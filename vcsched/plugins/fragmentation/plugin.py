@@ -1,4 +1,4 @@
-"""fragmentation: a pod goes where it spoils least of what later pods could use. Ours; the reference has none like it.
+"""fragmentation: a pod goes where it spoils least of what later pods could use. Ours; Volcano has none like it.
 
 Counts for pods without devices, too: they leave the CPUs of nodes with free devices to those that need them. Where
 no node has a device, it says nothing.

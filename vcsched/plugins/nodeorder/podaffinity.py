@@ -1,7 +1,7 @@
 """Preferred pod affinity: of the pod to placed pods, and of placed pods to the pod.
 
 Weights add up per topology domain, negative ones for anti-affinity; the sums of the candidates are scaled to 0..100.
-Required affinity of placed pods has no weight, as in the reference. Spec 06 §3.6.
+Required affinity of placed pods has no weight, as in Volcano. Spec 06 §3.6.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Volume restrictions: what only one pod may use at a time.
 
 A claim with the access mode ReadWriteOncePod serves one pod, on whatever node; a pod of higher priority may take it by
-preemption. Some disks serve one pod a node. The reference lacks this filter (spec 06 §11 no. 28).
+preemption. Some disks serve one pod a node. Volcano lacks this filter (spec 06 §11 no. 28).
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ at most its limit; the rest goes into the next round. A queue is satisfied when 
 round gave it nothing. It always gets its guarantee, even beyond its requests. Guarantees are not reserved beforehand,
 so the sum of what queues deserve may exceed the cluster.
 
-The numbers equal the reference's to the last bit: remaining times (weight / weights), added queue by queue.
+The numbers equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
 """
 
 from __future__ import annotations

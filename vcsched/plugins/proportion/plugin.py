@@ -19,11 +19,11 @@ from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.queues.requests import Requests
 from vcsched.framework.queues.surplus import Surplus
-from vcsched.framework.rule_points import Manner, Spares
-from vcsched.framework.telling.shortages import Needs, dearest, guaranteed_away, needs_of, over_limit, over_share
+from vcsched.framework.reporting.shortages import Needs, dearest, guaranteed_away, needs_of, over_limit, over_share
+from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
-from vcsched.model.waiting.blocked import STANDS, Lack
+from vcsched.model.waiting.blocked import STANDS, RetryHint
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.proportion.deserved import divide
 from vcsched.plugins.proportion.gauges import numbers_of
@@ -75,7 +75,7 @@ class Proportion(Plugin):
         self._deserved, self._allowance = _cells(self._due), _cells(self.allowance)
         self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else _cells(self.limit)
         self._lasting = self._deserved, self._allowance
-        lasting = self._look_ahead(ssn) if ssn.care.keeps_promises else self._due
+        lasting = self._look_ahead(ssn) if ssn.eviction_policy.keeps_nominations else self._due
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))
@@ -84,10 +84,12 @@ class Proportion(Plugin):
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._allowance, self._lasting[1]
-        surplus = Surplus(self._charged, terms, self._lasting[0], most, self._is_open, asked_for=ssn.care.protects)
+        surplus = Surplus(
+            self._charged, terms, self._lasting[0], most, self._is_open, asked_for=ssn.eviction_policy.protects
+        )
         ssn.preemptive.add(self, surplus.may_reclaim)
         spares = Spares(surplus.could_spare, lasting, surplus.under_limit, surplus.is_open)
-        ssn.reclaimable.add(self, surplus.victims, Manner.of_shares(spares, surplus.takes_back))
+        ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self.limited)
@@ -158,14 +160,14 @@ class Proportion(Plugin):
         self._overused[queue.name] = overused
         return overused
 
-    def lack_of_all(self, queue: Queue) -> Lack:
-        return Lack(lambda: float(not self.is_overused(queue)), 1.0, ("overused", queue.row))
+    def lack_of_all(self, queue: Queue) -> RetryHint:
+        return RetryHint(lambda: float(not self.is_overused(queue)), 1.0, ("overused", queue.row))
 
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open and may hold one more such task. Gangs in pieces may have more."""
-        return self._is_open(queue) and self._covers(self._bounds[_is_torn(task)], queue, task)
+        """Whether the queue is open and may hold one more such task. Partially bound gangs may have more."""
+        return self._is_open(queue) and self._covers(self._bounds[_is_partially_bound(task)], queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""
@@ -182,17 +184,17 @@ class Proportion(Plugin):
                 return False
         return True
 
-    def lack(self, queue: Queue, task: Task) -> Lack:
+    def lack(self, queue: Queue, task: Task) -> RetryHint:
         """What the queue may hold beyond what it does, of the resource that refuses the task."""
         if self._is_open(queue):
             for column, amount in task.request.items:
-                place = _is_torn(task), queue.row, column
+                place = _is_partially_bound(task), queue.row, column
                 if amount > 0 and column != PODS and self._left(*place) < amount:
-                    return Lack(partial(self._left, *place), amount, ("left", *place))
+                    return RetryHint(partial(self._left, *place), amount, ("left", *place))
         return STANDS
 
-    def _left(self, is_torn: bool, row: int, column: int) -> float:
-        return self._bounds[is_torn][column][row] - self._charged[column][row]
+    def _left(self, is_partially_bound: bool, row: int, column: int) -> float:
+        return self._bounds[is_partially_bound][column][row] - self._charged[column][row]
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if not self._is_open(queue):
@@ -244,7 +246,7 @@ class Proportion(Plugin):
         why = partial(self._why_no_more, queue, found, needs_of(job))
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
         name, _, _, asked = found[0]
-        self._ssn.lacks(job, Lack(lambda: most(name) - taken(name), asked, ("limit", queue.row, name)))
+        self._ssn.lacks(job, RetryHint(lambda: most(name) - taken(name), asked, ("limit", queue.row, name)))
         return REJECT
 
     def admitted(self, job: Job) -> None:
@@ -277,9 +279,10 @@ class Proportion(Plugin):
         return queue.is_open(self._stateless_is_closed)
 
 
-def _is_torn(task: Task) -> bool:
-    """Whether the pod completes a gang in pieces. It counts as torn until the session ends, though it may be whole."""
-    return task.job is not None and task.job.torn and not task.job.is_whole()
+def _is_partially_bound(task: Task) -> bool:
+    """Whether the pod completes a partially bound gang. It counts as torn until the session ends, though it may be
+    whole."""
+    return task.job is not None and task.job.partially_bound and not task.job.is_whole()
 
 
 def _cells(amounts: FloatArray) -> Cells:

@@ -1,4 +1,4 @@
-"""Restarts: a queue whose pods are made anew requests nothing for a moment, and the others deserve more meanwhile.
+"""Restarts: a queue whose pods are made again requests nothing for a moment, and the others deserve more meanwhile.
 
 Free room is given to them at once. But nobody is evicted for it: when the victims have gone, the pods are back, and who
 was to have the room may not start. So evictions are made within what queues would deserve if all still requested what

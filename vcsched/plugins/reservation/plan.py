@@ -35,7 +35,7 @@ LOOKED_AT = 200
 """So many nodes are looked at pod by pod, or twice as many as are needed."""
 
 SOONEST_S = 60.0
-"""What is free by now is kept for so long before it is planned anew."""
+"""What is free by now is kept for so long before it is planned again."""
 
 
 class Part(NamedTuple):

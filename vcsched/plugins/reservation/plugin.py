@@ -7,7 +7,7 @@ queue do the same as long as all that is kept is a small part of the nodes. A ga
 `after`, since what it still holds is of no use.
 
 A reservation ends with its job, and when it cannot come true. When its time has come and pods are still there, it is
-planned anew: nodes that are free by now stay in it. Where they all are free and the gang has not started, its queue's
+planned again: nodes that are free by now stay in it. Where they all are free and the gang has not started, its queue's
 share holds it back: then others may have the nodes, and the share alone is kept for a while.
 """
 
@@ -22,7 +22,7 @@ from vcsched.framework.plugin import ABSTAIN, PERMIT, Plugin
 from vcsched.kube.objects import VolcanoJob
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
-from vcsched.model.waiting.blocked import Lack
+from vcsched.model.waiting.blocked import RetryHint
 from vcsched.plugins.reservation.kept import Kept
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.together import Asker, Together
@@ -95,7 +95,7 @@ class Reservation(Plugin):
             )
 
     def close(self, ssn: Session) -> None:
-        """Plan what is overdue anew, and see who has waited too long."""
+        """Plan what is overdue again, and see who has waited too long."""
         for kept in [kept for kept in self._kept.values() if kept.plan.at <= ssn.now]:
             if _still_waits(ssn, kept):
                 self._end(kept.job.key)
@@ -109,7 +109,7 @@ class Reservation(Plugin):
                     self._reserve(job)
                 elif self._may_keep(job, 1):
                     self._let_in.add(job.key)
-                    ssn.grounds.lift(job)
+                    ssn.blocked_jobs.lift(job)
 
     def vote(self, job: Job) -> int:
         """A gang must be admitted before anything can be kept for it, and a full cluster admits no large one."""
@@ -123,7 +123,7 @@ class Reservation(Plugin):
         first: dict[str, Job] = {}
         for job in chain(ssn.cluster.waiting_admission.values(), ssn.cluster.placeable.values()):
             queue = job.queue
-            if queue is None or not (job.torn or job.created <= before):
+            if queue is None or not (job.partially_bound or job.created <= before):
                 continue
             if not self._may_keep(job, 1) or job.key in self._kept or job.uid in self._in_vain:
                 continue
@@ -182,12 +182,12 @@ class Reservation(Plugin):
     # ------------------------------------------------------------------ what others may have
 
     def standing(self, task: Task) -> Standing:
-        """All that sets a pod apart from others of its form. A gang in pieces goes before all that are no more
+        """All that sets a pod apart from others of its form. A partially bound gang goes before all that are no more
         important, and a pod that asks for nothing is in nobody's way."""
         job = task.job
         if job is None:
             return Standing(-inf, self._lengths.said_s(task), "")
-        priority = inf if task.best_effort else job.priority + job.torn
+        priority = inf if task.best_effort else job.priority + job.partially_bound
         return Standing(priority, self._lengths.said_s(task), job.key if job.key in self._kept else "")
 
     def _asker(self, standing: Standing, form: Form) -> Asker:
@@ -207,7 +207,7 @@ class Reservation(Plugin):
     def version(self, ask: Ask) -> Hashable:
         return self.standing(ask.task), self._together.changes, self._ssn.cluster.room_log.position
 
-    def lack_of_nodes(self, ask: Ask, openings: Openings) -> Lack:
+    def lack_of_nodes(self, ask: Ask, openings: Openings) -> RetryHint:
         """For how many such pods there is room beside the gangs. Who was told that some is kept asks again when that
         reason is no longer true."""
         standing, form, request = self.standing(ask.task), ask.form, ask.request
@@ -219,7 +219,7 @@ class Reservation(Plugin):
             pods = openings.room()
             return pods and pods - self._together.withheld(self._ssn, self._asker(standing, form), openings, request)
 
-        return Lack(room, 1.0, (self.name, openings, standing, told))
+        return RetryHint(room, 1.0, (self.name, openings, standing, told))
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
         """Whether the queue's share has room for the task beside the gangs that wait in it."""
@@ -250,9 +250,9 @@ class Reservation(Plugin):
         finally:
             task.request = own
 
-    def lack(self, queue: Queue, task: Task) -> Lack | None:
+    def lack(self, queue: Queue, task: Task) -> RetryHint | None:
         """One of those who ask the same of a queue finds out for all whether a gang there still keeps them waiting."""
-        if task.job is None or task.job.torn or not self._ssn.allocatable.all_say_lacks:
+        if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_say_lacks:
             return None
         task = copy(task)  # it may ask for something else later
         standing, gang = self.standing(task), self._room_for[queue.name]
@@ -263,7 +263,7 @@ class Reservation(Plugin):
                 return inf
             return inf if self._has_room_beside(queue, task, self._asker(standing, task.form)) else 0.0
 
-        return Lack(room, inf, (self.name, gang, queue.row, standing, task.form if self._learns else task.request))
+        return RetryHint(room, inf, (self.name, gang, queue.row, standing, task.form if self._learns else task.request))
 
     def why_not(self, queue: Queue, _: Task) -> str:
         """Asked when the session has closed, and other nodes may be kept."""

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import PERMIT, REJECT, UNRESOLVABLE, Ask, Nodes, Plugin, Verdict, compare
-from vcsched.framework.rule_points import Manner
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import REVOCABLE_ZONE
 from vcsched.model import podflags
 from vcsched.model.gotext import parse_duration
@@ -76,7 +76,7 @@ class Tdm(Plugin):
             ssn.wake_at(window.next_change(ssn.now))
         ssn.predicate.add(self, vector=self.refuse, reads="pods", version=self.hours_and_nodes)
         ssn.node_order.add(self, vector=self.prefer, reads="node", version=self.hours)
-        ssn.preemptable.add(self, self.of_ordinary_nodes, Manner(judges_alike=True))
+        ssn.preemptable.add(self, self.of_ordinary_nodes, VictimPolicyTraits(judges_alike=True))
         ssn.victim_tasks.add(self, self.overdue)
         ssn.job_order.add(
             self, lambda a, b: compare(a.preemptable, b.preemptable), key=lambda job: job.preemptable, lasts=True

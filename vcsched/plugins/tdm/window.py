@@ -15,7 +15,7 @@ _DAY_S = 24 * 3600
 
 
 class WindowError(ValueError):
-    """A text that is not a window; the message is the reference's, or says which time is wrong."""
+    """A text that is not a window; the message is Volcano's, or says which time is wrong."""
 
 
 class Window(NamedTuple):

@@ -3,7 +3,7 @@
 A claim takes the volume that names it. Else, if its class does not wait for a pod, it takes the smallest free volume
 that will do, or one is made. If its class waits, one is made when the scheduler has named a node on the claim; the zone
 of that node reaches it. Parameters of a class say how many `seconds` this takes, or why the class `refuses`: then the
-claim loses its node and gets an event, so that the pod is placed anew.
+claim loses its node and gets an event, so that the pod is placed again.
 """
 
 from __future__ import annotations

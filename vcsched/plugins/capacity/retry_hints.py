@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
-from vcsched.model.waiting.blocked import STANDS, Lack
+from vcsched.model.waiting.blocked import STANDS, RetryHint
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.capacity.books import Books
 
 
-class Lacks:
+class RetryHints:
     """Outlives sessions, since what it gives is asked for in later ones; `begin` tells it their books."""
 
     _books: Books
@@ -28,25 +28,25 @@ class Lacks:
         self._column = ssn.space.index
         self._is_stopped = is_stopped
 
-    def of_task(self, queue: Queue, task: Task) -> Lack | None:
+    def of_task(self, queue: Queue, task: Task) -> RetryHint | None:
         """Of the resource, and where on the way up, that refuses a task; None if none does."""
         books = self._books
         for row in books.ways.get(queue.name, ()):
             for column, amount in task.request.items:
                 if amount > 0 and column != PODS and books.held[column][row] + amount > books.most[column][row]:
-                    return Lack(partial(self._free, row, column), amount, ("free", row, column))
+                    return RetryHint(partial(self._free, row, column), amount, ("free", row, column))
         return None
 
-    def of_job(self, row: int, excess: Excess) -> Lack:
+    def of_job(self, row: int, excess: Excess) -> RetryHint:
         """Of what refuses the admission of a job in the queue of this row."""
         column = self._column[excess.name]
-        return Lack(partial(self._unclaimed, row, column), excess.asked, ("unclaimed", row, column))
+        return RetryHint(partial(self._unclaimed, row, column), excess.asked, ("unclaimed", row, column))
 
-    def of_queue(self) -> Lack:
+    def of_queue(self) -> RetryHint:
         """It takes a change of the queue; where one fault stops all, it may be the jobs of another one."""
         cluster = self._cluster
         if self._is_stopped:
-            return Lack(lambda: cluster.changes, cluster.changes + 1, "changes")
+            return RetryHint(lambda: cluster.changes, cluster.changes + 1, "changes")
         return STANDS
 
     def _free(self, row: int, column: int) -> float:

@@ -1,7 +1,7 @@
 """Refusals: why a job or a task was held back in this session, kept with it for events, conditions and explain.
 
 Who refuses speaks of one pod or one sum, and of the limit it happens to look at first. When a session closes, the first
-obstacle of each job that was refused is found anew, for the whole gang: a limit that no free room would lift, then too
+obstacle of each job that was refused is found again, for the whole gang: a limit that no free room would lift, then too
 few nodes, then what was said at the refusal. `reasons` has the order of all obstacles.
 """
 
@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.telling.shortages import lack_of_nodes, needs_of
+from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, Why
 
@@ -34,7 +34,7 @@ class Refusals:
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job: what whoever refused it says
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
-        """A job is held back before any node is looked at; `text`: the reference's, where it has one for this."""
+        """A job is held back before any node is looked at; `text`: Volcano's, where it has one for this."""
         job.refusal = Why(str(stage), str(sentence), text=text)
         self._ssn.touched[job.key] = self._refused[job.key] = job
 
@@ -69,7 +69,7 @@ class Refusals:
         self.by_share(job, next(task for task in job.pending.values() if not (task.best_effort or task.is_held)))
 
     def by_fault(self, job: Job, error: BaseException) -> None:
-        """A plugin failed when it was asked about the job: until it is mended, nothing else is worth knowing."""
+        """A plugin failed when it was asked about the job: until it is fixed, nothing else is worth knowing."""
         job.fit_errors = {}
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
         self.of_job(job, "plugin", f"{sentence}; mend it or take it out of the configuration")

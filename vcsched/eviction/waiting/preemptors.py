@@ -12,8 +12,8 @@ from itertools import chain, islice
 from operator import is_
 from typing import TYPE_CHECKING
 
-from vcsched.eviction.waiting.attempts import Likeness
-from vcsched.eviction.waiting.twins import Kin, Twins, kinds_version, twins_among
+from vcsched.eviction.waiting.attempts import Signatures
+from vcsched.eviction.waiting.equivalence import EquivalenceClass, Membership, equivalence_classes, kinds_version
 from vcsched.model import readiness
 from vcsched.model.status import BOUND, RUNNING, STATUSES
 
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 
 def waiting(ssn: Session) -> list[Job]:
     """Admitted jobs with pods that wait for a node. Nobody goes for a gang of which others are not even there."""
-    expected, placeable = ssn.cache.successors.expected, ssn.picture.placeable
-    jobs = [*placeable.values(), *[job for key, job in ssn.picture.best_effort.items() if key not in placeable]]
+    expected, placeable = ssn.cache.successors.expected, ssn.cluster_state.placeable
+    jobs = [*placeable.values(), *[job for key, job in ssn.cluster_state.best_effort.items() if key not in placeable]]
     return [job for job in jobs if not job.pending_phase and job not in expected]
 
 
@@ -45,7 +45,7 @@ def wants_room(ssn: Session, queue: Queue) -> bool:
 
 def _of_claims(ssn: Session) -> list[Spares | None]:
     """What the plugins that grant claims say of queues; None of one that has to be asked about each task."""
-    return [ssn.reclaimable.manner(entry).spares for entry in ssn.preemptive.registered]
+    return [ssn.reclaimable.traits(entry).spares for entry in ssn.preemptive.registered]
 
 
 def reclaimers(ssn: Session, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]:
@@ -67,12 +67,12 @@ def reclaimers(ssn: Session, queue: Queue, jobs: Iterable[Job]) -> Iterator[Job]
 
 
 def reclaimers_in_turn(ssn: Session, queue: Queue, waiting: Waiting[Job]) -> Iterator[Job]:
-    """The same of a queue whose turn it is, one by one: what it may take is asked anew when pods have gone."""
+    """The same of a queue whose turn it is, one by one: what it may take is asked again when pods have gone."""
     while waiting:
-        changes = ssn.picture.changes
+        changes = ssn.cluster_state.changes
         for job in reclaimers(ssn, queue, _popped(waiting)):
             yield job
-            if changes != ssn.picture.changes:
+            if changes != ssn.cluster_state.changes:
                 break
         else:
             return
@@ -85,9 +85,9 @@ def _popped(waiting: Waiting[Job]) -> Iterator[Job]:
 
 def claims_rest_on(ssn: Session) -> list[object]:
     """What `reclaimers` follows from beside the queue: the same objects as long as that is the same."""
-    manners = [ssn.reclaimable.manner(entry) for entry in ssn.reclaimable.registered]
-    rests_on: list[object] = [manner.spares.since for manner in manners if manner.spares is not None]
-    if any(manner.spares is not None and manner.takes_back is None for manner in manners):
+    all_traits = [ssn.reclaimable.traits(entry) for entry in ssn.reclaimable.registered]
+    rests_on: list[object] = [traits.spares.since for traits in all_traits if traits.spares is not None]
+    if any(traits.spares is not None and traits.takes_back is None for traits in all_traits):
         rests_on.append(object())  # other queues have a say
     return rests_on
 
@@ -145,7 +145,7 @@ class Preemptors:
         """These jobs have changed; None: any may have."""
         if changed is None:
             self._losers.clear()
-            changed = ssn.preemptable.losers(ssn.picture.attached.values())
+            changed = ssn.preemptable.losers(ssn.cluster_state.attached.values())
         could_lose = ssn.preemptable.could_lose
         for job in changed:
             if job.queue is None:
@@ -160,21 +160,21 @@ class _Waiting:
     """The admitted jobs of a queue that wait. They are sorted into twins when somebody wants to see them."""
 
     def __init__(self, queue: Queue) -> None:
-        self.jobs: dict[Job, Kin | None] = {}  # None: not looked at since it changed
+        self.jobs: dict[Job, Membership | None] = {}  # None: not looked at since it changed
         self.departures = queue.departures  # as of when those who have left were last taken out
-        self.twins: dict[Job, Twins] = {}  # by the first of them; empty when one of the jobs has changed
+        self.equals: dict[Job, EquivalenceClass] = {}  # by the first of them; empty when one of the jobs has changed
         self._kinds: object = None  # their version when twins were told apart
 
     def firsts(self, ssn: Session) -> Iterator[Job]:
         """One of each twins."""
         if self._kinds != (kinds := kinds_version(ssn)):
-            self._kinds, self.jobs, self.twins = kinds, dict.fromkeys(self.jobs), {}
-        if not self.twins:
-            self.twins = {twins.jobs[0]: twins for twins in twins_among(ssn, self.jobs)}
-        yield from self.twins
+            self._kinds, self.jobs, self.equals = kinds, dict.fromkeys(self.jobs), {}
+        if not self.equals:
+            self.equals = {equals.jobs[0]: equals for equals in equivalence_classes(ssn, self.jobs)}
+        yield from self.equals
 
 
-class Claimants:
+class EligibleJobs:
     """Those of the waiting jobs that could get room, kept by queue as long as nothing about the queue changes. Lives as
     long as its action."""
 
@@ -186,15 +186,15 @@ class Claimants:
         self._judge = judge
         self._hear = hear  # is told which jobs have changed
         self._waiting: dict[Queue, _Waiting] = {}
-        self._found: dict[Queue, list[Twins]] = {}
-        self.likeness = Likeness()
+        self._found: dict[Queue, list[EquivalenceClass]] = {}
+        self.signatures = Signatures()
         self._seen: object = None  # queues that had changed when this was last asked, or later in that session
-        self._upheavals = -1
+        self._global_version = -1
         self._kinds: object = None
         self._among: object = None  # who could be placed; a trial puts fewer in their stead
         self._rested_on: list[object] = []
 
-    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Twins]:
+    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[EquivalenceClass]:
         """All of them now. What was found is forgotten when one of the objects that it `rests_on` is another one."""
         changed, rests_on = self._follow(ssn), list(rests_on)
         if changed is None or not _same(rests_on, self._rested_on):
@@ -208,34 +208,46 @@ class Claimants:
             self._found.pop(queue, None)
             waiting = self._waiting.get(queue)
             if waiting is not None and self._stayed(queue, waiting):
-                found = [waiting.twins[job] for job in self._judge(ssn, queue, waiting.firsts(ssn))]
+                found = [waiting.equals[job] for job in self._judge(ssn, queue, waiting.firsts(ssn))]
                 if found:
                     self._found[queue] = found
         expected = ssn.cache.successors.expected
         for found in self._found.values():
-            for twins in found:
-                yield Twins([job for job in twins.jobs if job not in expected], twins.task) if expected else twins
+            for equals in found:
+                yield (
+                    EquivalenceClass([job for job in equals.jobs if job not in expected], equals.task)
+                    if expected
+                    else equals
+                )
 
-    def everybody(self, ssn: Session) -> Iterator[Twins]:
+    def everybody(self, ssn: Session) -> Iterator[EquivalenceClass]:
         """All who wait, whether they could get room or not. Who of them has changed is not known."""
-        self.likeness.clear()
-        yield Twins(waiting(ssn))
+        self.signatures.clear()
+        yield EquivalenceClass(waiting(ssn))
 
     def _follow(self, ssn: Session) -> list[Queue] | None:
         """Take in which jobs have changed. Returns their queues; None: any may have."""
-        picture = ssn.picture
-        jobs, queues = picture.earlier
-        is_known = queues is self._seen and picture.upheavals == self._upheavals and picture.placeable is self._among
-        self._seen, self._upheavals, self._among = picture.touched_queues, picture.upheavals, picture.placeable
-        touched = {**jobs, **picture.touched}.values() if is_known else None
+        cluster_state = ssn.cluster_state
+        jobs, queues = cluster_state.earlier
+        is_known = (
+            queues is self._seen
+            and cluster_state.global_version == self._global_version
+            and cluster_state.placeable is self._among
+        )
+        self._seen, self._global_version, self._among = (
+            cluster_state.touched_queues,
+            cluster_state.global_version,
+            cluster_state.placeable,
+        )
+        touched = {**jobs, **cluster_state.touched}.values() if is_known else None
         if self._hear is not None:
             self._hear(ssn, touched)
         if touched is not None:
             self._note(touched)
-            return list(picture.queues_since(queues))
+            return list(cluster_state.queues_since(queues))
         self._waiting.clear()
-        self.likeness.clear()
-        for job in chain(picture.placeable.values(), picture.best_effort.values()):
+        self.signatures.clear()
+        for job in chain(cluster_state.placeable.values(), cluster_state.best_effort.values()):
             if job.queue is not None and not job.pending_phase:
                 self._of(job.queue).jobs[job] = None
         return None
@@ -249,16 +261,16 @@ class Claimants:
     def _note(self, jobs: Iterable[Job]) -> None:
         """Keep those of the jobs that were admitted and wait, and drop the others."""
         for job in jobs:
-            self.likeness.changed(job)
+            self.signatures.changed(job)
             if job.queue is None:
                 continue
             waiting = self._of(job.queue)
             if not job.pending_phase and (job.placeable or job.counts[STATUSES]):
                 waiting.jobs[job] = None
-                waiting.twins.clear()
+                waiting.equals.clear()
             elif job in waiting.jobs:
                 del waiting.jobs[job]
-                waiting.twins.clear()
+                waiting.equals.clear()
 
     def _stayed(self, queue: Queue, waiting: _Waiting) -> bool:
         """Forget those who have left the queue. Whether somebody is still there."""
@@ -266,8 +278,8 @@ class Claimants:
             waiting.departures = queue.departures
             for job in [job for job in waiting.jobs if job.queue is not queue]:
                 del waiting.jobs[job]
-                waiting.twins.clear()
-                self.likeness.changed(job)
+                waiting.equals.clear()
+                self.signatures.changed(job)
         return bool(waiting.jobs)
 
 

@@ -14,10 +14,10 @@ from weakref import WeakValueDictionary
 from vcsched.columns.live import Line
 from vcsched.columns.weak import alive
 from vcsched.model.queue import Queues, rows_of
-from vcsched.model.waiting.blocked import RETRY_S, Blocked, Ground, Lack
+from vcsched.model.waiting.blocked import RETRY_S, Blocked, RetryCondition, RetryHint
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
 
@@ -45,125 +45,130 @@ class Lines:
                 self.rows ^= 1 << queue.row
 
 
-class Chances:
+class RetryCandidates:
     """Jobs that an action may have something for: those about which nothing is known, and those that were refused and
     wait on a ground that has given way. There may be thousands of these, so they are looked at queue by queue."""
 
-    def __init__(self, untried: list[Job], in_pieces: list[Job], given_way: dict[Ground, Lines]) -> None:
+    def __init__(self, untried: list[Job], partial_gangs: list[Job], met: dict[RetryCondition, Lines]) -> None:
         self.untried = untried
-        self.in_pieces = in_pieces  # gangs that were refused, and hold room that is of no use until they are whole
-        self.given_way = given_way
-        self._of_several: list[tuple[Ground, Lines]] = []
-        self._of_one: dict[Queue, list[tuple[Ground, Lines]]] = {}  # each of hundreds of queues may have its own
-        for ground, lines in given_way.items():
+        self.partial_gangs = (
+            partial_gangs  # gangs that were refused, and hold room that is of no use until they are whole
+        )
+        self.met = met
+        self._of_several: list[tuple[RetryCondition, Lines]] = []
+        self._of_one: dict[
+            Queue, list[tuple[RetryCondition, Lines]]
+        ] = {}  # each of hundreds of queues may have its own
+        for condition, lines in met.items():
             listed = self._of_one.setdefault(next(iter(lines.of)), []) if len(lines.of) == 1 else self._of_several
-            listed.append((ground, lines))
+            listed.append((condition, lines))
 
     def queues(self, others: dict[Queue, Any]) -> Queues:
         """These, and those in which jobs were refused."""
         parts: list[Collection[Queue]] = [others]
         rows = rows_of(others)
-        for lines in self.given_way.values():
+        for lines in self.met.values():
             parts.append(lines.of)
             rows |= lines.rows
         return Queues(parts, rows)
 
-    def refused(self, queue: Queue) -> list[tuple[Ground, Line[Job]]]:
+    def refused(self, queue: Queue) -> list[tuple[RetryCondition, Line[Job]]]:
         """The jobs of a queue that were refused, by ground, if that has not closed since; one may stand in several
         lines."""
         own = self._of_one.get(queue)
         return [
-            (ground, line)
-            for ground, lines in (self._of_several + own if own else self._of_several)
-            if (line := lines.of.get(queue)) is not None and ground.measure() >= ground.needed
+            (condition, line)
+            for condition, lines in (self._of_several + own if own else self._of_several)
+            if (line := lines.of.get(queue)) is not None and condition.measure() >= condition.needed
         ]
 
     def jobs(self) -> list[Job]:
         """All of them."""
         found = dict.fromkeys(self.untried)
-        for lines in self.given_way.values():
+        for lines in self.met.values():
             for jobs in lines.of.values():
                 found.update(dict.fromkeys(jobs))
         return list(found)
 
 
-class Grounds:
-    """Who waits on which ground, over the sessions of one scheduler. `picture.untried` has the others who wait."""
+class BlockedJobs:
+    """Who waits on which ground, over the sessions of one scheduler. `cluster_state.untried` has the others who
+    wait."""
 
-    def __init__(self, picture: Picture) -> None:
-        self._picture = picture
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
         self._now = 0.0
         self._world: tuple[object, int] = (None, 0)
-        self._waiting: dict[str, dict[Ground, Lines]] = {}  # by action
-        self._in_pieces: dict[Job, None] = {}
-        self._shared: WeakValueDictionary[Hashable, Ground] = WeakValueDictionary()
+        self._waiting: dict[str, dict[RetryCondition, Lines]] = {}  # by action
+        self._partial_gangs: dict[Job, None] = {}
+        self._shared: WeakValueDictionary[Hashable, RetryCondition] = WeakValueDictionary()
         self._sorted_by: object = None  # None: no line has been put in order yet
 
     def begin(self, configuration: object, now: float) -> None:
         """A session opens: nothing is known any more about jobs that have changed, nor about any if queues or the
         configuration have."""
         self._now = now
-        untried = self._picture.untried
+        untried = self._cluster_state.untried
         for job in untried:
             self.lift(job)
-        world = (configuration, self._picture.upheavals)
+        world = (configuration, self._cluster_state.global_version)
         if world != self._world:
             self._world = world
-            for grounds in self._waiting.values():
-                for job in [job for lines in grounds.values() for jobs in lines.of.values() for job in jobs]:
+            for conditions in self._waiting.values():
+                for job in [job for lines in conditions.values() for jobs in lines.of.values() for job in jobs]:
                     untried[job] = None
                     job.blocked = None
             self._waiting.clear()
-            self._in_pieces.clear()
+            self._partial_gangs.clear()
             self._shared.clear()
             self._sorted_by = None
-        self.changed(self._picture.earlier[0].values())
+        self.changed(self._cluster_state.earlier[0].values())
         waiting = [job for job in untried if job.queue is not None and (job.placeable or job.pending_phase)]
         untried.clear()  # a dict that is emptied one by one is walked as if it were full
         untried.update(dict.fromkeys(waiting))
 
-    def chances(self, action: str) -> Chances:
+    def retry_candidates(self, action: str) -> RetryCandidates:
         """Who is worth trying now."""
-        grounds = self._waiting.get(action, {})
-        given_way = {ground: lines for ground, lines in grounds.items() if ground.measure() >= ground.needed}
-        in_pieces = [job for job in self._in_pieces if job.blocked is not None and not job.blocked.stands()]
-        return Chances(list(self._picture.untried), in_pieces, given_way)
+        conditions = self._waiting.get(action, {})
+        met = {condition: lines for condition, lines in conditions.items() if condition.measure() >= condition.needed}
+        partial_gangs = [job for job in self._partial_gangs if job.blocked is not None and not job.blocked.stands()]
+        return RetryCandidates(list(self._cluster_state.untried), partial_gangs, met)
 
-    def block(self, job: Job, action: str, grounds: list[Ground], *, may_be_bad_luck: bool = False) -> None:
+    def block(self, job: Job, action: str, conditions: list[RetryCondition], *, may_be_bad_luck: bool = False) -> None:
         """The action has nothing for the job while all these grounds stand."""
         self.lift(job)
         queue = job.queue
         assert queue is not None, "only attached jobs are tried"
         known = self._waiting.setdefault(action, {})
-        for ground in grounds:
-            ground.refused()
-            if ground not in known:
-                known[ground] = Lines()
-            known[ground].add(queue, job)
-        if job.torn:
-            self._in_pieces[job] = None
-        job.blocked = Blocked(action, queue, tuple(grounds), may_be_bad_luck)
-        self._picture.untried.pop(job, None)
+        for condition in conditions:
+            condition.refused()
+            if condition not in known:
+                known[condition] = Lines()
+            known[condition].add(queue, job)
+        if job.partially_bound:
+            self._partial_gangs[job] = None
+        job.blocked = Blocked(action, queue, tuple(conditions), may_be_bad_luck)
+        self._cluster_state.untried.pop(job, None)
 
     def lift(self, job: Job) -> None:
         """Nothing is known about the job any more."""
         if job.blocked is None:
             return
-        self._in_pieces.pop(job, None)
+        self._partial_gangs.pop(job, None)
         known, queue = self._waiting.get(job.blocked.action, {}), job.blocked.queue
-        for ground in job.blocked.grounds:
-            if (lines := known.get(ground)) is not None:
+        for condition in job.blocked.conditions:
+            if (lines := known.get(condition)) is not None:
                 lines.discard(queue, job)
                 if not lines.of:
-                    del known[ground]
+                    del known[condition]
         job.blocked = None
-        self._picture.untried[job] = None
+        self._cluster_state.untried[job] = None
 
     def sorted_by(self, basis: object) -> None:
         """All places in lines rest on this now; on something else they would be others."""
         if self._sorted_by not in (None, basis):
-            for grounds in self._waiting.values():
-                for lines in grounds.values():
+            for conditions in self._waiting.values():
+                for lines in conditions.values():
                     for line in lines.of.values():
                         line.forget_order()
         self._sorted_by = basis
@@ -175,37 +180,37 @@ class Grounds:
         for job in jobs:
             if job.blocked is not None:
                 known = self._waiting.get(job.blocked.action, {})
-                for ground in job.blocked.grounds:
-                    if ground in known and (line := known[ground].of.get(job.blocked.queue)) is not None:
+                for condition in job.blocked.conditions:
+                    if condition in known and (line := known[condition].of.get(job.blocked.queue)) is not None:
                         line.renew(job)
 
     # ------------------------------------------------------------------ grounds
 
-    def shared(self, lack: Lack, times: int = 1) -> Ground:
+    def shared(self, lack: RetryHint, times: int = 1) -> RetryCondition:
         """The ground of all who lack the same and need so many times as much."""
         needed = lack.needed * times
-        ground = alive(self._shared, (lack.name, needed))
-        if ground is None:
-            ground = self._shared[lack.name, needed] = Ground(lack.measure, needed)
-        return ground
+        condition = alive(self._shared, (lack.name, needed))
+        if condition is None:
+            condition = self._shared[lack.name, needed] = RetryCondition(lack.measure, needed)
+        return condition
 
-    def anything(self) -> Ground:
+    def anything(self) -> RetryCondition:
         """Whatever comes in from outside or is committed may change the answer."""
-        return self.shared(Lack(self._changes, self._picture.changes + 1, "changes"))
+        return self.shared(RetryHint(self._changes, self._cluster_state.changes + 1, "changes"))
 
-    def other_nodes(self) -> Ground:
+    def other_nodes(self) -> RetryCondition:
         """A node that is new or has changed may."""
-        return self.shared(Lack(self._node_changes, self._picture.node_log.position + 1, "nodes"))
+        return self.shared(RetryHint(self._node_changes, self._cluster_state.node_log.position + 1, "nodes"))
 
-    def later(self) -> Ground:
+    def later(self) -> RetryCondition:
         """Time may."""
-        return self.shared(Lack(self._time, math.ceil(self._now + RETRY_S), "time"))
+        return self.shared(RetryHint(self._time, math.ceil(self._now + RETRY_S), "time"))
 
     def _changes(self) -> float:
-        return self._picture.changes
+        return self._cluster_state.changes
 
     def _node_changes(self) -> float:
-        return self._picture.node_log.position
+        return self._cluster_state.node_log.position
 
     def _time(self) -> float:
         return self._now

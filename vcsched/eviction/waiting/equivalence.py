@@ -21,36 +21,36 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
-Kin = tuple[Hashable, "Task | None"]
+Membership = tuple[Hashable, "Task | None"]
 """What a job has in common with its twins, and the pod that stands for it."""
 
 
 @dataclass(slots=True)
-class Twins:
+class EquivalenceClass:
     """`task` stands for all pods of the jobs; None: they have nothing in common."""
 
     jobs: list[Job]
     task: Task | None = None
 
 
-def twins_among(ssn: Session, jobs: dict[Job, Kin | None]) -> list[Twins]:
+def equivalence_classes(ssn: Session, jobs: dict[Job, Membership | None]) -> list[EquivalenceClass]:
     """These jobs of one queue, each with its twins or alone. What is not known of one is filled in."""
-    found: dict[Hashable, Twins] = {}
-    for job, kin in jobs.items():
-        if kin is None:
+    found: dict[Hashable, EquivalenceClass] = {}
+    for job, membership in jobs.items():
+        if membership is None:
             task = _sample(ssn, job)
-            kin = jobs[job] = job if task is None else (job.priority, _kind(ssn, task)), task
-        like, task = kin
-        if (twins := found.get(like)) is None:
-            found[like] = Twins([job], task)
+            membership = jobs[job] = job if task is None else (job.priority, _kind(ssn, task)), task
+        like, task = membership
+        if (equals := found.get(like)) is None:
+            found[like] = EquivalenceClass([job], task)
         else:
-            twins.jobs.append(job)
+            equals.jobs.append(job)
     return list(found.values())
 
 
 def _sample(ssn: Session, job: Job) -> Task | None:
     """One of its pods, if all of them wait and are alike."""
-    if job.torn or job.gated_count or not job.is_all_pending():
+    if job.partially_bound or job.gated_count or not job.is_all_pending():
         return None
     first: Task | None = None
     for task in job.pending.values():
@@ -69,10 +69,10 @@ def _kind(ssn: Session, task: Task) -> Hashable:
 
 def kinds_version(ssn: Session) -> Hashable:
     """Another one when pods that have not changed may be of other kinds."""
-    return ssn.picture.counters.version, *ssn.allocatable.alike
+    return ssn.cluster_state.counters.version, *ssn.allocatable.alike
 
 
-class Hopefuls:
+class PreemptorQueue:
     """The jobs of one queue in their order, but for twins of a pod for which nothing can be done. `listed` has those
     that were not left aside at first."""
 
@@ -85,7 +85,7 @@ class Hopefuls:
         self._last: tuple[Any, ...] = ()  # the place of the job that was popped last
         self.listed: list[Job] = []
         self._unseen: list[Job] = []  # those of them that are looked at when the queue's turn begins
-        self.aside: list[Twins] = []
+        self.aside: list[EquivalenceClass] = []
 
     def __len__(self) -> int:
         return len(self._waiting)
@@ -110,11 +110,11 @@ class Hopefuls:
         if self._unseen:
             self._look_at_unseen()
         aside, self.aside = self.aside, []
-        for twins in aside:
-            if self._is_hopeless(twins):
-                self.aside.append(twins)
+        for equals in aside:
+            if self._is_hopeless(equals):
+                self.aside.append(equals)
                 continue
-            for job in twins.jobs:
+            for job in equals.jobs:
                 if (not self._last or self._place(job) > self._last) and self._takes_part(job):
                     self._waiting.push(job)
 
@@ -128,9 +128,9 @@ class Hopefuls:
         self._unseen = []
         self.listed = [job for job in self.listed if job not in out]
 
-    def _is_hopeless(self, twins: Twins) -> bool:
+    def _is_hopeless(self, equals: EquivalenceClass) -> bool:
         try:
-            return twins.task is not None and self._has_hope is not None and not self._has_hope(twins.task)
+            return equals.task is not None and self._has_hope is not None and not self._has_hope(equals.task)
         except FAULTS:
             return False  # it comes up again in the turn of each job, which is told
 
@@ -139,26 +139,26 @@ class Hopefuls:
         return self._key(job), job.created, job.key
 
 
-def hopefuls_by_queue(
+def preemptors_by_queue(
     ssn: Session,
-    claimants: Iterable[Twins],
+    eligible: Iterable[EquivalenceClass],
     takes_part: Callable[[Job], bool],
     has_hope: Callable[[Task], bool] | None,
-) -> dict[Queue, Hopefuls]:
+) -> dict[Queue, PreemptorQueue]:
     """Of the queues with a job that `takes_part`. Twins are left aside unless a plugin may tell them apart."""
     are_alike = has_hope is not None and ssn.job_order.sort_key() is not None and limits_go_by_amounts(ssn)
-    found: dict[Queue, Hopefuls] = {}
-    for twins in claimants:
-        is_aside = are_alike and twins.task is not None
-        for job in twins.jobs:
+    found: dict[Queue, PreemptorQueue] = {}
+    for equals in eligible:
+        is_aside = are_alike and equals.task is not None
+        for job in equals.jobs:
             assert job.queue is not None
-            hopefuls = found.get(job.queue)
-            if hopefuls is None:
+            preemptors = found.get(job.queue)
+            if preemptors is None:
                 if not takes_part(job):
                     continue
-                hopefuls = found[job.queue] = Hopefuls(ssn, takes_part, has_hope)
+                preemptors = found[job.queue] = PreemptorQueue(ssn, takes_part, has_hope)
             if is_aside:
-                hopefuls.aside.append(twins)
+                preemptors.aside.append(equals)
                 break
-            hopefuls.push(job)
+            preemptors.push(job)
     return found

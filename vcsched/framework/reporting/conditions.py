@@ -77,7 +77,7 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *,
 
 
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupCondition:
-    """What gang says in the reference's words, with our sentence. It says nothing of a group without pods or queue."""
+    """What gang says in Volcano's words, with our sentence. It says nothing of a group without pods or queue."""
     said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
     text = said.message if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)

@@ -13,24 +13,24 @@ from tests.generators.effort import examples, play_until
 from vcsched.actions import preempt, reclaim
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.outcome import outcome
-from vcsched.eviction.waiting.attempts import Likeness
-from vcsched.eviction.waiting.claimants import Claimants, claims_rest_on, reclaimers, waiting
-from vcsched.eviction.waiting.twins import Twins
+from vcsched.eviction.waiting.attempts import Signatures
+from vcsched.eviction.waiting.equivalence import EquivalenceClass
+from vcsched.eviction.waiting.preemptors import EligibleJobs, claims_rest_on, reclaimers, waiting
 from vcsched.framework.session import Session
 from vcsched.model.job import Job
 
 
-def jobs_of(found: Iterable[Twins]) -> list[Job]:
-    return [job for twins in found for job in twins.jobs]
+def jobs_of(found: Iterable[EquivalenceClass]) -> list[Job]:
+    return [job for equals in found for job in equals.jobs]
 
 
-class Checked(Claimants):
-    """Asks about every job that waits, too; `kept` counts the answers that were not found anew."""
+class Checked(EligibleJobs):
+    """Asks about every job that waits, too; `kept` counts the answers that were not found again."""
 
     kept = 0
     wrong: list[str] = []  # noqa: RUF012 (collected over all sessions of a test)
 
-    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[Twins]:
+    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[EquivalenceClass]:
         before = self._found.copy()
         kept = list(super().find(ssn, rests_on))
         found = jobs_of(kept)
@@ -38,13 +38,13 @@ class Checked(Claimants):
 
         if sorted(job.key for job in found) != sorted(job.key for job in anew):
             Checked.wrong.append(f"{found}, not {anew}")
-        for twins in kept:
-            if twins.task is not None:
-                tasks = [twins.task, *[task for job in twins.jobs for task in job.tasks.values()]]
+        for equals in kept:
+            if equals.task is not None:
+                tasks = [equals.task, *[task for job in equals.jobs for task in job.tasks.values()]]
                 if len({(t.job.priority, t.priority, t.status, ssn.search.shapes.of(t)) for t in tasks}) > 1:
-                    Checked.wrong.append(f"{twins} are no twins")
+                    Checked.wrong.append(f"{equals} are not equivalent")
         for job in found:
-            if self.likeness.of(ssn, job, ssn.reclaimable) != Likeness().of(ssn, job, ssn.reclaimable):
+            if self.signatures.of(ssn, job, ssn.reclaimable) != Signatures().of(ssn, job, ssn.reclaimable):
                 Checked.wrong.append(f"{job} asks for something else")
         Checked.kept += sum(len(jobs) for queue, jobs in before.items() if self._found.get(queue) is jobs)
         return iter(kept)
@@ -53,8 +53,8 @@ class Checked(Claimants):
 @pytest.mark.inside
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_who_is_kept_is_who_is_found_among_all(conf: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reclaim, "Claimants", Checked)
-    monkeypatch.setattr(preempt, "Claimants", Checked)
+    monkeypatch.setattr(reclaim, "EligibleJobs", Checked)
+    monkeypatch.setattr(preempt, "EligibleJobs", Checked)
     monkeypatch.setattr(Checked, "kept", 0)
     monkeypatch.setattr(Checked, "wrong", [])
 
@@ -74,11 +74,11 @@ def test_what_changes_after_a_look_counts_in_the_next_session() -> None:
     world.queue("ours", deserved={"cpu": 1})
     world.gang("first", cpu=1, queue="ours", min_resources=None)
     world.gang("second", cpu=1, queue="ours", min_resources=None)
-    claimants, found = Claimants(reclaimers), []
+    eligible, found = EligibleJobs(reclaimers), []
     for number in range(2):
         ssn = world.open()
         world.scheduler.actions[0].execute(ssn)
-        found.append([job.name for job in jobs_of(claimants.find(ssn, claims_rest_on(ssn)))])
+        found.append([job.name for job in jobs_of(eligible.find(ssn, claims_rest_on(ssn)))])
         if not number:
             statement = ssn.statement()
             statement.allocate(world.task("first-0"), ssn.nodes["n-0"])
@@ -94,12 +94,12 @@ def test_what_a_job_asks_for_follows_its_pods(are_all_asked: bool) -> None:
     world.nodes(1, cpu=2)
     world.queue("ours", deserved={"cpu": 2})
     world.gang("first", pods=2, min_member=1, cpu=1, queue="ours", min_resources=None)
-    claimants, asked = Claimants(reclaimers), []
+    eligible, asked = EligibleJobs(reclaimers), []
     for _ in range(2):
         ssn = world.open()
         world.scheduler.actions[0].execute(ssn)
-        jobs = claimants.everybody(ssn) if are_all_asked else claimants.find(ssn, claims_rest_on(ssn))
-        asked += [claimants.likeness.of(ssn, job, ssn.reclaimable) for job in jobs_of(jobs)]
+        jobs = eligible.everybody(ssn) if are_all_asked else eligible.find(ssn, claims_rest_on(ssn))
+        asked += [eligible.signatures.of(ssn, job, ssn.reclaimable) for job in jobs_of(jobs)]
         ssn.close()
         if len(asked) == 1:
             world.delete(next(pod for pod in world.of("Pod") if pod["metadata"]["name"] == "first-1"))

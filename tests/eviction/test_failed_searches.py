@@ -10,7 +10,7 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY_ONE_TIER
 from vcsched.conf.arguments import Arguments
-from vcsched.eviction.in_vain import AGAIN_S, InVain
+from vcsched.eviction.failed_searches import AGAIN_S, FailedSearches
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.session import Session
 from vcsched.model.task import Task
@@ -73,11 +73,11 @@ def test_all_nodes_are_looked_at_again_after_a_while_however_often_some_were() -
     world = LiveWorld(CAPACITY_ONE_TIER)
     world.nodes(2, cpu=1)
     world.gang("wants", cpu=1)
-    ssn, in_vain, looked_at = world.open(), InVain(), []
+    ssn, failed, looked_at = world.open(), FailedSearches(), []
     ask = ssn.search.ask(world.task("wants-0"))
     for _ in range(4):
-        looked_at.append(len(in_vain.left(ssn, ask, np.arange(2))))
-        in_vain.note(ssn, ask)
+        looked_at.append(len(failed.left(ssn, ask, np.arange(2))))
+        failed.note(ssn, ask)
         ssn.steady += 0.6 * AGAIN_S
 
     assert looked_at == [2, 0, 2, 0]

@@ -54,7 +54,7 @@ class Place:
     gang: Job | None = None  # that has to go whole, if it takes one and there is no other
 
 
-class Prices:
+class NodeCosts:
     """`of` (int8[n]): the level of the first pod that makes room alone, else the number of levels, or `nobody` where
     not even all would. `free` are rows where the room is there already, as far as sums tell."""
 
@@ -67,7 +67,7 @@ class Prices:
 
     def refresh(self, ssn: Session, ask: Ask) -> None:
         """Bring every price up to date."""
-        room, bounds = ssn.picture.room_log, self._bounds.log
+        room, bounds = ssn.cluster_state.room_log, self._bounds.log
         room_at, bounds_at = self._room_at, self._bounds_at
         if room_at == room.position and bounds_at == bounds.position:
             return
@@ -257,7 +257,7 @@ def _least(
     lacks = [(column, amount - EPSILON - future[column][row]) for column, amount in ask.request.items]
     if not _covers([task.request for task, _ in givers], lacks):
         return None
-    if not ssn.care.whole_gangs or _covers([task.request for task, is_alone in givers if is_alone], lacks):
+    if not ssn.eviction_policy.whole_gangs or _covers([task.request for task, is_alone in givers if is_alone], lacks):
         return 2, lowest, None
     broken = list(dict.fromkeys([task.job for task, is_alone in givers if not is_alone and task.job is not None]))
     pods, priority = min([readiness.holding(job.counts) for job in broken]), min([job.priority for job in broken])

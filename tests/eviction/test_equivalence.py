@@ -11,8 +11,13 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED, Situation, situations
 from tests.generators.effort import examples, play_until
 from vcsched.conf.arguments import Arguments
-from vcsched.eviction.waiting import twins
-from vcsched.eviction.waiting.twins import Hopefuls, Twins, hopefuls_by_queue, twins_among
+from vcsched.eviction.waiting import equivalence
+from vcsched.eviction.waiting.equivalence import (
+    EquivalenceClass,
+    PreemptorQueue,
+    equivalence_classes,
+    preemptors_by_queue,
+)
 from vcsched.framework.api import Plugin, Session
 
 
@@ -25,20 +30,20 @@ def decided(situation: Situation) -> list[object]:
 @pytest.mark.inside
 @pytest.mark.parametrize("conf", ["shipped", "tree", "hierarchical"])
 def test_the_same_is_decided_as_if_nobody_had_a_twin(conf: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    is_hopeless, left_aside = Hopefuls._is_hopeless, []
+    is_hopeless, left_aside = PreemptorQueue._is_hopeless, []
 
-    def noted(hopefuls: Hopefuls, some: Twins) -> bool:
-        left_aside.append(is_hopeless(hopefuls, some))
+    def noted(preemptors: PreemptorQueue, some: EquivalenceClass) -> bool:
+        left_aside.append(is_hopeless(preemptors, some))
         return left_aside[-1]
 
-    monkeypatch.setattr(Hopefuls, "_is_hopeless", noted)
+    monkeypatch.setattr(PreemptorQueue, "_is_hopeless", noted)
 
     @settings(examples(10), suppress_health_check=[HealthCheck.too_slow])
     @given(situations(conf))
     def play(situation: Situation) -> None:
         situation = replace(situation, gangs=(*situation.gangs, *[gang for gang in situation.gangs if not gang.on]))
         with monkeypatch.context() as slow:
-            slow.setattr(twins, "_sample", lambda ssn, job: None)
+            slow.setattr(equivalence, "_sample", lambda ssn, job: None)
             expected = decided(situation)
 
         assert decided(situation) == expected
@@ -51,8 +56,8 @@ def test_twins_that_get_hope_take_part_unless_their_turn_is_over() -> None:
     for name, cpu in (("a", 2), ("b", 1), ("c", 2), ("d", 1)):
         world.gang(name, cpu=cpu)
     ssn, hopeful = world.open(), {1000}
-    found = twins_among(ssn, dict.fromkeys(ssn.jobs.values()))
-    [jobs] = hopefuls_by_queue(ssn, found, ssn.valid, lambda task: task.request.get("cpu") in hopeful).values()
+    found = equivalence_classes(ssn, dict.fromkeys(ssn.jobs.values()))
+    [jobs] = preemptors_by_queue(ssn, found, ssn.valid, lambda task: task.request.get("cpu") in hopeful).values()
     jobs.review()
     assert jobs.pop().name == "b"
 
@@ -79,8 +84,8 @@ def test_nobody_is_left_aside_where_a_plugin_may_tell_twins_apart() -> None:
     world.gang("b", cpu=1)
     ssn = world.open()
 
-    found = twins_among(ssn, dict.fromkeys(ssn.jobs.values()))
-    [jobs] = hopefuls_by_queue(ssn, found, ssn.valid, lambda task: False).values()
+    found = equivalence_classes(ssn, dict.fromkeys(ssn.jobs.values()))
+    [jobs] = preemptors_by_queue(ssn, found, ssn.valid, lambda task: False).values()
     jobs.review()
 
     assert len(jobs) == 2

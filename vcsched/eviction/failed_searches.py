@@ -6,7 +6,7 @@ count for few pods (who stands on other nodes, truces), so after a while all nod
 refuses evictions nothing is remembered, since the same pods may go a moment later. Nor is anything where a plugin may
 tell jobs apart that agree in queue, priority and what they ask.
 
-With the reference's rules the first node is taken from which enough may go, and thousands of tasks would try those
+With Volcano's rules the first node is taken from which enough may go, and thousands of tasks would try those
 before it in vain, one after the other.
 """
 
@@ -47,7 +47,7 @@ class _Search(NamedTuple):
     until: float
 
 
-class InVain:
+class FailedSearches:
     """Over the sessions of one action."""
 
     def __init__(self) -> None:
@@ -81,7 +81,7 @@ class InVain:
         known, like = self._known.setdefault(ask.queue, {}), (ask.shape, ask.task.priority)
         before = known.get(like)  # while that counts, only some nodes are looked at
         until = before.until if before is not None and before.until > ssn.steady else ssn.steady + AGAIN_S
-        known[like] = _Search(ssn.picture.freed_log.position, self._log.position, until)
+        known[like] = _Search(ssn.cluster_state.freed_log.position, self._log.position, until)
 
     def left(self, ssn: Session, ask: Ask, rows: IntArray) -> IntArray:
         """Those of the rows that are worth a look."""
@@ -95,7 +95,7 @@ class InVain:
 
     def _others_since(self, ssn: Session, known: _Search) -> BoolArray | None:
         """bool[n]: where something has changed since a search; None: anywhere. Many have searched at the same time."""
-        freed_log, log = ssn.picture.freed_log, self._log
+        freed_log, log = ssn.cluster_state.freed_log, self._log
         seen = freed_log.position, log.position, ssn.node_table.n
         if seen != self._seen:
             self._seen = seen
@@ -129,19 +129,19 @@ class InVain:
     def is_closed(self, ssn: Session, like: Hashable, bounds_at: int) -> bool:
         """Whether that still holds. Below hundreds of queues the same is asked again and again."""
         logged, until = self._all_closed.get(like, ((), 0.0))
-        if logged[:2] != (ssn.picture.room_log.position, bounds_at) or until <= ssn.steady:
+        if logged[:2] != (ssn.cluster_state.room_log.position, bounds_at) or until <= ssn.steady:
             return False  # without a walk over the pods of queues that have changed
         return logged == self._logged(ssn, bounds_at)
 
     def _logged(self, ssn: Session, bounds_at: int) -> tuple[int, ...]:
         """Where the logs end of all that could open a node."""
         self._tell()
-        return ssn.picture.room_log.position, bounds_at, self._log.position
+        return ssn.cluster_state.room_log.position, bounds_at, self._log.position
 
     def _reopen(self, ssn: Session) -> None:
         """Nothing is known of nodes where something has changed since somebody looked, and after a while of none."""
         self._tell()
-        room, changed = ssn.picture.room_log, self._log
+        room, changed = ssn.cluster_state.room_log, self._log
         before, self._closed_at = self._closed_at, (room.position, changed.position)
         if self._closed_until <= ssn.steady:
             self._closed_until = ssn.steady + AGAIN_S
@@ -206,9 +206,9 @@ class WorthATry:
             alloc[column][row] - promised[column][row] > amount - 2 * EPSILON for column, amount in request.items
         )
 
-    def in_vain(self, ask: Ask, row: int, *, whatever_plugins_say: bool) -> None:
+    def failed(self, ask: Ask, row: int, *, whatever_plugins_say: bool) -> None:
         """All pods that may go from a node are not enough for the task."""
-        node = self._ssn.picture.node_at[row]
+        node = self._ssn.cluster_state.node_at[row]
         assert node is not None
         if self._remembers:
             is_home = any(task.job is not None and task.job.queue is ask.queue for task in node.tasks.values())

@@ -16,7 +16,7 @@ log = logging.getLogger(__name__)
 _V5 = logging.INFO - 5
 
 
-def tell_choice(ssn: Session, task: Task, choice: Choice) -> None:
+def log_choice(ssn: Session, task: Task, choice: Choice) -> None:
     """Before the task is placed, so that the numbers are those it was chosen by."""
     if not log.isEnabledFor(_V5):
         return
@@ -24,7 +24,7 @@ def tell_choice(ssn: Session, task: Task, choice: Choice) -> None:
     state = ssn.search.state(ask)
     rows = np.flatnonzero(state.passing(room=True) & (state.idle_ok if choice.idle else ~state.idle_ok))
     score = ssn.search.scores(ask, rows)[rows == choice.row]
-    node = ssn.picture.node_at[choice.row]
+    node = ssn.cluster_state.node_at[choice.row]
     room = "with room" if choice.idle else "where room is being freed"
     log.log(
         _V5,

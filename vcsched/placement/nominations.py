@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.cache.writes.nominations import promised_node
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import EVICT, UNDONE
 from vcsched.columns.space import PODS
 from vcsched.model.status import PENDING, RELEASING
@@ -33,27 +33,27 @@ if TYPE_CHECKING:
 
 def is_nominated(task: Task) -> bool:
     """Whether a pending task was promised a node, even if the promise no longer holds."""
-    return bool(promised_node(task))
+    return bool(nominated_node_name(task))
 
 
-def has_promise(job: Job) -> bool:
+def has_nomination(job: Job) -> bool:
     """Whether a pending task of the job was promised a node."""
     for task in job.pending.values():  # noqa: SIM110 (asked for every waiting job: a loop costs half of any())
-        if promised_node(task):
+        if nominated_node_name(task):
             return True
     return False
 
 
 def nominated_node(ssn: Session, task: Task) -> Node | None:
     """The node that a pending task was promised."""
-    name = promised_node(task)
+    name = nominated_node_name(task)
     return ssn.nodes.get(name) if name else None
 
 
 def show_leaving(ssn: Session) -> None:
     """Pods are about to be bound. Those that were evicted earlier in this session are still there: their host ports and
     affinity count until they are gone."""
-    if not ssn.care.keeps_promises:
+    if not ssn.eviction_policy.keeps_nominations:
         return
     for op in ssn.journal:
         task = op.task
@@ -67,7 +67,7 @@ class WithoutLeaving:
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
-        if ssn.care.keeps_promises and ssn.node_table.cells.releasing[PODS][node.row] > 0:
+        if ssn.eviction_policy.keeps_nominations and ssn.node_table.cells.releasing[PODS][node.row] > 0:
             self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not t.hidden]
 
     def __enter__(self) -> None:
@@ -113,17 +113,17 @@ def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None) -> Node | No
 
 
 def _node_at(ssn: Session, row: int) -> Node | None:
-    return ssn.picture.node_at[row]
+    return ssn.cluster_state.node_at[row]
 
 
-def keep_promises(ssn: Session, work: dict[Job, Work], torn: list[Job]) -> None:
+def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_bound: list[Job]) -> None:
     """Place jobs on their nominated nodes, as far as they still fit, before other jobs are placed. What is free already
-    completes gangs in pieces before it starts jobs that are no more important.
+    completes partially bound gangs before it starts jobs that are no more important.
 
     The other tasks of a job that starts stay in `work`. A job that still waits for victims to end keeps its promises
     until the session ends, and is removed from `work`.
     """
-    if not ssn.care.keeps_promises:
+    if not ssn.eviction_policy.keeps_nominations:
         return
 
     def compare(a: Job, b: Job) -> int:
@@ -135,7 +135,7 @@ def keep_promises(ssn: Session, work: dict[Job, Work], torn: list[Job]) -> None:
 
     promised = [job for job, parts in work.items() if any(is_nominated(t) for tasks in parts.values() for t in tasks)]
     order = sorted(promised, key=cmp_to_key(compare))
-    for gang in reversed(torn):
+    for gang in reversed(partially_bound):
         if gang in order:
             order.remove(gang)
             order.insert(next((i for i, job in enumerate(order) if job.priority <= gang.priority), len(order)), gang)

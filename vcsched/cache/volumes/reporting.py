@@ -12,7 +12,7 @@ from vcsched.model.amounts import quantity_text, resources
 from vcsched.model.rules.selectors import IN
 
 if TYPE_CHECKING:
-    from vcsched.cache.picture import Picture
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.rules.volumes.objects import Claim
     from vcsched.model.rules.volumes.reach import Reach
     from vcsched.model.task import Task
@@ -21,35 +21,35 @@ SHOWN = 2
 EPSILON = 0.1
 
 
-def about_claims(picture: Picture, task: Task) -> str:
+def about_claims(cluster_state: ClusterState, task: Task) -> str:
     """`claim data-0 is bound in zone a, where 12 nodes have no room for cpu 8`; "" if claims are not the matter."""
-    told = [text for claim in task.volume_claims if (text := _about(picture, claim))]
+    told = [text for claim in task.volume_claims if (text := _about(cluster_state, claim))]
     if not told:
         return ""
-    return "; ".join(told[:SHOWN]) + _room(picture, task)
+    return "; ".join(told[:SHOWN]) + _room(cluster_state, task)
 
 
-def _about(picture: Picture, claim: Claim) -> str:
+def _about(cluster_state: ClusterState, claim: Claim) -> str:
     who = f"claim {claim.name}"
     if not claim.exists:
         return f"{who} does not exist; create it" if not claim.made_for else ""
     if claim.is_bound:
-        volume = picture.storage.volumes.get(claim.volume_name)
+        volume = cluster_state.storage.volumes.get(claim.volume_name)
         if volume is None:
             return f"{who} is bound to volume {claim.volume_name}, which is gone; restore it, or delete the claim"
         place = _place(volume.reach)
         return f"{who} is bound {place}" if place else ""
     if claim.selected_node:
         return f"a volume for {who} is being made where node {claim.selected_node} reaches it"
-    return f"{who} {_lacks(picture, claim)}" if claim.wish is not None else ""
+    return f"{who} {_lacks(cluster_state, claim)}" if claim.wish is not None else ""
 
 
-def _lacks(picture: Picture, claim: Claim) -> str:
+def _lacks(cluster_state: ClusterState, claim: Claim) -> str:
     """What a claim without a volume waits for."""
     wish = claim.wish
     assert wish is not None
     name = wish.class_name
-    made_by = picture.storage.offers.classes.get(name)
+    made_by = cluster_state.storage.offers.classes.get(name)
     if claim.volume_name:
         return f"waits for volume {claim.volume_name}"
     if not name:
@@ -77,9 +77,9 @@ def _place(reach: Reach) -> str:
     return "in " + " and ".join(f"{key.rpartition('/')[2]} {', '.join(values)}" for key, values in said) if said else ""
 
 
-def _room(picture: Picture, task: Task) -> str:
+def _room(cluster_state: ClusterState, task: Task) -> str:
     """What the nodes lack that reach all volumes of the pod."""
-    storage, nodes = picture.storage, picture.nodes
+    storage, nodes = cluster_state.storage, cluster_state.nodes
     reached = nodes.alive[: nodes.n].copy()
     bound = [storage.volumes.get(claim.volume_name) for claim in task.volume_claims if claim.is_bound]
     for volume in bound:
@@ -94,7 +94,7 @@ def _room(picture: Picture, task: Task) -> str:
     for column, amount in task.request.items:
         short = int((nodes.future[column, : nodes.n][reached] <= amount - EPSILON).sum())
         if short:
-            name = picture.space.names[column]
+            name = cluster_state.space.names[column]
             asked = f"{name} {resources.human(name, amount)}"
             return f", where {short:,} of {int(reached.sum()):,} nodes have no room for {asked}"
     return ""

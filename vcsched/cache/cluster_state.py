@@ -1,0 +1,246 @@
+"""The cluster state: all objects and tables of the cluster, in one place, owned by the session thread.
+
+It holds and indexes objects; only `cache.accounting` changes sums. The index sets contain the jobs and queues that a
+session has to look at, so that its cost depends on changes and not on the size of the cluster (DESIGN 1.2).
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from vcsched.cache.numa import NumaNodes
+from vcsched.cache.tables import JobTable, NodeTable, QueueTable
+from vcsched.columns.distinct_rows import DistinctRows
+from vcsched.columns.intern import InternColumn
+from vcsched.columns.rowlog import RowLog
+from vcsched.columns.space import Space
+from vcsched.columns.sparse import shrink
+from vcsched.columns.table import FloatArray
+from vcsched.model.lengths import Lengths
+from vcsched.model.waiting.passed_over import PassedOver
+
+if TYPE_CHECKING:
+    from vcsched.cache.affinity.counters import PodCounters
+    from vcsched.cache.volumes.storage import Storage
+    from vcsched.kube.objects import Namespace, PodDisruptionBudget, PriorityClass, ResourceQuota
+    from vcsched.model.job import Job
+    from vcsched.model.load import NodeLoad
+    from vcsched.model.node import Node
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+REVIEWED = 100
+"""So many running jobs a session looks at because the configuration is another one."""
+
+Touched = tuple[dict[str, "Job"], dict[str, "Queue"]]
+
+
+class Priorities:
+    """`counts` has how many jobs with a queue have each priority."""
+
+    def __init__(self) -> None:
+        self.counts: dict[int, int] = {}
+
+    def set(self, job: Job, priority: int) -> None:
+        """Give a job its priority."""
+        self.count(job, -1)
+        job.priority = priority
+        self.count(job, 1)
+
+    def count(self, job: Job, sign: int) -> None:
+        """A job has come to its queue (1), or is about to leave it (-1)."""
+        if job.queue is not None and (jobs := self.counts.pop(job.priority, 0) + sign):
+            self.counts[job.priority] = jobs
+
+
+class ClusterState:
+    """Everything the scheduler knows. `nodes` is the node table, `node_at[row]` the node of a row."""
+
+    counters: PodCounters
+    storage: Storage
+
+    def __init__(self) -> None:
+        self.space = Space()
+        self.nodes = NodeTable(self.space)
+        self.job_table = JobTable(self.space)
+        self.queue_table = QueueTable(self.space)
+
+        self.node_at: list[Node | None] = []
+        self.nodes_by_name: dict[str, Node] = {}
+        self.tasks: dict[str, Task] = {}  # by pod uid
+        self.jobs: dict[str, Job] = {}
+        self.priorities = Priorities()
+        self.queues: dict[str, Queue] = {}
+        self.priority_classes: dict[str, PriorityClass] = {}
+        self.namespaces: dict[str, Namespace] = {}
+        self.quotas: dict[str, dict[str, ResourceQuota]] = {}
+        self.budgets: dict[str, PodDisruptionBudget] = {}
+        self.loads: dict[str, NodeLoad] = {}  # by node name, as the source of metrics last reported
+        self.running_estimates: dict[str, str] = {}  # by uid of the vcjob that says so
+        self.lengths = Lengths(self.running_estimates)
+        self.workloads: dict[type, dict[str, Any]] = {}  # Services and controllers, for default spreading
+
+        # tasks and jobs whose node or queue has not been seen yet
+        self.tasks_without_node: dict[str, dict[str, Task]] = {}
+        self.jobs_without_queue: dict[str, dict[str, Job]] = {}
+
+        # what a session must look at
+        self.attached: dict[str, Job] = {}
+        self.waiting_admission: dict[str, Job] = {}
+        self.placeable: dict[str, Job] = {}
+        self.best_effort: dict[str, Job] = {}
+        self.passed_over = PassedOver(self.job_table)  # admitted, but cannot start: their minimum is kept from nobody
+        self.untried: dict[Job, None] = {}  # that came, changed or are gone, so that nothing is known against them
+        self.touched: dict[str, Job] = {}
+        self._waiting: dict[str, Job] = {}  # as of when somebody last asked, or a session ended
+        self.departed: dict[str, Job] = {}  # that left their queue since the last session; they may be back
+        self.touched_queues: dict[str, Queue] = {}
+        self.settled: deque[Job] = deque()  # that run, and were not looked at since the configuration was replaced
+        self._is_renewed = False
+        self.earlier: Touched = {}, {}  # jobs and queues that changed from the last session's begin to its end
+        self.stale_contributions: dict[str, Job] = {}
+
+        self.arrived: dict[float, int] = {}  # when pods were created that came since the last session, for the metrics
+
+        self.room_log = RowLog()  # rows whose room, pods or view changed
+        self.node_log = RowLog()  # rows whose node object changed
+        self.freed_log = RowLog()  # rows that a pod has left for good, or whose node object changed
+        self.distinct = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
+        self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
+        self.epoch = 0  # counts renumberings of rows
+        self.changes = 0  # counts everything that came in from outside and everything committed
+        self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows
+
+        self.numa = NumaNodes(self)
+        self.label_columns: dict[str, InternColumn[str | None]] = {}
+        self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}
+
+    @property
+    def upheavals(self) -> int:
+        """Alias of `global_version`."""
+        return self.global_version
+
+    def who_waits(self) -> Mapping[str, Job]:
+        """Alias of `pending_jobs`."""
+        return self.pending_jobs()
+
+    # -- nodes, as rows
+
+    def new_node_row(self, node: Node) -> None:
+        """Put a node into `node_at` under its row, and read its attributes into the columns in use."""
+        while len(self.node_at) <= node.row:
+            self.node_at.append(None)
+        self.node_at[node.row] = node
+        self.nodes_by_name[node.name] = node
+        self.read_node(node)
+
+    def read_node(self, node: Node) -> None:
+        """Read labels and attributes off the node object into the interned columns that somebody asks for."""
+        for key, column in self.label_columns.items():
+            column.set(node.row, node.labels.get(key))
+        for read, attributes in self.attribute_columns.items():
+            attributes.set(node.row, read(node))
+
+    def label(self, key: str) -> InternColumn[str | None]:
+        """The column of a node label; a missing label is None."""
+        column = self.label_columns.get(key)
+        if column is None:
+            column = self.label_columns[key] = InternColumn(self.nodes.capacity)
+            column.intern(None)
+            for node in self.nodes_by_name.values():
+                column.set(node.row, node.labels.get(key))
+        return self._covering(column)
+
+    def attribute(self, read: Callable[[Node], Any]) -> InternColumn[Any]:
+        """The column of something read off the node object by a module-level function."""
+        column = self.attribute_columns.get(read)
+        if column is None:
+            column = self.attribute_columns[read] = InternColumn(self.nodes.capacity)
+            for node in self.nodes_by_name.values():
+                column.set(node.row, read(node))
+        return self._covering(column)
+
+    def _covering(self, column: InternColumn[Any]) -> InternColumn[Any]:
+        if len(column.ids) < self.nodes.n:
+            column.ids = np.resize(column.ids, self.nodes.capacity)
+        if not column.values:
+            column.intern(None)
+        return column
+
+    def total(self, column: str) -> FloatArray:
+        """float64[C]: the sum of a node column over all live nodes (dead rows are zero)."""
+        log = self.node_log if column == "alloc" else self.room_log
+        seen = self.epoch, log.position, self.space.width
+        kept = self._totals.get(column)
+        if kept is None or kept[0] != seen:
+            array: FloatArray = getattr(self.nodes, column)
+            kept = self._totals[column] = seen, array[:, : self.nodes.n].sum(axis=1)
+        return kept[1].copy()
+
+    # -- jobs
+
+    def pending_jobs(self) -> Mapping[str, Job]:
+        """All jobs that wait, by key. Most jobs run, and to look at them all takes long: what is known is brought up to
+        date by those that changed."""
+        for key, job in self.touched.items():
+            if job.is_waiting() and (job.attached or key in self.jobs):
+                self._waiting[key] = job
+            else:
+                self._waiting.pop(key, None)
+        return self._waiting
+
+    def looked_at(self) -> None:
+        """A session has ended, and has looked at all jobs and queues that changed. Who looked before its end has a look
+        at them once more in the next."""
+        self.pending_jobs()
+        self.earlier = self.touched, self.touched_queues
+        self.touched, self.touched_queues = {}, {}
+        shrink(self.waiting_admission, self.placeable, self.best_effort, self._waiting, self.passed_over.jobs)
+
+    def queues_since(self, seen: object) -> Collection[Queue]:
+        """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that
+        was earlier."""
+        if seen is not self.earlier[1]:
+            return self.queues.values()
+        return {**self.earlier[1], **self.touched_queues}.values()
+
+    def renew(self) -> None:
+        """Another configuration is in force. It may say something else of each job: of those that wait at once, of
+        those that run, which are most of them, a few in each session."""
+        self.changes += 1
+        waiting = {key: job for key, job in self.attached.items() if job.is_waiting()}
+        self.settled = deque([job for key, job in self.attached.items() if key not in waiting])
+        self.touched.update(waiting)
+        self._is_renewed = True
+
+    def news(self) -> dict[str, Job]:
+        """The jobs that the plugins of a session do not know as they are: those that changed, for new plugins all."""
+        if not self._is_renewed:
+            return self.touched
+        self._is_renewed = False
+        return {**self.attached, **self.touched}
+
+    def review(self) -> None:
+        """Touch the next of the jobs that run."""
+        for _ in range(min(REVIEWED, len(self.settled))):
+            job = self.settled.popleft()
+            if self.attached.get(job.key) is job:
+                self.touched.setdefault(job.key, job)
+
+    def forget(self, job: Job) -> None:
+        """The job is gone."""
+        del self.jobs[job.key]
+        for index in (self.touched, self.stale_contributions, self._waiting):
+            index.pop(job.key, None)
+
+    def job_priority(self, class_name: str) -> int:
+        """The value of a priority class, else of the global default, else 0 (spec 02 §10.8, §13)."""
+        found = self.priority_classes.get(class_name) if class_name else None
+        if found is not None:
+            return found.value
+        defaults = [c.value for c in self.priority_classes.values() if c.global_default]
+        return max(defaults, default=0)

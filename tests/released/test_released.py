@@ -1,0 +1,162 @@
+"""What earlier releases offered and stored still works. Each folder here is named after a released commit."""
+
+from __future__ import annotations
+
+import json
+import logging
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from tests.harness import SessionWorld
+from tests.released.surface import surface
+from vcsched.cli.replay.sources import read
+from vcsched.daemon.http.page.routes import page_routes
+from vcsched.daemon.http.questions import question_routes
+from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.questions.queues import queues
+from vcsched.daemon.questions.waiting import waiting
+from vcsched.framework.registry import Registry
+from vcsched.framework.scheduler import Scheduler
+from vcsched.kube.objects import Node
+
+HERE = Path(__file__).parent
+ROOT = HERE.parents[1]
+RELEASES = sorted(path.parent.name for path in HERE.glob("*/surface.txt"))
+
+
+@pytest.fixture(scope="module")
+def todays_surface():
+    return surface(ROOT)
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_nothing_public_is_lost(release, todays_surface):
+    released = set((HERE / release / "surface.txt").read_text().splitlines())
+
+    assert sorted(released - todays_surface) == []
+
+
+def test_the_routes_of_questions_and_of_the_page_stay():
+    assert {"/explain", "/plan", "/queues", "/when", "/record"} <= set(question_routes(None, None))
+    page = {f"/api/{name}" for name in ("queues", "nodes", "jobs", "minutes", "job", "when", "plan", "changes")}
+    assert page <= set(page_routes(None, None, None))
+
+
+def world_with(directory: Path, *plugins: str) -> SessionWorld:
+    entries = "".join(f"  - name: {name}\n" for name in ("gang", *plugins))
+    world = SessionWorld(f"actions: enqueue, allocate\ntiers:\n- plugins:\n{entries}")
+    registry = Registry(str(directory))
+    registry.load_custom()
+    world._scheduler = Scheduler(world.cache, world._conf, registry=registry, seed=0)
+    return world
+
+
+def is_reported_valid(world: SessionWorld) -> bool:
+    return b"vcsched_configuration_valid 1.0" in world.scheduler.metrics.exposition()
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_example_plugins_of_a_release_work_unchanged(release, caplog):
+    world = world_with(HERE / release / "plugins", "spot_only", "headroom", "gentle_start")
+    world.nodes(2, labels={"pool": ["fixed", "spot"]}, cpu=4)
+    world.gang("free", cpu=1, labels={"tier": "free"})
+
+    world.session()
+
+    assert world.binds() == {"default/free-0": "n-1"}
+    assert [record.message for record in caplog.records if record.levelno >= logging.ERROR] == []
+
+
+def test_a_plugin_that_reads_ssn_world_takes_part():
+    world = world_with(HERE / "266c2fd/plugins", "plugin-ssn-world")
+    world.nodes(1, cpu=4)
+    world.gang("forbidden", cpu=1)
+
+    world.session()
+
+    assert not world.binds()
+    assert "closed by the plugin" in world.why("forbidden")
+
+
+def test_the_configuration_is_invalid_while_a_plugin_fails_to_open(tmp_path):
+    (tmp_path / "flaky.py").write_text(
+        "from vcsched.framework.api import Plugin\n"
+        "class New(Plugin):\n"
+        "    name = 'flaky'\n"
+        "    def open(self, ssn):\n"
+        "        assert ssn.nodes\n"
+    )
+    world = world_with(tmp_path, "flaky")
+    world.scheduler.metrics.set_configuration_valid(True)
+
+    world.session()
+    assert not is_reported_valid(world)
+
+    world.nodes(1, cpu=4)
+    world.session()
+    assert is_reported_valid(world)
+
+
+def test_the_older_members_of_a_session_still_answer(world):
+    world.nodes(1, cpu=4)
+    world.running("old", on="n-0", cpu=1)
+    world.gang("new", cpu=2)
+    ssn = world.open()
+    job, task = world.job("new"), world.task("new-0")
+
+    ssn.refuse(job, "plugin", "held by a test")
+
+    assert ssn.world is ssn.picture is ssn.cluster_state
+    assert ssn.usage(job.queue, task).startswith("cpu 1 used, 2 asked")
+    assert ssn.fit_message(job).startswith("pod group is not ready")
+    assert ssn.is_action_enabled("allocate")
+    assert not ssn.readiness_of(job, job.subjobs[job.key])()
+    assert job.refusal.sentence == "held by a test"
+    ssn.close()
+
+
+@pytest.mark.parametrize(("pattern", "pods"), [("vcsched-*.rec.gz", [3, 5, 12]), ("snapshot-*.json", [3, 3, 5])])
+def test_a_recording_and_a_dump_of_format_1_open_whole(pattern, pods):
+    (path,) = (HERE / "a5bf563").glob(pattern)
+
+    workload = read(path, None)
+
+    assert sum(isinstance(obj, Node) for obj in workload.cluster) == 4
+    assert sorted(len(arrival.pods) for arrival in workload.arrivals) == pods
+
+
+def keys(value, path=""):
+    """The paths of all keys in a JSON value."""
+    if isinstance(value, list):
+        return {key for item in value for key in keys(item, f"{path}[]")}
+    if isinstance(value, dict):
+        return {found for key, item in value.items() for found in (f"{path}.{key}", *keys(item, f"{path}.{key}"))}
+    return set()
+
+
+@pytest.mark.parametrize(
+    ("sample", "ask", "args"),
+    [
+        ("explain.json", waiting, {}),
+        ("explain-podgroup.json", explain, {"kind": "podgroup", "key": "default/waits"}),
+        ("queues.json", queues, {}),
+    ],
+)
+def test_answers_keep_their_keys(sample, ask, args):
+    world = SessionWorld((HERE / "a5bf563/volcano-scheduler.conf").read_text())
+    world.nodes(4, cpu=4)
+    world.queue("limited", capability={"cpu": 4})
+    world.gang("fits", pods=3, cpu=1, queue="limited")
+    world.gang("waits", pods=5, cpu=1, queue="limited")
+    world.session()
+    world.now += 3
+    world.session()
+
+    answer = msgspec.to_builtins(ask(world.cache, world.scheduler, args))
+
+    # What a trial adds below these two is compared through the schema, in the surface.
+    released = keys(json.loads((HERE / "a5bf563" / sample).read_text()))
+    released = {key for key in released if not key.startswith((".helps", ".ahead"))}
+    assert released - keys(json.loads(json.dumps(answer))) == set()

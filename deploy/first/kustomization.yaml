@@ -4,6 +4,12 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - namespace.yaml
+  - commands.yaml
+  - cronjobs.yaml
+  - hypernodes.yaml
+  - jobflows.yaml
+  - jobs.yaml
+  - jobtemplates.yaml
   - numatopologies.yaml
   - podgroups.yaml
   - queues.yaml

@@ -56,8 +56,9 @@ def test_uninstalling_the_scheduler_leaves_the_jobs_and_the_namespace(kubectl: K
 
 def test_the_schemas_are_structural_and_their_names_accepted(api: Api, kubectl: Kubectl) -> None:
     conditions = kubectl("get", "crd", "-o", "jsonpath={range .items[*].status.conditions[*]}{.type}={.status} {end}")
+    count = sum("kind: CustomResourceDefinition" in file.read_text() for file in (DEPLOY / "first").iterdir())
 
-    assert sorted(conditions.stdout.split()) == ["Established=True"] * 3 + ["NamesAccepted=True"] * 3
+    assert sorted(conditions.stdout.split()) == ["Established=True"] * count + ["NamesAccepted=True"] * count
 
 
 def test_kubectl_shows_podgroups_and_queues_as_before(cluster: Cluster, kubectl: Kubectl) -> None:

@@ -1,0 +1,60 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: vcsched-controllers
+  namespace: volcano-system
+  # Not `app: volcano-controller`: by that label the controllers recognise Volcano's, and refuse to run beside them.
+  labels: &labels
+    app.kubernetes.io/name: vcsched
+    app.kubernetes.io/component: controllers
+spec:
+  replicas: 1
+  selector:
+    matchLabels: *labels
+  template:
+    metadata:
+      labels: *labels
+    spec:
+      serviceAccountName: vcsched-controllers
+      priorityClassName: system-cluster-critical
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: controllers
+          image: vcsched
+          command: [vcsched, controllers]
+          args:
+            - --controllers=*
+            - --leader-elect=true
+            - --leader-elect-resource-namespace=volcano-system
+          ports:
+            - name: metrics
+              containerPort: 8081
+            - name: healthz
+              containerPort: 11251
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: healthz
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe: # a standby replica is ready, too
+            httpGet:
+              path: /readyz
+              port: healthz
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests:
+              cpu: 200m
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]

@@ -1,0 +1,11 @@
+# kubectl apply -k deploy/first && kubectl apply -k deploy/controllers
+# Not beside Volcano's controllers: see docs/controllers.md for the hand-over.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - rbac.yaml
+  - deployment.yaml
+images:
+  - name: vcsched
+    newName: vcsched # where your registry keeps the image built from deploy/Dockerfile
+    newTag: 0.1.0

@@ -1,0 +1,183 @@
+# What the controllers may do. The comment above a rule names the controllers that need it; a rule can be removed
+# when all of them are switched off with --controllers.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: vcsched-controllers
+  namespace: volcano-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: vcsched-controllers
+rules:
+  # all: pods are watched, also to notice Volcano's controllers. A review tells whether a pod with their label in
+  # another namespace has their rights.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+  # all
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create, patch]
+  # job, queue, podgroup
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [podgroups]
+    verbs: [get, list, watch]
+  # job, podgroup
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [podgroups]
+    verbs: [create, patch, delete]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, patch]
+  # job, queue, webhook
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues]
+    verbs: [get, list, watch]
+  # job, queue
+  - apiGroups: [bus.volcano.sh]
+    resources: [commands]
+    verbs: [list, watch, delete]
+  # queue
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues, queues/status]
+    verbs: [patch]
+  # job, gc, cronjob, jobflow, jobtemplate
+  - apiGroups: [batch.volcano.sh]
+    resources: [jobs]
+    verbs: [get, list, watch]
+  # job: defaults are written into the spec. Owner references that block deletion need the finalizers.
+  - apiGroups: [batch.volcano.sh]
+    resources: [jobs, jobs/status, jobs/finalizers]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create, delete]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, create]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
+    verbs: [list, watch]
+  # job, plugins svc and ray
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get, create, delete]
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [get, create, delete]
+  # job, plugin ssh: not needed with --disable-job-plugins=ssh
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, create, patch, delete]
+  # gc, cronjob, jobflow
+  - apiGroups: [batch.volcano.sh]
+    resources: [jobs]
+    verbs: [delete]
+  # cronjob, jobflow
+  - apiGroups: [batch.volcano.sh]
+    resources: [jobs]
+    verbs: [create]
+  # cronjob
+  - apiGroups: [batch.volcano.sh]
+    resources: [cronjobs]
+    verbs: [get, list, watch]
+  - apiGroups: [batch.volcano.sh]
+    resources: [cronjobs/status, cronjobs/finalizers]
+    verbs: [update]
+  # jobflow, jobtemplate
+  - apiGroups: [flow.volcano.sh]
+    resources: [jobtemplates]
+    verbs: [get, list, watch]
+  # jobflow
+  - apiGroups: [flow.volcano.sh]
+    resources: [jobflows]
+    verbs: [get, list, watch]
+  - apiGroups: [flow.volcano.sh]
+    resources: [jobflows/status, jobflows/finalizers]
+    verbs: [update]
+  # jobtemplate
+  - apiGroups: [flow.volcano.sh]
+    resources: [jobtemplates/status]
+    verbs: [update]
+  # podgroup: annotations of the owner are inherited, and the group of a workload scaled to zero is deleted.
+  - apiGroups: [apps]
+    resources: [replicasets, statefulsets]
+    verbs: [get, list, watch]
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods/finalizers]
+    verbs: [update]
+  # podgroup, webhook: the default queue of a namespace
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  # hypernode
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [list, watch]
+  - apiGroups: [topology.volcano.sh]
+    resources: [hypernodes]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [topology.volcano.sh]
+    resources: [hypernodes/status]
+    verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: vcsched-controllers
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: vcsched-controllers
+subjects:
+  - kind: ServiceAccount
+    name: vcsched-controllers
+    namespace: volcano-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: vcsched-controllers
+  namespace: volcano-system
+rules:
+  # all: leader election
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [vc-controller-manager]
+    verbs: [get, update]
+  # hypernode: the discovery configuration
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [volcano-controller-configmap]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: vcsched-controllers
+  namespace: volcano-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: vcsched-controllers
+subjects:
+  - kind: ServiceAccount
+    name: vcsched-controllers
+    namespace: volcano-system

@@ -32,13 +32,15 @@ lint: $(READY) ## Check style, types and the layers of imports
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports; do \
 		echo "$$check"; $(BIN)/$$check || status=1; done; exit $$status
 
-native: $(READY) ## Make machine code of the sessions in build/compiled; trained as in the image: TRAINED_ON=$PWD
-	$(BIN)/python deploy/compiled.py build/compiled
-	cd build/compiled && ../../$(BIN)/python setup.py --quiet build_ext --inplace --parallel 2
-	ln -s ../../benchmarks ../../docs ../../deploy ../../examples build/compiled
+native: $(READY) ## Build the compiled wheel as the image does, and install it in build/compiled
+	rm -rf build/compiled build/wheel build/lib.* build/bdist.*
+	VCSCHED_COMPILE=1 LDFLAGS=-s $(BIN)/pip wheel --quiet --no-deps --no-build-isolation --wheel-dir build/wheel .
+	$(BIN)/pip install --quiet --no-deps --no-index --target build/compiled build/wheel/vcsched-*.whl
+	ln -s ../../benchmarks ../../docs ../../deploy ../../examples ../../pyproject.toml build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
 
-compiled: native ## Run the tests of sessions on that machine code
+compiled: native ## Run the session tests on that wheel
+	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins search) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
@@ -62,8 +64,7 @@ bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.j
 bench-full: $(READY) ## Measure at full size
 	$(BIN)/python -m benchmarks full
 
-bench-campus: export TRAINED_ON = $(CURDIR)
-bench-campus: native ## Measure a cluster as people have it, on machine code as in the image (ONLY=capacity)
+bench-campus: native ## Measure a realistic cluster on the compiled wheel (ONLY=capacity)
 	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
 
 bench-e2e: $(READY) ## Measure the daemon on a real kube-apiserver and etcd

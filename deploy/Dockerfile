@@ -2,7 +2,8 @@
 #     --build-arg REVISION=$(git rev-parse --short HEAD) --build-arg DATE=$(date -u +%FT%TZ) .
 #
 # Without Docker: buildah bud --ignorefile deploy/Dockerfile.dockerignore -f deploy/Dockerfile, and the same arguments.
-# It adds 187 MB to its base.
+#
+# --build-arg COMPILE=0 installs plain Python: the build needs no compiler, and sessions take about twice as long.
 #
 # The base is named by its digest (amd64 and arm64), so that the same source is built on the same. A newer one:
 #     docker buildx imagetools inspect python:3.11-slim
@@ -11,23 +12,22 @@ ARG BASE=python:3.11.14-slim@sha256:c8271b1f627d0068857dce5b53e14a9558603b527e46
 FROM ${BASE} AS build
 WORKDIR /src
 COPY deploy/requirements.txt deploy/requirements-build.txt ./
-# What vcsched imports is installed twice: for the image, and where the compiler reads its types.
 RUN python -m venv --without-pip /opt/vcsched \
     && pip --python /opt/vcsched/bin/python install --no-cache-dir --require-hashes -r requirements.txt \
-    && pip install --no-cache-dir --require-hashes -r requirements.txt -r requirements-build.txt
+    && pip install --no-cache-dir --require-hashes -r requirements-build.txt
 # Of the official client we use the login. Its classes for each API are a third of all that was installed.
 RUN cd /opt/vcsched/lib/python3*/site-packages/kubernetes && rm -r aio client/api
-RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev
-COPY pyproject.toml README.md LICENSE ./
+ARG COMPILE=1
+# mypyc needs a C compiler, and the dependencies beside it to read their types.
+RUN if [ "$COMPILE" = 1 ]; then \
+        apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev \
+        && pip install --no-cache-dir --require-hashes -r requirements.txt; \
+    fi
+COPY pyproject.toml setup.py README.md LICENSE ./
 COPY vcsched ./vcsched
 COPY deploy/first ./deploy/first
-COPY deploy/compiled.py ./deploy/
-COPY deploy/native ./deploy/native
-COPY deploy/volcano-scheduler.conf ./deploy/
-COPY benchmarks ./benchmarks
-# As machine code sessions take half the time. Without symbols it is half as large.
-RUN python deploy/compiled.py /compiled \
-    && TRAINED_ON=/src LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp /compiled \
+# -s strips the symbols, which halves the size of the extension.
+RUN VCSCHED_COMPILE=$COMPILE LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp . \
     && pip --python /opt/vcsched/bin/python install --no-deps --no-index /tmp/vcsched-*.whl
 
 FROM ${BASE}

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import re
 import subprocess
 import sys
 import tomllib
-from importlib.metadata import packages_distributions
 from pathlib import Path
 from shutil import copy, copytree
+from zipfile import ZipFile
 
 import pytest
 from click.testing import CliRunner
@@ -29,32 +30,22 @@ def test_every_dependency_is_locked() -> None:
     assert names(project["dependencies"]) - names(locked) == set()
 
 
-TRAINING = """
-import sys
-before = set(sys.modules)
-from benchmarks.campus import training
-assert all(training.play(conf, scale=0.01, quiet=1)[0] for conf in training.configurations())
-print(*{name.partition(".")[0] for name in set(sys.modules) - before})
-"""
-
-
-def test_the_compiler_can_be_trained_with_what_the_build_has(tmp_path: Path) -> None:
+def test_the_plain_wheel_builds_from_what_the_dockerfile_copies(tmp_path: Path) -> None:
     dockerfile = (ROOT / "deploy" / "Dockerfile").read_text()
-    for line in re.findall(r"(?m)^COPY (?!--from)(.*)", dockerfile):
+    stage = dockerfile[: dockerfile.rindex("\nFROM ")]
+    for line in re.findall(r"(?m)^COPY (?!--from)(.*)", stage):
         *sources, target = line.split()
         for source in sources:
             place = tmp_path / target / Path(source).name if target.endswith("/") else tmp_path / target
             place.parent.mkdir(exist_ok=True)
             (copytree if (ROOT / source).is_dir() else copy)(ROOT / source, place)
 
-    used = subprocess.check_output([sys.executable, "-c", TRAINING], cwd=tmp_path, text=True).split()
+    build = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--no-index", "."]
+    subprocess.run(build, cwd=tmp_path, env={**os.environ, "VCSCHED_COMPILE": "0", "CC": "false"}, check=True)
 
-    locked = names((ROOT / "deploy" / "requirements.txt").read_text().splitlines())
-    packages = {
-        each.replace("_", "-") for name, found in packages_distributions().items() if name in used for each in found
-    }
-    assert "numpy" in packages
-    assert names(list(packages)) - locked <= {"vcsched"}
+    [wheel] = tmp_path.glob("vcsched-*-py3-none-any.whl")
+    session = "vcsched/framework/session.py"
+    assert ZipFile(wheel).read(session) == (ROOT / session).read_bytes()
 
 
 def test_the_version_says_what_was_built(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -20,7 +20,7 @@ class Shuffle:
     def execute(self, ssn: Session) -> None:
         if not ssn.victim_tasks:
             return
-        on_nodes = (task for node in ssn.nodes.values() for task in node.tasks.values())
+        on_nodes = [task for node in ssn.nodes.values() for task in node.tasks.values()]
         running = [t for t in on_nodes if t.status == RUNNING and t.job is not None and t.job.attached]
         protects = ssn.eviction_policy.protects
         statement = ssn.statement()

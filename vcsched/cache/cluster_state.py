@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Mapping
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
+from mypy_extensions import mypyc_attr
 
 from vcsched.cache.numa import NumaNodes
 from vcsched.cache.tables import JobTable, NodeTable, QueueTable
@@ -57,6 +58,7 @@ class Priorities:
             self.counts[job.priority] = jobs
 
 
+@mypyc_attr(weakrefs=True)
 class ClusterState:
     """Everything the scheduler knows. `nodes` is the node table, `node_at[row]` the node of a row."""
 

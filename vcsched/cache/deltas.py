@@ -48,9 +48,11 @@ class Deltas(dict[Request, FloatArray]):
         vector = self[request] = self._table.vector(amounts, numbers)
         return vector
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
 
 def add(block: FloatArray, row: int, delta: FloatArray, sign: float) -> None:
-    """Add a delta to a row of a table's block (`sign` 1) or take it away (-1). Machine code does so without numpy
-    (deploy/native)."""
+    """Add a delta to a row of a table's block (`sign` 1) or take it away (-1)."""
     sums = block[:, row]
     (np.add if sign > 0 else np.subtract)(sums, delta, sums)

@@ -21,7 +21,6 @@ from weakref import WeakValueDictionary
 import msgspec
 
 from vcsched.columns.space import CPU, MEMORY, PODS, Space
-from vcsched.columns.weak import alive
 from vcsched.kube.objects import Container, Pod
 from vcsched.model.amounts import algebra
 from vcsched.model.amounts.quantity import MOST, QuantityError
@@ -62,7 +61,7 @@ class Forms:
     def request(self, pod: Pod) -> Request:
         """What the pod asks for. Raises `QuantityError` naming the resource."""
         asked = asked_by(pod)
-        found = alive(self._read, asked)
+        found = self._read.get(asked)
         if found is None:
             found = self._sum_up(pod)
             if asked is not None:
@@ -126,7 +125,7 @@ class Forms:
             disks_of(spec) if spec.volumes else (),
             extra,
         )
-        found = alive(self._forms, key)
+        found = self._forms.get(key)
         if found is None:
             found = self._forms[key] = Form(pod.metadata.namespace, request, spec, extra)
         return found
@@ -150,7 +149,7 @@ class Shapes:
             match = counters.match(task)
             need = self._cluster_state.storage.need(task) if task.volume_claims or task.disks else None
             key = (task.form, match, need)
-            shape = alive(self._shapes, key)
+            shape = self._shapes.get(key)
             if shape is None:
                 shape = self._shapes[key] = Shape(*key)
             task.shape = shape

@@ -17,13 +17,13 @@ from msgspec.structs import replace
 
 from vcsched.cache.handlers import pods
 from vcsched.kube.keys import TASK_SPEC
+from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.model import podflags, readiness
 from vcsched.model.status import FAILED, PENDING, RELEASING, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects import Pod
     from vcsched.model.job import Job
     from vcsched.model.task import Counts, Task
 

@@ -75,6 +75,9 @@ class Domains:
     def __len__(self) -> int:
         return len(self._cells)
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
 
 class Tally:
     """One counter: `rows` has the counts that are not 0, `changed` the clock's number of the last change."""

@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, ClassVar, Final
 
+from mypy_extensions import mypyc_attr
+
 ALLOCATE: Final = "allocate"
 PIPELINE: Final = "pipeline"
 EVICT: Final = "evict"
@@ -19,6 +21,7 @@ COMMITTED: Final = "committed"
 UNDONE: Final = "undone"
 
 
+@mypyc_attr(native_class=False)
 class Refused(Exception):
     """Raised by a ledger that does not allow an operation. The operation is undone, and the text is the reason."""
 
@@ -46,6 +49,7 @@ class Op:
         self.ledgers: Sequence[tuple[Ledger, Any]] = ()  # that took part, each with its token
 
 
+@mypyc_attr(allow_interpreted_subclasses=True)
 class Ledger:
     """Plugin state that follows statements.
 

@@ -44,6 +44,9 @@ class LiveQueue(Generic[T]):
     def __len__(self) -> int:
         return len(self._items)
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def push(self, item: T) -> None:
         items, less = self._items, self.less
         items.append(item)
@@ -98,6 +101,9 @@ class KeyedQueue(Generic[T]):
     def __len__(self) -> int:
         return len(self._items) - self._first
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def push(self, item: T) -> None:
         entry = (self._key(item), item)
         if not self._is_sorted:
@@ -136,6 +142,9 @@ class JoinedQueue(Generic[T]):
         """0 only when it is empty; of those in the lines only the first ones are counted."""
         return len(self._pushed) + len(self._lines)
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def push(self, item: T) -> None:
         self._pushed.push(item)
 
@@ -172,6 +181,9 @@ class Line(Generic[T]):
 
     def __len__(self) -> int:
         return len(self._fresh) + len(self._keys)
+
+    def __bool__(self) -> bool:
+        return len(self) > 0
 
     def __iter__(self) -> Iterator[T]:
         return chain(self._keys, self._fresh)

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import PODS
+from vcsched.columns.table import FloatArray, IntArray
 from vcsched.eviction import gangs
 from vcsched.eviction.bounds import levels
 from vcsched.eviction.limits import Counted
@@ -26,7 +27,6 @@ from vcsched.placement.fit import has_room, may_hold
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Shape

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from vcsched.columns.live import Line
-from vcsched.columns.weak import alive
 from vcsched.model.queue import Queues, rows_of
 from vcsched.model.waiting.blocked import RETRY_S, Blocked, RetryCondition, RetryHint
 
@@ -189,7 +188,7 @@ class BlockedJobs:
     def shared(self, lack: RetryHint, times: int = 1) -> RetryCondition:
         """The ground of all who lack the same and need so many times as much."""
         needed = lack.needed * times
-        condition = alive(self._shared, (lack.name, needed))
+        condition = self._shared.get((lack.name, needed))
         if condition is None:
             condition = self._shared[lack.name, needed] = RetryCondition(lack.measure, needed)
         return condition

@@ -29,6 +29,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any, ClassVar
 
+from mypy_extensions import mypyc_attr
+
 from vcsched.columns.journal import ALLOCATE, EVICT, PIPELINE, Ledger, Op, Refused
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
 from vcsched.model.form import Form, Shape
@@ -51,6 +53,7 @@ def compare(a: Any, b: Any) -> int:
     return int(a > b) - int(a < b)
 
 
+@mypyc_attr(allow_interpreted_subclasses=True)
 class Plugin:
     """Base class of all plugins."""
 

@@ -51,6 +51,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from mypy_extensions import mypyc_attr
+
 from vcsched.framework.combining import (
     All,
     AnyOf,
@@ -83,6 +85,7 @@ class EvictionContext(NamedTuple):
     hypernode: str
 
 
+@mypyc_attr(native_class=False)  # Session.let_go needs an instance dictionary
 class Points:
     """All extension points of one session, in the order of their first use."""
 

@@ -101,7 +101,7 @@ class Registry:
 
 def _modules_of(package: str) -> frozenset[str]:
     path = importlib.import_module(package).__path__
-    names = (module.name for module in pkgutil.iter_modules(path))
+    names = [module.name for module in pkgutil.iter_modules(path)]
     return frozenset(name.replace("_", "-") for name in names if not name.startswith("_"))
 
 

@@ -107,7 +107,7 @@ class Spares(NamedTuple):
     could lose such a pod; None: priorities do not matter."""
 
     could: Callable[[Queue, Request], object]
-    since: object
+    since: Any
     under: Callable[[Queue, Task], Limit | None]
     wants: Callable[[Queue], object]
     most: Callable[[Queue, Request], float] | None = None

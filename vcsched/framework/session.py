@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 import numpy as np
+from mypy_extensions import mypyc_attr
 
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.columns.journal import Op
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 
+@mypyc_attr(native_class=False)
 class Session(SessionAliases):
     """All extension points, and what actions and plugins may read and do."""
 

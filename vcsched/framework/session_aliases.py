@@ -9,6 +9,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
+from mypy_extensions import mypyc_attr
+
 from vcsched.framework.points import Points
 from vcsched.framework.statement import bind_allocated, reopen_best_effort
 from vcsched.model.amounts import resources
@@ -31,6 +33,7 @@ if TYPE_CHECKING:
     from vcsched.search.search import NodeSearch
 
 
+@mypyc_attr(native_class=False)
 class SessionAliases(Points):
     """The base class of `Session` that holds its older names."""
 

@@ -28,10 +28,10 @@ class RequestMetrics:
         seconds: Mapping[str, float],
     ) -> None:
         """Requests by method and code; by method how many took at most each bound, and how long all took."""
-        requests = (
+        requests = [
             f'{_REQUESTS}{{code="{code}",host="{host}",method="{method}"}} {count}'
             for (method, code), count in ended.items()
-        )
+        ]
         self._lines = (
             f"# HELP {_REQUESTS} Requests to the API server, by method and status",
             f"# TYPE {_REQUESTS} counter",

@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from mypy_extensions import mypyc_attr
+
 from vcsched.model.rules import shared_devices
 from vcsched.model.rules.pinned_cpus import Wanted
 
@@ -21,6 +23,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
+@mypyc_attr(weakrefs=True)
 class Form:
     """Interned; identity is equality. `spec` is the pod spec of the first pod seen with this form.
 
@@ -53,6 +56,7 @@ def _unbuilt(spec: PodSpec, request: Request) -> str:
     return shared_devices.problem(request.by_name)
 
 
+@mypyc_attr(weakrefs=True)
 class Shape:
     """`match` is the set of registered selectors (by number) that the pod's labels meet; `need` is None for a pod
     without claims."""

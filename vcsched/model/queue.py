@@ -73,6 +73,9 @@ class Queues:
     def __len__(self) -> int:
         return self.rows.bit_count()
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def __iter__(self) -> Iterator[Queue]:
         return iter(dict.fromkeys(chain(*self._parts)))
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
+from mypy_extensions import mypyc_attr
+
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.status import PENDING
 
@@ -25,6 +27,7 @@ if TYPE_CHECKING:
 Counts = list[int]  # tasks per status, then best-effort pending tasks
 
 
+@mypyc_attr(weakrefs=True)
 @dataclass(frozen=True, slots=True, eq=False, weakref_slot=True)
 class Request:
     """What a pod asks for, interned. Values are integral floats in the unit of their column.
@@ -53,6 +56,7 @@ class Attempt(NamedTuple):
     after_eviction: bool
 
 
+@mypyc_attr(serializable=True)
 class Task:
     """One pod. `form` is what it requires of a node (see `model.form`); `node` is set while it uses or is promised
     room there."""

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
+from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
-    from vcsched.kube.objects import PodDisruptionBudget
     from vcsched.model.task import Task
 
 FORGOTTEN_S = 120.0

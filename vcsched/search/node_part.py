@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
 import numpy as np
+from mypy_extensions import mypyc_attr
 
 from vcsched.columns.table import BoolArray, cells
 from vcsched.search.kept_columns import FilterColumn, ScoreColumn
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
 
 
+@mypyc_attr(weakrefs=True)
 class NodePart:
     """Kept columns of filters and scores, in their order, and what follows from all of them."""
 

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from weakref import WeakValueDictionary
 
 import numpy as np
+from mypy_extensions import mypyc_attr
 
-from vcsched.columns.weak import alive
 from vcsched.search import failures
 from vcsched.search.summary import EPSILON
 
@@ -42,6 +42,7 @@ def can_be_counted(live: LivePart) -> bool:
     return not rules or (len(rules) == 1 and rules[0].reads == "job" and rules[0].lack is not None)
 
 
+@mypyc_attr(weakrefs=True)
 class Openings:
     """Those of one shape; shared by all who wait for room with it. Made, and `none_left` or `only_kept_left` called,
     when no node takes a further pod. `rows` has for how many pods each row had room when `room` was last asked."""
@@ -219,7 +220,7 @@ class Full:
 
     def is_kept_from(self, ask: Ask) -> bool:
         """Whether it is known that what room there is for the shape is kept from this job."""
-        openings = alive(self.openings, ask.shape)
+        openings = self.openings.get(ask.shape)
         lack = openings.left_for(ask) if openings is not None else None
         return lack is not None and lack.measure() < 1
 
@@ -241,11 +242,11 @@ class Full:
         else:
             record = failures.record(state.cluster_state, state, room=room, rows=None)
         self._refused[ask.shape] = _Refused(self._session, state.changed, room, record)
-        openings = alive(self.openings, ask.shape)
+        openings = self.openings.get(ask.shape)
         if room and openings is not None and (lack := openings.left_for(ask)) is not None:
             self._of_jobs[lack.name] = record
         return record
 
     def _since_refused(self, shape: Shape) -> Openings | None:
         refused = self._refused.get(shape)
-        return alive(self.openings, shape) if refused is not None and refused.session == self._session else None
+        return self.openings.get(shape) if refused is not None and refused.session == self._session else None

@@ -17,7 +17,6 @@ import numpy as np
 
 from vcsched.cache.affinity.counters import SWEEP_EVERY
 from vcsched.columns.table import FloatArray, IntArray
-from vcsched.columns.weak import alive
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
@@ -275,7 +274,7 @@ class NodeSearch:
 
     def openings(self, ask: Ask) -> Openings | None:
         """How often room was freed for the task; None where more than room and its node decides whether it fits."""
-        openings = alive(self.full.openings, ask.shape)
+        openings = self.full.openings.get(ask.shape)
         if openings is None and can_be_counted((state := self.state(ask)).live):
             openings = self.full.openings[ask.shape] = Openings(state, self._states)
         return openings

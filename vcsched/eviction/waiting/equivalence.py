@@ -90,6 +90,9 @@ class PreemptorQueue:
     def __len__(self) -> int:
         return len(self._waiting)
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def push(self, job: Job) -> None:
         """One that may take part. Nothing changes for a job that holds nothing until its queue's turn, if it comes."""
         if self._key is not None and job.is_all_pending():

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import CPU, MEMORY
+from vcsched.columns.table import FloatArray
 from vcsched.model.amounts.resources import scale
 
 if TYPE_CHECKING:
-    from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.metrics.queues import QueueFamily, QueueMetrics
     from vcsched.model.amounts.resources import Amounts

@@ -12,6 +12,8 @@ from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from mypy_extensions import mypyc_attr
+
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
@@ -21,6 +23,7 @@ RETRY_S = 10.0
 Measure = Callable[[], float]
 
 
+@mypyc_attr(weakrefs=True)
 class RetryCondition:
     """A refusal stands while `measure()` is below `needed`; by default, while it does not grow from what it was at
     the last refusal."""

@@ -16,12 +16,12 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.table import BoolArray, FloatArray, IntArray
 from vcsched.model.queue import ROOT
 from vcsched.plugins.capacity.tree import Tree
 
 if TYPE_CHECKING:
     from vcsched.columns.space import Space
-    from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
 

@@ -46,6 +46,9 @@ class TreeQueue:
         """How many wait where the next one does; 0 when nobody is left at all."""
         return len(self._next())
 
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
     def push(self, queue: Queue) -> None:
         heappush(self._way[-1], self._entry(queue))
 

@@ -84,7 +84,7 @@ class Parts:
             if column != PODS:
                 short = np.flatnonzero(~has_all[column, rows])
                 pod = self.smallest.of(ssn, column)[rows[short]]
-                amounts = (part[column, rows[short]] for part in (due, asked, held))
+                amounts = [part[column, rows[short]] for part in (due, asked, held)]
                 due[column, rows[short]] = in_whole_pods(hierarchy, nodes[short], pod, *amounts)
         return due
 

@@ -47,12 +47,15 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647
                 minTaskMember:
                   description: The same for each role; a key is the value of the pods' volcano.sh/task-spec.
                   type: object
                   additionalProperties:
                     type: integer
                     format: int32
+                    minimum: -2147483648
+                    maximum: 2147483647
                 queue:
                   description: Name of the Queue whose share the gang uses.
                   type: string
@@ -104,12 +107,14 @@ spec:
                         type: integer
                         format: int32
                         minimum: 1
+                        maximum: 2147483647
                         default: 1
                       minSubGroups:
                         description: How many sub-groups must be placeable before any pod is started.
                         type: integer
                         format: int32
                         minimum: 0
+                        maximum: 2147483647
                         default: 0
                       labelSelector:
                         description: Which pods of the gang this policy divides.
@@ -168,13 +173,16 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647
                 succeeded:
                   description: How many pods ended well.
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647
                 failed:
                   description: How many pods failed.
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647

@@ -77,6 +77,7 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647
                 dequeueStrategy:
                   description: Whether a job that does not fit holds up those behind it (fifo) or not (traverse).
                   type: string
@@ -96,6 +97,8 @@ spec:
                       weight:
                         type: integer
                         format: int32
+                        minimum: -2147483648
+                        maximum: 2147483647
                       capacity:
                         type: object
                         additionalProperties: *quantity
@@ -126,6 +129,7 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                  maximum: 2147483647
                 inqueue: *count
                 running: *count
                 unknown: *count

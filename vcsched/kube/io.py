@@ -90,6 +90,14 @@ class IO:
         """Rights that our role lacks, as texts for the log."""
         return self.call(probe.missing_rights(self._client, kinds))
 
+    def unwatchable(self, kinds: Iterable[type[Object]]) -> list[str]:
+        """Try a watch of each kind; returns a text for each that fails."""
+        return self.call(probe.unwatchable(self._client, kinds))
+
+    def read(self, path: str, timeout_s: float) -> bytes:
+        """GET one object of a kind that is not watched. Raises `ApiError`."""
+        return self.call(self._client.get(path, timeout_s=timeout_s))
+
     def listable(self, token: str, namespaces: Collection[str]) -> list[str] | None:
         """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
         `ApiError`."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
+from contextlib import aclosing
 from typing import NamedTuple
 
 import msgspec
@@ -25,6 +26,7 @@ from vcsched.kube.objects import (
 )
 
 _REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+_WATCH_S = 10.0
 
 
 class Right(NamedTuple):
@@ -90,6 +92,21 @@ async def missing_rights(client: Client, kinds: Iterable[type[Object]]) -> list[
         if not allowed[patch] and not allowed[update]:
             lacking.append(f"patch or {update}")
     return lacking
+
+
+async def unwatchable(client: Client, kinds: Iterable[type[Object]]) -> list[str]:
+    """List one object of each kind, open a watch and close it again; returns a text for each kind where that fails."""
+    failures = []
+    for kind in kinds:
+        resource = KINDS[kind]
+        try:
+            listed = msgspec.json.decode(await client.get(resource.path(), {"limit": "1"}))
+            params = {"watch": "true", "resourceVersion": listed["metadata"]["resourceVersion"], "timeoutSeconds": "1"}
+            async with aclosing(client.lines(resource.path(), params, _WATCH_S, _WATCH_S)) as batches:
+                await anext(batches)
+        except ApiError as error:
+            failures.append(f"{resource.plural} cannot be watched: {error}")
+    return failures
 
 
 async def _may(client: Client, right: Right) -> bool:

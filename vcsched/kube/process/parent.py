@@ -79,6 +79,16 @@ class IOProcess:
         lacking: list[str] = self._ask("missing_rights", tuple(kinds)).result()
         return lacking
 
+    def unwatchable(self, kinds: Iterable[type[Object]]) -> list[str]:
+        """Try a watch of each kind; returns a text for each that fails."""
+        failures: list[str] = self._ask("unwatchable", tuple(kinds)).result()
+        return failures
+
+    def read(self, path: str, timeout_s: float) -> bytes:
+        """GET one object of a kind that is not watched. Raises `ApiError`, TimeoutError."""
+        body: bytes = self._ask("read", path, timeout_s).result(timeout_s)
+        return body
+
     def listable(self, token: str, namespaces: Collection[str]) -> list[str] | None:
         """In which of these namespaces the owner of a token may list the PodGroups; None: in all that there are. Raises
         `ApiError`, TimeoutError."""

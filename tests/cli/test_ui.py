@@ -11,6 +11,7 @@ from typing import Any
 
 import click
 import pytest
+from kubernetes.stream.ws_client import PortForward
 
 from vcsched.cli.ui import Forwarder, leader
 
@@ -18,6 +19,11 @@ from vcsched.cli.ui import Forwarder, leader
 def leases(holder: str | None) -> Any:
     lease = SimpleNamespace(spec=SimpleNamespace(holder_identity=holder))
     return SimpleNamespace(read_namespaced_lease=lambda name, namespace: lease)
+
+
+def forwarded(address: Any) -> Any:
+    """A connection in the official client's own wrapper, which is what a port-forward gives."""
+    return PortForward._Port._Socket(socket.create_connection(address))
 
 
 def test_the_leader_is_the_pod_that_holds_the_lease() -> None:
@@ -50,7 +56,7 @@ def test_what_either_end_says_is_passed_on() -> None:
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Page) as page:
         threading.Thread(target=page.serve_forever, daemon=True).start()
-        with Forwarder(("127.0.0.1", 0), lambda: socket.create_connection(page.server_address[:2])) as forwarder:
+        with Forwarder(("127.0.0.1", 0), lambda: forwarded(page.server_address[:2])) as forwarder:
             threading.Thread(target=forwarder.serve_forever, daemon=True).start()
             for _ in range(3):
                 with urllib.request.urlopen(f"http://127.0.0.1:{forwarder.server_address[1]}/") as reply:

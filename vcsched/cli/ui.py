@@ -21,12 +21,13 @@ CHUNK = 1 << 16
 
 @click.command(epilog="Example: vcsched ui --kubeconfig ~/.kube/config")
 @click.option("--kubeconfig", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="As for kubectl.")
+@click.option("--context", help="As for kubectl.")
 @click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Where the scheduler runs.")
 @click.option("--lease", default="volcano", show_default=True, help="The lease that its leader holds.")
 @click.option("--page-port", default=8090, show_default=True, help="The port of its --page-address.")
 @click.option("--port", default=8090, show_default=True, help="The port on this machine; 0 is any.")
-def ui(kubeconfig: Path | None, namespace: str, lease: str, page_port: int, port: int) -> None:
-    """Show the page of the scheduler in a cluster, until Ctrl-C.
+def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str, page_port: int, port: int) -> None:
+    """Show the page of the scheduler in a cluster, until Ctrl-C. Each connection goes to the current leader.
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
@@ -34,21 +35,31 @@ def ui(kubeconfig: Path | None, namespace: str, lease: str, page_port: int, port
     from kubernetes.client.exceptions import ApiException
     from kubernetes.config.config_exception import ConfigException
     from kubernetes.stream import portforward
+    from urllib3.exceptions import HTTPError
 
     try:
         path = str(kubeconfig) if kubeconfig is not None else None
-        api = config.new_client_from_config(path)  # type: ignore[no-untyped-call]
-        pod = leader(client.CoordinationV1Api(api), namespace, lease)
-    except (ApiException, ConfigException) as error:
+        api = config.new_client_from_config(path, context)  # type: ignore[no-untyped-call]
+        leases = client.CoordinationV1Api(api)
+        pod = leader(leases, namespace, lease)
+    except (ApiException, ConfigException, HTTPError) as error:
         raise click.ClickException(f"the leader cannot be found: {getattr(error, 'reason', '') or error}") from None
-    pods = client.CoreV1Api(api)
 
     def connect() -> socket.socket:
-        forwarded = portforward(pods.connect_get_namespaced_pod_portforward, pod, namespace, ports=str(page_port))
-        found: socket.socket = forwarded.socket(page_port)
+        nonlocal pod
+        if (now := leader(leases, namespace, lease)) != pod:
+            pod = now
+            click.echo(f"the leader is now {namespace}/{pod}")
+        # `portforward` patches its client while it connects, so concurrent connections cannot share one.
+        forward = client.CoreV1Api(client.ApiClient(api.configuration)).connect_get_namespaced_pod_portforward
+        found: socket.socket = portforward(forward, now, namespace, ports=str(page_port)).socket(page_port)
         return found
 
-    with Forwarder(("127.0.0.1", port), connect) as server:
+    try:
+        server = Forwarder(("127.0.0.1", port), connect)
+    except OSError as error:
+        raise click.ClickException(f"cannot listen on port {port}: {error.strerror}; give another --port") from None
+    with server:
         click.echo(f"http://127.0.0.1:{server.server_address[1]} shows {namespace}/{pod}")
         with contextlib.suppress(KeyboardInterrupt):
             server.serve_forever()
@@ -83,7 +94,7 @@ class _Handler(socketserver.BaseRequestHandler):
     server: Forwarder
 
     def handle(self) -> None:
-        with self.server.connect() as far:
+        with contextlib.closing(self.server.connect()) as far:  # the forwarded socket is no context manager
             back = threading.Thread(target=_pass_on, args=(far, self.request), daemon=True)
             back.start()
             _pass_on(self.request, far)

@@ -149,3 +149,18 @@ def test_evictions_are_counted_by_queue_beneficiary_and_outcome() -> None:
     series = 'vcsched_evictions_total{action="preempt",for_queue="default",outcome="%s",queue="default"} %.1f'
     assert series % ("deleted", 3) in text
     assert series % ("refused", 1) in text
+
+
+def test_evictions_among_pods_without_a_podgroup_name_their_owners_and_spare_the_survivor() -> None:
+    world = full(0)
+    world.nodes(1, cpu=2)
+    world.replica_set("batch", 2, cpu=1, priority_class="low")
+    world.play(3)
+    world.replica_set("urgent", 1, cpu=1, priority_class="high")
+    world.play(2)
+
+    (evict,) = world.of_type(Evict)
+    (event,) = world.events("Evict")
+
+    assert evict.message == "Pod is evicted, because of preempt — for replicaset urgent"
+    assert (event.about.kind, event.about.name) == ("ReplicaSet", "batch")

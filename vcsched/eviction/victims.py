@@ -108,7 +108,8 @@ class PreemptionContext:
         job = unit[0].job
         if len(unit) == 1 or job is None:
             return self.action
-        return f"{self.action}: gang {job.key} goes whole, it would fall below its minimum of {job.min_available}"
+        name = f"{job.namespace}/{job.owner}" if job.bare and job.owner else job.key
+        return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
         """Pods that their gangs cannot spare: those whose queue keeps its share without the gang first, then the

@@ -1,6 +1,7 @@
 """The evictor: committed evictions become Evict messages (spec 02 §15).
 
-The pod gets its conditions and event and is deleted under its UID; its PodGroup gets an event when that is done. The
+The pod gets its conditions and event and is deleted under its UID; its PodGroup, or else its owner, gets an event
+when that is done. The
 task has the assumed status Releasing until the pod's deletion is seen or the eviction has failed for good. In the
 latter case it gets the status that its pod shows, the conditions are removed, and it is not tried again for a while
 (`evictions`).
@@ -16,7 +17,7 @@ from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.partings import Partings
 from vcsched.cache.writes.status_writer import DASH, reference_of
 from vcsched.kube.keys import DISRUPTION_TARGET, POD_READY, REASON_EVICT, REASON_EVICTION_REFUSED, REASON_PREEMPTION
-from vcsched.kube.link import Condition, Event, Evict, PodStatus, Wrote
+from vcsched.kube.link import Condition, Event, Evict, PodStatus, Reference, Wrote
 from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
@@ -25,7 +26,8 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.cache.writes.status_writer import StatusWriter
-    from vcsched.kube.objects import PodCondition
+    from vcsched.kube.objects import Object, PodCondition
+    from vcsched.kube.objects.base import OwnerReference
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -110,8 +112,7 @@ class Evictor:
         winner = self._cluster_state.jobs.get(entry.beneficiary)
         if winner is not None:
             self.ledger.won(winner, loser, entry.queue, self._steady())
-        if task.job is not None:
-            about = reference_of(task.job)
+        if (about := _group_or_owner(task)) is not None:
             self._outbox.send(Event(about=about, type="Normal", reason=REASON_EVICT, message=reason))
 
     def _refused(self, task: Task, wrote: Wrote, entry: Evicted, was_ready: PodCondition | None) -> None:
@@ -163,5 +164,27 @@ def _for_whom(task: Task, winner: Job | None) -> str:
     if winner is None:
         return ""
     if winner.namespace == task.namespace:
-        return f"{DASH}for job {winner.name}"
+        return f"{DASH}for {_as_the_user_made_it(winner)}"
     return f"{DASH}for a job of queue {winner.queue_name}"
+
+
+def _as_the_user_made_it(job: Job) -> str:
+    """Kind and name of the object behind a job, such as `job train`; never a generated `podgroup-<uid>`."""
+    source = job.obj if job.obj is not None else next((task.pod for task in job.tasks.values()), None)
+    if source is None:
+        return f"job {job.name}"
+    if (owner := _controller(source)) is not None:
+        return f"{owner.kind.lower()} {owner.name}"
+    return f"job {job.name}" if job.obj is not None else f"pod {source.metadata.name}"
+
+
+def _group_or_owner(victim: Task) -> Reference | None:
+    """What gets an event beside the victim itself: its PodGroup, or its controller if it has no PodGroup."""
+    if victim.job is not None and victim.job.obj is not None:
+        return reference_of(victim.job)
+    owner = _controller(victim.pod)
+    return None if owner is None else Reference(owner.kind, victim.namespace, owner.name, owner.uid, owner.api_version)
+
+
+def _controller(obj: Object) -> OwnerReference | None:
+    return next((owner for owner in obj.metadata.owner_references if owner.controller), None)

@@ -9,6 +9,8 @@ metadata:
     app.kubernetes.io/component: scheduler
 spec:
   replicas: 1
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } # an old pod ends only when its successor is Ready
   selector:
     matchLabels:
       app.kubernetes.io/name: vcsched
@@ -49,6 +51,11 @@ spec:
           env:
             - name: DEBUG_SOCKET_DIR
               value: /tmp/klog-socks
+            # The subject of the scheduler's own events, such as a refused reload.
+            - { name: POD_NAME, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.name } } }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } } }
+            - { name: POD_UID, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.uid } } }
+          terminationMessagePolicy: FallbackToLogsOnError
           ports:
             - name: metrics
               containerPort: 8080

@@ -36,6 +36,10 @@ rules:
   - apiGroups: [batch.volcano.sh]
     resources: [jobs]
     verbs: [list, watch]
+  # For `explain`: whether a Job has a podFailurePolicy.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get]
   # The CPUs of nodes, as an agent on each reports them; read if the plugin numa-aware is configured.
   - apiGroups: [nodeinfo.volcano.sh]
     resources: [numatopologies]

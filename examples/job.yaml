@@ -6,6 +6,9 @@ metadata:
 spec:
   parallelism: 3
   completions: 3
+  podFailurePolicy: # a preempted pod is replaced, and does not count against backoffLimit
+    rules:
+      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget }] }
   template:
     metadata:
       annotations:

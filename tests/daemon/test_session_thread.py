@@ -58,7 +58,7 @@ def test_a_configuration_that_cannot_be_watched_ends_the_daemon(
     made = session_thread.SchedulingThread(options)
 
     with ThreadPoolExecutor(1) as thread:
-        assert thread.submit(made.run, FeatureGates({}, 36), Questions({}), lambda: None).result() == 255
+        assert thread.submit(made.run, FeatureGates({}, 36), Questions({})).result() == 255
 
     assert "inotify instance limit reached" in caplog.text
 
@@ -66,8 +66,10 @@ def test_a_configuration_that_cannot_be_watched_ends_the_daemon(
 @pytest.mark.parametrize(
     ("leader_elect", "lacking"),
     [
-        pytest.param("true", [], id="a standby is ready to take over"),
-        pytest.param("false", ["the first lists are not begun"], id="who decides alone is not"),
+        pytest.param(
+            "true", ["the watches have not been tried yet"], id="a standby is not ready before it has checked"
+        ),
+        pytest.param("false", ["the first lists are not begun"], id="nor is a scheduler without leader election"),
     ],
 )
 def test_before_its_start_is_over(

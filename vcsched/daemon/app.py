@@ -12,7 +12,9 @@ import os
 import resource
 import ssl
 import sys
+from collections.abc import Callable
 from contextlib import AsyncExitStack
+from functools import partial
 from typing import TYPE_CHECKING
 
 from vcsched.daemon import signals
@@ -25,8 +27,10 @@ from vcsched.daemon.http.server import Server, serve, server_tls
 from vcsched.daemon.options.flags import doubts
 from vcsched.daemon.options.member import member_of
 from vcsched.daemon.options.settings import gates_of
+from vcsched.daemon.own_pod import TerminationMessage
 from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.questions.dumps import Dumps
+from vcsched.daemon.questions.failure_policy import with_warnings
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
@@ -57,6 +61,7 @@ def main(options: Options, verbosity: Verbosity) -> int:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))  # many start with 1,024, which clients can use up
     signals.before_start()
+    logging.getLogger().addHandler(TerminationMessage())
     for doubt in doubts(options, os.environ):
         log.warning("%s", doubt)
     try:
@@ -64,6 +69,9 @@ def main(options: Options, verbosity: Verbosity) -> int:
     except StartError as error:
         log.critical("%s", error)
         return error.code
+    except Exception as error:
+        log.critical("the scheduler crashed: %r", error, exc_info=True)
+        return 1
 
 
 async def _run(options: Options, verbosity: Verbosity) -> int:
@@ -79,10 +87,15 @@ async def _run(options: Options, verbosity: Verbosity) -> int:
     loop = asyncio.get_running_loop()
     dumps = Dumps(scheduling.link, options.cache_dump_dir)
 
-    def on_synced() -> None:
-        if options.cache_dumper:
-            loop.call_soon_threadsafe(signals.on_dump, loop, dumps.to_file, dumps.to_log)
+    def dump(request: Callable[[], None]) -> None:
+        if not options.cache_dumper:
+            log.warning("no dump: --cache-dumper is false")
+        elif not scheduling.runs_sessions:
+            log.warning("no dump: this replica is a standby or still starting; send the signal to the leader")
+        else:
+            request()
 
+    signals.on_dump(loop, partial(dump, dumps.to_file), partial(dump, dumps.to_log))
     known = {**answers(options.cache_dump_dir), **dumps.answers}
     if scheduling.minutes is not None:
         known["minutes"] = scheduling.minutes.answer
@@ -90,7 +103,7 @@ async def _run(options: Options, verbosity: Verbosity) -> int:
     async with AsyncExitStack() as stack:
         await _serve_all(stack, options, verbosity, scheduling)
         signals.on_end(loop, scheduling.stop)
-        return await asyncio.to_thread(scheduling.run, gates, questions, on_synced)
+        return await asyncio.to_thread(scheduling.run, gates, questions)
 
 
 async def _serve_all(
@@ -131,7 +144,10 @@ async def _serve_health(options: Options, scheduling: SchedulingThread, asker: A
         except (OSError, ssl.SSLError) as error:
             raise StartError(f"the health server cannot speak TLS: {error}", FATAL) from error
 
-    routes = {**health_routes(scheduling.lacking), **question_routes(asker.ask, asker.see)}
+    routes = {
+        **health_routes(scheduling.lacking),
+        **question_routes(with_warnings(asker.ask, scheduling.io.read), asker.see),
+    }
     try:
         return await serve(routes, options.healthz_address, tls)
     except (OSError, ValueError) as error:

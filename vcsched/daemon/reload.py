@@ -1,7 +1,7 @@
 """The configuration and the custom plugins in force, and their reload between sessions (spec 02 §6.4, §6.5).
 
 The watches run in separate threads and only set a flag; `refresh` does the reload in the session thread. If a file or
-plugin is invalid, the old one stays in force, and the log and a metric show it.
+plugin is invalid, the old one stays in force, and the log, a metric and an event show it.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import threading
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.conf.loader import Loader
@@ -35,10 +36,17 @@ class InForce:
         self._conf_changed = threading.Event()
         self._plugins_changed = threading.Event()
         self._watches: list[DirectoryWatch] = []
+        self.was_ever_valid = False  # until then the built-in configuration stands in for the file
+        self.on_refusal: Callable[[str], object] = lambda text: None
 
     @property
     def configuration(self) -> Configuration:
         return self._loader.current
+
+    @property
+    def refusal(self) -> str:
+        """Why the configuration file, as it is now, is not in force; "" if it is."""
+        return "" if self._loader.valid else f"--scheduler-conf {self._conf} is refused: {self._loader.error}"
 
     def watch(self) -> None:
         """Prepare the watches. FileNotFoundError if the directory of the configuration is missing."""
@@ -57,8 +65,7 @@ class InForce:
 
     def load(self) -> None:
         """The first load. ConfigurationError or OSError where a good file is demanded."""
-        self._loader.load()
-        self._metrics.set_configuration_valid(self._loader.valid)
+        self._load_conf()
 
     def note_conf(self) -> None:
         """The configuration file may have changed. Any thread."""
@@ -74,11 +81,19 @@ class InForce:
             return False
         self._conf_changed.clear()
         plugins = self._plugins_changed.is_set() and self._load_plugins()
-        conf = self._loader.load()
-        self._metrics.set_configuration_valid(self._loader.valid)
+        conf = self._load_conf()
         if plugins or conf:
             log.info("a new configuration is in force" if conf else "custom plugins were loaded anew")
         return plugins or conf
+
+    def _load_conf(self) -> bool:
+        before = self.refusal
+        changed = self._loader.load()
+        self._metrics.set_configuration_valid(self._loader.valid)
+        self.was_ever_valid |= self._loader.valid
+        if self.refusal not in ("", before):
+            self.on_refusal(self.refusal)
+        return changed
 
     def _load_plugins(self) -> bool:
         self._plugins_changed.clear()
@@ -86,6 +101,7 @@ class InForce:
             return self._registry.load_custom()
         except PluginLoadError as error:
             log.error("custom plugins stay as they were: %s", error)
+            self.on_refusal(f"--plugins-dir {self._plugins_dir} is refused: {error}")
             return False
 
     def stop(self) -> None:

@@ -1,6 +1,6 @@
 """The session thread: everything from the creation of the default queues to the last write.
 
-    queues → wait for the lease → load the configuration → follow → first lists → sessions → hand over
+    load the configuration → queues → wait for the lease → follow → first lists → sessions → hand over
 
 `SchedulingThread.run` performs these steps in order (spec 02 §2 and §3); `app` starts it beside the HTTP servers.
 When the lease is lost, the fence is raised first, so that nothing decided here can be written any more.
@@ -13,7 +13,7 @@ import logging
 import os
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -24,13 +24,16 @@ from vcsched.daemon.first_lists import wait_for_first_lists
 from vcsched.daemon.loop import Loop
 from vcsched.daemon.minutes import Minutes
 from vcsched.daemon.options.settings import allowed, cache_options_of, io_settings_of, kinds_of, sampling_of
+from vcsched.daemon.own_pod import own_pod
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.reload import InForce
+from vcsched.daemon.standby import Standby
 from vcsched.daemon.watchdog import Watchdog
 from vcsched.framework.registry import Registry
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.link import Link
+from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
+from vcsched.kube.link import Event, Link
 from vcsched.kube.objects import KINDS, Object
 from vcsched.kube.process.parent import IOProcess
 from vcsched.metrics.metrics import Metrics
@@ -92,6 +95,7 @@ class SchedulingThread:
             strict=options.disable_default_scheduler_config,
         )
         self._in_force.watch()
+        self._standby = Standby(self._in_force)
         settings = io_settings_of(options, member)
         self._elects = settings.lease is not None
         self.io = IOProcess(settings, self._lost_the_io_side, module=IO_PROCESS)
@@ -117,15 +121,16 @@ class SchedulingThread:
         return self.cache.cluster_state.changes, self._loop.latest.seconds * 1e3 if self._loop is not None else 0.0
 
     def lacking(self) -> Sequence[str]:
-        """What is missing for readiness. A standby lacks nothing: it is ready to take over.
+        """What is missing for readiness. A standby is ready if it could take over (`standby`).
 
-        Otherwise a rolling update would wait for the new pod, which waits for the old one's lease. Without leader
-        election there are no standbys.
+        A leader stays ready after a refused reload, since it schedules with the last good configuration.
         """
         if self.lost:
             return [self.lost]
         if not self._led:
-            return [] if self._elects else ["the first lists are not begun"]
+            return self._standby.lacking() if self._elects else ["the first lists are not begun"]
+        if not self._in_force.was_ever_valid:
+            return [self._in_force.refusal]
         loop = self._loop
         if loop is None or not loop.last_end:
             lagging = [f"first list of {name}: {why}" for name, why in self.io.lagging().items()]
@@ -140,12 +145,12 @@ class SchedulingThread:
 
     # ------------------------------------------------------------------ the thread
 
-    def run(self, gates: FeatureGates, questions: Questions, on_synced: Callable[[], None]) -> int:
-        """Run from start to end; returns the exit code. `on_synced` is called before the first session."""
+    def run(self, gates: FeatureGates, questions: Questions) -> int:
+        """Run from start to end; returns the exit code."""
         threading.current_thread().name = "session"
         self._watchdog.start()
         try:
-            return self._run(gates, questions, on_synced)
+            return self._run(gates, questions)
         except ApiError as error:
             if self.lost:
                 return FATAL
@@ -157,7 +162,7 @@ class SchedulingThread:
             if not self.io.stop(DRAIN_S):
                 log.warning("not all writes were finished before the end")
 
-    def _run(self, gates: FeatureGates, questions: Questions, on_synced: Callable[[], None]) -> int:
+    def _run(self, gates: FeatureGates, questions: Questions) -> int:
         io, options = self.io, self._options
         try:
             self._in_force.start()  # before lowering the priority, which its threads would inherit
@@ -165,24 +170,28 @@ class SchedulingThread:
             log.critical("changes of the configuration could not be noticed: %s", error)
             return FATAL
         step_back()
+        try:
+            self._in_force.load()
+        except (ConfigurationError, OSError, UnicodeDecodeError) as error:
+            log.critical("--scheduler-conf %s cannot be used: %s", options.scheduler_conf or "is not given and", error)
+            return FATAL
         kinds = kinds_of(options, gates)
         for right in io.missing_rights(kinds):
             log.warning("our role lacks a right: %s", right)
         for queue, reclaimable in (("root", False), (options.default_queue, True)):
             if not io.ensure_queue(queue, reclaimable, self._stopped):
                 return 0
-        if not io.elect(self._stopped):
+        if not (self._standby.wait_for_lease(io, self._stopped) if self._elects else io.elect(self._stopped)):
             return 0
         if not self._elects:
             names = ", ".join(options.scheduler_name)
             log.warning("--leader-elect is false: a second scheduler of %s beside this one would overfill nodes", names)
         self._led = True
         self._watchdog.work()
-        try:
-            self._in_force.load()
-        except (ConfigurationError, OSError, UnicodeDecodeError) as error:
-            log.critical("--scheduler-conf %s cannot be used: %s", options.scheduler_conf or "is not given and", error)
-            return FATAL
+        self._in_force.refresh()
+        self._in_force.on_refusal = self._report_refusal
+        if self._in_force.refusal:
+            self._report_refusal(self._in_force.refusal)
         scheduler = Scheduler(
             self.cache,
             self._in_force.configuration,
@@ -209,11 +218,15 @@ class SchedulingThread:
             self._loop = loop
             if self.minutes is not None:
                 loop.on_session = partial(self.minutes.take, self.cache)
-            on_synced()
             if self._stopped.is_set():  # between the wait and the assignment
                 loop.stop()
             loop.run()
         return FATAL if self.lost else 0
+
+    def _report_refusal(self, text: str) -> None:
+        about = own_pod(os.environ, self._options.leader_elect_resource_namespace)
+        kept = "the last good one" if self._in_force.was_ever_valid else "the built-in configuration"
+        self.cache.outbox.send(Event(about, "Warning", REASON_CONFIGURATION_REFUSED, f"{text}; {kept} stays in force"))
 
     # ------------------------------------------------------------------ other threads
 

@@ -124,7 +124,10 @@ def _does_not_fit(cache: SchedulerCache, job: Job) -> Why:
     first = first_unfit(job)
     fit = job.fit_errors[first.uid] if first is not None else None
     placed = readiness.ready(job.counts) + sum(1 for t in job.pending.values() if t.attempt is not None)
-    text = f"does not fit: room for {placed} of {max(job.min_available, 1)}"
+    wanted = max(job.min_available, 1)
+    if placed >= wanted:  # the minimum is met, so this is about the pods beyond it
+        wanted = readiness.valid(job.counts)
+    text = f"does not fit: room for {placed} of {wanted}" if placed < wanted else "does not fit"
     if fit is None or not fit.counts:
         return Why(UNFIT, f"{text}; {fit.base}" if fit is not None and fit.base else text)
     commonest, listed = fit.summary

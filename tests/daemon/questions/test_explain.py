@@ -192,3 +192,23 @@ def test_who_waits_since_the_last_session_is_listed_and_who_is_gone_is_not(world
         world.delete(obj)
 
     assert [each["podGroup"] for each in ask(world, "waiting")["first"]] == ["default/pair"]
+
+
+def test_pods_beyond_the_minimum_are_counted_against_all_pods(world: SessionWorld) -> None:
+    world.nodes(2, cpu=3)
+    world.replica_set("web", 3, cpu=2)
+    world.session(2)
+
+    assert "room for 2 of 3" in ask(world, "job", "default/web")["why"]["sentence"]
+
+
+def test_a_gang_whose_pods_are_bound_but_do_not_start_is_sent_to_the_kubelet(world: SessionWorld) -> None:
+    world.nodes(1, cpu=2)
+    world.pod("no-image", cpu=1, node="n-0")["status"]["phase"] = "Pending"
+    world.session()
+
+    of_gang = "\n".join(podgroup.lines(ask(world, "job", "default/no-image")))
+    of_pod = "\n".join(pod.lines(ask(world, "pod", "default/no-image")))
+
+    assert "scheduled, but 1 pod not started by the kubelet yet" in of_gang
+    assert "not started by the kubelet yet" in of_pod

@@ -182,4 +182,4 @@ def test_without_a_good_configuration_a_strict_daemon_ends(server: ApiServer, ku
 
     assert done.returncode == 255
     assert "alocate" in done.stderr
-    assert server.objects("Lease", "coordination.k8s.io/v1")[0]["spec"]["holderIdentity"] == ""
+    assert server.objects("Lease", "coordination.k8s.io/v1") == []

@@ -24,8 +24,15 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         shown += words.reason(answer["why"], answer["nodes"])
         if answer["fitsOn"]:
             shown.append(words.row("", f"this pod alone would fit, for example on {answer['fitsOn']}"))
+    elif answer["status"] == "Bound":
+        shown.append(words.row("why", f"scheduled, but not started by the kubelet yet; {words.ASK_THE_KUBELET}"))
     if group is None:
         return [*shown, words.row("", "another scheduler has placed it")]
     if answer["status"] == "Pending":
         shown += [*words.ahead(group.get("ahead")), *words.helps(group.get("helps"), wide)]
-    return [*shown, words.gang(group["gang"]), *words.queue(group["queue"], group["queueUsage"])]
+    return [
+        *shown,
+        words.gang(group["gang"]),
+        *words.warnings(group),
+        *words.queue(group["queue"], group["queueUsage"]),
+    ]

@@ -20,7 +20,8 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     shown = [
         head,
         words.gang(answer["gang"]),
-        *words.reason(answer["why"], answer["nodes"]),
+        *(words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
+        *words.warnings(answer),
         *words.ahead(answer.get("ahead")),
     ]
     kept = answer["reservation"]

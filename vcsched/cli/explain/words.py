@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 NOTHING = "nothing holds it back"
+ASK_THE_KUBELET = "`kubectl describe pod` shows why (image, volumes, init containers)"
 QUEUES = 3  # that are named
 
 
@@ -52,6 +53,19 @@ def reason(why: dict[str, str] | None, nodes: dict[str, Any] | None) -> list[str
     if why is not None and nodes is not None:
         texts += nodes["remarks"]
     return [row("" if number else "why", text) for number, text in enumerate(texts)]
+
+
+def not_started(group: dict[str, Any]) -> list[str]:
+    """The reason line of a gang that the scheduler has placed but whose pods do not run yet; else nothing."""
+    bound = group["gang"]["statuses"].get("bound", 0)
+    if group["why"] is not None or not bound:
+        return []
+    return [row("why", f"scheduled, but {number(bound, 'pod')} not started by the kubelet yet; {ASK_THE_KUBELET}")]
+
+
+def warnings(group: dict[str, Any]) -> list[str]:
+    """A line for each warning about a job."""
+    return [row("warn", text) for text in group.get("warnings", ())]
 
 
 def ahead(found: dict[str, Any] | None) -> list[str]:

@@ -39,7 +39,14 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         nodes=_nodes(scheduler, job),
         reservation=_reservation(job, cache.clock()),
         queue_usage=usage(cache, scheduler, job.queue) if job.queue is not None else None,
+        batch_job=_batch_job(job),
     )
+
+
+def _batch_job(job: Job) -> str:
+    """The name of the batch/v1 Job that owns the group's pods, or ""."""
+    owners = next((task.pod.metadata.owner_references for task in job.tasks.values()), ())
+    return next((owner.name for owner in owners if (owner.api_version, owner.kind) == ("batch/v1", "Job")), "")
 
 
 def _gang(job: Job) -> Gang:

@@ -107,7 +107,8 @@ class Helps(Answer):
 
 
 class AboutPodGroup(Answer):
-    """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup, and `name` is that of their owner."""
+    """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup, and `name` is that of their owner.
+    `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later."""
 
     pod_group: str
     name: str
@@ -123,6 +124,8 @@ class AboutPodGroup(Answer):
     queue_usage: QueueUsage | None
     ahead: Ahead | None = None
     helps: Helps | None = None
+    batch_job: str = ""
+    warnings: list[str] = []
 
 
 class AboutPod(Answer):

@@ -12,6 +12,7 @@ from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
+from vcsched.placement.eligibility import is_due, may_be_placed
 from vcsched.placement.hypernodes import DomainTrials
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
 from vcsched.placement.sub_job import PlacementRun
@@ -35,7 +36,7 @@ class Allocate:
             for job in list(ssn.cluster_state.waiting_admission.values()):
                 ssn.accounting.set_phase(job, "Inqueue")
         retry_candidates = ssn.blocked_jobs.retry_candidates(self.name)
-        untried = [job for job in retry_candidates.untried if _may_be_tried(ssn, job)]
+        untried = [job for job in retry_candidates.untried if job.placeable and is_due(ssn, job)]
         first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
         place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
@@ -47,7 +48,7 @@ class Allocate:
                 ssn,
                 partially_bound,
                 work,
-                [job for job in retry_candidates.jobs() if _may_be_tried(ssn, job) and job not in done],
+                [job for job in retry_candidates.jobs() if job.placeable and is_due(ssn, job) and job not in done],
             )
         else:
             left = [job for job in untried if job not in done] if done else untried
@@ -127,7 +128,7 @@ class Allocate:
         placed."""
         job.forget_reasons()
         with ssn.guard(job, self.name):
-            if ssn.valid(job) and not self._needs_topology(ssn, job):
+            if may_be_placed(ssn, job):
                 return self._tasks(ssn, job)
             ssn.block(job, self.name)
         return {}
@@ -145,17 +146,6 @@ class Allocate:
             by_sub_job.setdefault(task.subjob.key, []).append(task)
         return {key: deque(orders.tasks_in_order(ssn, tasks)) for key, tasks in by_sub_job.items()}
 
-    def _needs_topology(self, ssn: Session, job: Job) -> bool:
-        """Whether the job asks for a hard network topology. It then waits, because hypernodes are not built yet."""
-        if job.topology is None and not job.policies:
-            return False
-        topologies = [job.topology, *[sub.topology for sub in job.subjobs.values()]] if job.policies else [job.topology]
-        hard = [t for t in topologies if t is not None and t.mode != "soft" and t.highest_tier_allowed is not None]
-        if hard:
-            sentence = "a hard network topology is not supported yet; use mode soft or remove it"
-            ssn.refusals.of_job(job, "topology", sentence)
-        return bool(hard)
-
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
         """Record on the waiting jobs of an overused queue that it has its share."""
         lack = ssn.overused.lack(queue)
@@ -164,16 +154,6 @@ class Allocate:
             ssn.block(job, self.name)
             ssn.refusals.by_overuse(job)
             job = turns.next_job(queue)
-
-
-def _may_be_tried(ssn: Session, job: Job) -> bool:
-    """Whether a job has tasks that wait for a node, and is not in a pause."""
-    if job.pending_phase or not job.placeable:
-        return False
-    if ssn.steady < job.retry_at:
-        ssn.wake_in(job.retry_at - ssn.steady)
-        return False
-    return True
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, ClassVar
 from vcsched.framework import orders
 from vcsched.framework.statement import Statement, bind_allocated, reopen_best_effort
 from vcsched.model.waiting.fit_errors import everywhere
+from vcsched.placement.eligibility import may_be_placed
 from vcsched.placement.nominations import show_leaving
 from vcsched.placement.sub_job import taking_rows
 
@@ -41,7 +42,7 @@ class Backfill:
                 if task.best_effort:
                     job.fit_errors.pop(task.uid, None)
                     task.attempt = None
-            if queue is None or job.pending_phase or not ssn.valid(job):
+            if queue is None or not may_be_placed(ssn, job):
                 continue
             if not ssn.compat.backfill_closed_queues and not queue.is_open(ssn.compat.stateless_queue_closed):
                 continue

@@ -12,6 +12,7 @@ from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
+from vcsched.model.hypernode import ROOT
 from vcsched.placement.eligibility import is_due, may_be_placed
 from vcsched.placement.hypernodes import DomainTrials
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
@@ -40,6 +41,7 @@ class Allocate:
         first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
         place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
+        self._nodes = ssn.nodes_of(ROOT)
         self._placement = PlacementRun(ssn)
         self._trials = DomainTrials(ssn, self._placement)
         done = set(first).difference(work)
@@ -107,7 +109,7 @@ class Allocate:
     def _run(self, job: Job, tasks: Work) -> Statement | None:
         if job.policies:
             return self._trials.run(job, tasks)
-        statement = self._placement.run(job, job.subjobs[job.key], tasks[job.key])
+        statement = self._placement.run(job, job.subjobs[job.key], tasks[job.key], self._nodes)
         if not tasks[job.key]:
             tasks.clear()
         return statement
@@ -148,9 +150,9 @@ class Allocate:
 
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
         """Record on the waiting jobs of an overused queue that it has its share."""
-        lack = ssn.overused.lack(queue)
+        hint = ssn.overused.hint(queue)
         while job is not None:
-            ssn.retry_on_hint(job, lack)
+            ssn.retry_on_hint(job, hint)
             ssn.block(job, self.name)
             ssn.refusals.by_overuse(job)
             job = turns.next_job(queue)

@@ -21,9 +21,11 @@ from vcsched.model.queue import Queue
 from vcsched.model.status import ERROR, UNRESOLVABLE, UNSCHEDULABLE, Fit
 from vcsched.model.subjob import SubJob
 from vcsched.model.task import Request, Task
-from vcsched.model.waiting.blocked import RetryCondition, RetryHint
+from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.notes import Invalid
+from vcsched.search.node_set import ALL_NODES, NodeSet
 from vcsched.search.nodes import Nodes
+from vcsched.search.openings import Openings
 from vcsched.search.rules import Ask, Verdict, shared_by
 
 Manner = VictimPolicyTraits
@@ -32,11 +34,13 @@ Manner = VictimPolicyTraits
 __all__ = [
     "ABSTAIN",
     "ALLOCATE",
+    "ALL_NODES",
     "ERROR",
     "EVICT",
     "PERMIT",
     "PIPELINE",
     "REJECT",
+    "STANDS",
     "UNRESOLVABLE",
     "UNSCHEDULABLE",
     "Arguments",
@@ -49,8 +53,10 @@ __all__ = [
     "Ledger",
     "Manner",
     "Node",
+    "NodeSet",
     "Nodes",
     "Op",
+    "Openings",
     "Plugin",
     "Pod",
     "Queue",

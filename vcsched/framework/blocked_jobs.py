@@ -185,17 +185,26 @@ class BlockedJobs:
 
     # ------------------------------------------------------------------ grounds
 
-    def shared(self, lack: RetryHint, times: int = 1) -> RetryCondition:
+    def shared(self, hint: RetryHint, times: int = 1) -> RetryCondition:
         """The ground of all who lack the same and need so many times as much."""
-        needed = lack.needed * times
-        condition = self._shared.get((lack.name, needed))
+        needed = hint.needed * times
+        condition = self._shared.get((hint.name, needed))
         if condition is None:
-            condition = self._shared[lack.name, needed] = RetryCondition(lack.measure, needed)
+            condition = self._shared[hint.name, needed] = RetryCondition(hint.measure, needed)
         return condition
 
     def anything(self) -> RetryCondition:
         """Whatever comes in from outside or is committed may change the answer."""
         return self.shared(RetryHint(self._changes, self._cluster_state.changes + 1, "changes"))
+
+    def after_change(self, hint: RetryHint) -> RetryHint:
+        """Return a hint whose measure is 0 until the cluster state next changes, and that of `hint` from then on."""
+        changes = self._cluster_state.changes
+
+        def measure() -> float:
+            return hint.measure() if self._cluster_state.changes != changes else 0.0
+
+        return RetryHint(measure, hint.needed, (hint.name, "after", changes))
 
     def other_nodes(self) -> RetryCondition:
         """A node that is new or has changed may."""

@@ -102,7 +102,7 @@ class Explained(Point[Callable[..., bool]]):
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._whys: dict[Callable[..., bool], Callable[..., str | Why]] = {}
-        self._lacks: dict[Callable[..., bool], Callable[..., RetryHint | None]] = {}
+        self._hints: dict[Callable[..., bool], Callable[..., RetryHint | None]] = {}
         self.alike: dict[str, Callable[..., Hashable]] = {}  # by plugin
         self.under: dict[str, Callable[..., Any]] = {}
 
@@ -114,30 +114,34 @@ class Explained(Point[Callable[..., bool]]):
         lack: Callable[..., RetryHint | None] | None = None,
         alike: Callable[..., Hashable] | None = None,
         under: Callable[..., Any] | None = None,
+        *,
+        hint: Callable[..., RetryHint | None] | None = None,
     ) -> None:
-        """`why(*args)`: one sentence, with numbers, why `function` answers these arguments so; or a whole `Why`.
+        """Register a function, with optional functions that describe its refusals.
 
-        `lack(*args) -> RetryHint`: what has to change before `function` answers these arguments otherwise; None:
-        anything.
+        `why(*args)` returns one sentence, with numbers, that explains the refusal, or a whole `Why`.
 
-        `alike(task)`: the same for tasks of one shape and queue that get the same answer.
+        `hint(*args)` returns a `RetryHint` that says what must change before the answer can differ, or None if any
+        change may do. `lack` is an alias of `hint`.
 
-        `under(queue, task) -> list[Limit]`: whose pods count against the task, and with which resources.
+        `alike(task)` returns a key that is equal for tasks of one shape and queue that get the same answer.
+
+        `under(queue, task)` returns the `Limit`s that refuse the task: whose pods count, and with which resources.
         """
         super().add(plugin, function)
         if why is not None:
             self._whys[function] = why
-        if lack is not None:
-            self._lacks[function] = lack
+        if (hint := hint or lack) is not None:
+            self._hints[function] = hint
         if alike is not None:
             self.alike[plugin.name] = alike
         if under is not None:
             self.under[plugin.name] = under
 
     @property
-    def all_say_lacks(self) -> bool:
-        """Whether what each plugin goes by is known; others may judge by anything, such as a name."""
-        return all(entry.function in self._lacks for entry in self.registered)
+    def all_give_hints(self) -> bool:
+        """Whether every registered function has a hint. One without may decide by anything, such as a name."""
+        return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
         """What gives the sentence of the first plugin whose answer is the unwanted one; None if it has none. It may be
@@ -148,13 +152,22 @@ class Explained(Point[Callable[..., bool]]):
                 return partial(why, *args) if why is not None else None
         return None
 
-    def lack(self, *args: Any) -> RetryHint | None:
-        """What the bad answer of the first plugin that gives one rests on; None if it does not say."""
+    def hint(self, *args: Any) -> RetryHint | None:
+        """Return the retry hint of the first plugin that refuses, or None if it gives none."""
         for entry in self.registered:
             if bool(entry.function(*args)) is self.bad:
-                lack = self._lacks.get(entry.function)
-                return lack(*args) if lack is not None else None
+                hint = self._hints.get(entry.function)
+                return hint(*args) if hint is not None else None
         return None
+
+    def lack(self, *args: Any) -> RetryHint | None:
+        """Alias of `hint`."""
+        return self.hint(*args)
+
+    @property
+    def all_say_lacks(self) -> bool:
+        """Alias of `all_give_hints`."""
+        return self.all_give_hints
 
 
 class All(Explained):

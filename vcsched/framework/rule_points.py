@@ -31,20 +31,24 @@ class Filters(Point[Callable[..., Any]]):
         reads: Reads = "any",
         applies: Callable[..., bool] | None = None,
         version: Callable[..., Any] | None = None,
+        hint: Callable[..., Any] | None = None,
         lack: Callable[..., Any] | None = None,
     ) -> None:
-        """`function(task, node) -> Fit | None`, or `vector(ask, nodes, verdict) -> None`, or both (equal).
+        """Register a filter: `function(task, node) -> Fit | None`, `vector(ask, nodes, verdict)`, or both if equal.
 
-        `applies(ask) -> bool` False means that the filter cannot fail for this shape and is not asked; it is called
-        once per shape, so it must not depend on nodes or pods. `version(ask)` belongs to reads="pods",
-        "storage" and "job": the answer is kept while it stays the same. One that reads the node may have one, too.
+        `applies(ask)` returns False if the filter cannot fail for the shape, which skips it. It is called once per
+        shape, so it must not depend on nodes or pods.
 
-        `lack(ask, openings) -> RetryHint` belongs to reads="job": for how many of the pods that `openings` has room
-        for it leaves that room. Without it a refused job is tried again whenever anything has changed.
+        `version(ask)` is for `reads` "pods", "storage", "job" and "node": the answer is cached while the version is
+        the same.
+
+        `hint(ask, openings) -> RetryHint | None` is for `reads="job"`. Its measure is an upper bound on how many of
+        the pods that `openings` counts the filter allows for this job. Without a hint, a job that the filter refuses
+        is retried after every change while the nodes have free resources for it. `lack` is an alias of `hint`.
         """
         opening = self._opening(plugin)
         if opening is not None:
-            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, lack))
+            self.filters.append(Filter(opening.plugin, function, vector, reads, applies, version, hint or lack))
 
     def __bool__(self) -> bool:
         return bool(self.filters)

@@ -30,6 +30,7 @@ from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
+from vcsched.search.node_set import ALL_NODES, NodeSet
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -188,9 +189,9 @@ class Session(SessionAliases):
         """The job was refused something, and will be while the ground stands. None: anything may change that."""
         self._conditions_of.setdefault(job.key, []).append(condition or self.blocked_jobs.anything())
 
-    def retry_on_hint(self, job: Job, lack: RetryHint | None) -> None:
+    def retry_on_hint(self, job: Job, hint: RetryHint | None) -> None:
         """The same for a refusal that all share who lack the same."""
-        self.retry_on(job, self.blocked_jobs.shared(lack) if lack is not None else None)
+        self.retry_on(job, self.blocked_jobs.shared(hint) if hint is not None else None)
 
     def block(self, job: Job, action: str) -> None:
         """The action has nothing for the job, and will have nothing while the grounds of its refusals stand."""
@@ -232,9 +233,13 @@ class Session(SessionAliases):
                 scores[name] += float(given.get(name, 0.0))
         return scores
 
+    def nodes_of(self, hypernode: str) -> NodeSet:
+        """Return the nodes of a HyperNode. The root, which is the only HyperNode so far, contains all nodes."""
+        return ALL_NODES
+
     def rows_of(self, hypernode: str) -> IntArray | None:
-        """Return the node rows of a HyperNode. None means all nodes, which is what the root contains."""
-        return None
+        """Return the rows of `nodes_of(hypernode)`. None means all nodes."""
+        return self.nodes_of(hypernode).rows
 
     def observe_placed(self, job: Job) -> None:
         """A task of the job was given a node: the job latency metrics are taken at the session's close."""

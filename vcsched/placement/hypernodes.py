@@ -136,7 +136,7 @@ class DomainTrials:
                     job.fit_errors.pop(uid, None)
                 self._placement.forget(sub)
                 left = deque(tasks)
-                statement = self._placement.run(job, sub, left, hypernode="" if name == ROOT else name)
+                statement = self._placement.run(job, sub, left, ssn.nodes_of(name), "" if name == ROOT else name)
                 if statement is not None and statement:
                     found[name] = (statement.plan(), left)
             if not found:

@@ -18,6 +18,7 @@ from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.placement.choice_log import log_choice
 from vcsched.placement.role_errors import RoleErrors
 from vcsched.search.failures import only
+from vcsched.search.node_set import ALL_NODES, NodeSet
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
@@ -50,17 +51,19 @@ class PlacementRun:
         self._failed_roles.pop(sub.key, None)
 
     def run(
-        self, job: Job, sub: SubJob, tasks: deque[Task], rows: IntArray | None = None, hypernode: str = ""
+        self, job: Job, sub: SubJob, tasks: deque[Task], nodes: NodeSet = ALL_NODES, hypernode: str = ""
     ) -> Statement | None:
-        """Take tasks from the left of `tasks` and place them on `rows`, or on all nodes.
+        """Take tasks from the left of `tasks` and place them on `nodes`.
 
         Returns the statement if the sub-job is ready or pipelined afterwards, otherwise None, and nothing has changed.
         """
         ssn = self._ssn
         search = ssn.search
-        given = rows
+        given = nodes
         if ssn.cache.binder.refusing:
-            rows = taking_rows(ssn, job, rows)
+            rows = taking_rows(ssn, job, nodes.rows)
+            if rows is not nodes.rows:
+                nodes = NodeSet(rows)
         statement = ssn.statement()
         queue = job.queue
         promised: set[Shape] = set()
@@ -90,16 +93,18 @@ class PlacementRun:
             ask = search.ask(task)
             if promised and ask.shape in promised and self._has_enough_pipelined(job, sub):
                 continue
-            choice = self._nominated(ask, task, rows, errors) if task.nominated else None
+            choice = self._nominated(ask, task, nodes, errors) if task.nominated else None
             if choice is None:
-                choice = self._choose(ask, rows, errors)
+                choice = self._choose(ask, nodes, errors)
             if choice is None:
-                ssn.retry_on(job, self._capacity_condition(job, ask, len(statement.ops)) if rows is None else None)
-                record = ssn.search.failure(ask, room=True, rows=rows)
-                if not record.is_for_room:
+                ssn.retry_on(job, self._capacity_condition(job, ask, nodes, len(statement.ops)))
+                record = search.failure_in(ask, nodes, room=True)
+                if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
                     ssn.retry_on(job, ssn.blocked_jobs.other_nodes())
-                if rows is not given and rows is not None:
-                    record = record.and_also(REFUSED, len(ssn.nodes) - len(rows))
+                if nodes is not given and nodes.rows is not None:
+                    ssn.retry_on(job, None)  # no bound tracks which nodes refuse binds
+                    examined = len(ssn.nodes) if given.rows is None else len(given.rows)
+                    record = record.and_also(REFUSED, examined - len(nodes.rows))
                 self._failed(task, record.within(hypernode) if hypernode else record)
                 if not self._goes_on(job, sub):
                     break
@@ -116,28 +121,37 @@ class PlacementRun:
 
     # ------------------------------------------------------------------ one task
 
-    def _nominated(self, ask: Ask, task: Task, rows: IntArray | None, errors: RoleErrors | None) -> Choice | None:
-        """The node where the task was promised room, if it is one of the rows and still takes it."""
+    def _nominated(self, ask: Ask, task: Task, nodes: NodeSet, errors: RoleErrors | None) -> Choice | None:
+        """Return the task's nominated node if it is in `nodes` and still takes the task. A search through all nodes
+        clears a nomination that no longer holds."""
         ssn = self._ssn
         node = ssn.nodes.get(task.nominated)
-        if node is not None and (rows is None or node.row in rows):
-            choice = self._choose(ask, np.array([node.row]), errors)
+        if node is not None and node.row in nodes:
+            rows = np.array([node.row])
+            left = self._open_to_role(ask, rows, errors)
+            choice = ssn.search.choose(ask, rows if left is None else left)
             if choice is not None:
                 return choice
-        if rows is None:
+        if nodes.rows is None:
             ssn.cache.status_writer.clear_nomination(task)
         return None
 
-    def _choose(self, ask: Ask, rows: IntArray | None, errors: RoleErrors | None) -> Choice | None:
+    def _choose(self, ask: Ask, nodes: NodeSet, errors: RoleErrors | None) -> Choice | None:
+        left = None if errors is None else self._open_to_role(ask, nodes.rows, errors)
         search = self._ssn.search
+        return search.choose_in(ask, nodes) if left is None else search.choose(ask, left)
+
+    def _open_to_role(self, ask: Ask, rows: IntArray | None, errors: RoleErrors | None) -> IntArray | None:
+        """Return `rows` (None: all nodes) without those that `errors` closes to the task's role, or None if it closes
+        no feasible node."""
         if errors is None or not ask.task.role:
-            return search.choose(ask, rows)
-        passing = search.state(ask).passing(room=True)
+            return None
+        passing = self._ssn.search.state(ask).passing(room=True)
         looked_at = self._ssn.node_table.alive[: len(passing)]
         if rows is not None:
             looked_at = only(looked_at, rows)
         closed = errors.stand_against(ask.task, looked_at, passing)
-        return search.choose(ask, np.flatnonzero(looked_at & ~closed) if closed.any() else rows)
+        return np.flatnonzero(looked_at & ~closed) if closed.any() else None
 
     def _take(self, statement: Statement, task: Task, choice: Choice) -> None:
         ssn = self._ssn
@@ -160,28 +174,35 @@ class PlacementRun:
     # ------------------------------------------------------------------ failures
 
     def _share_condition(self, job: Job, task: Task, placed: int) -> RetryCondition | None:
-        """The queue must have the more free for all that the job lacks; for pods of several kinds, just more."""
-        lack = self._ssn.allocatable.lack(job.queue, task)
-        if lack is None:
+        """Return the retry condition for a task that its queue refused: the queue has enough left for all missing
+        pods or, if these differ, more than now."""
+        hint = self._ssn.allocatable.hint(job.queue, task)
+        if hint is None:
             return None
         missing = _missing(job, placed)
-        return self._ssn.blocked_jobs.shared(lack, missing) if missing else RetryCondition(lack.measure)
+        return self._ssn.blocked_jobs.shared(hint, missing) if missing else RetryCondition(hint.measure)
 
-    def _capacity_condition(self, job: Job, ask: Ask, placed: int) -> RetryCondition | None:
-        """There must be room for as many pods of this shape as the job lacks; for pods of several kinds, just more."""
-        openings, missing = self._ssn.search.openings(ask), _missing(job, placed)
+    def _capacity_condition(self, job: Job, ask: Ask, nodes: NodeSet, placed: int) -> RetryCondition | None:
+        """Return the retry condition for a task that no node of `nodes` takes: the set has free slots for all missing
+        pods or, if these differ, resources were freed there for this one. None means any change."""
+        search, blocked_jobs = self._ssn.search, self._ssn.blocked_jobs
+        openings, missing = search.openings(ask, nodes), _missing(job, placed)
         if openings is None:
             return None
-        if (lack := openings.left_for(ask)) is not None:
-            if lack.measure() >= 1:
-                openings.only_kept_left(self._ssn.search.state(ask))
-            if missing and openings.is_kept_alike(map(self._ssn.search.ask, job.pending.values()), lack):
-                return self._ssn.blocked_jobs.shared(lack, missing)
-            return None if openings.rows else RetryCondition(openings.freed)
-        if missing:
+        hint = openings.hint_for(ask)
+        if hint is None:
+            if not missing:
+                return RetryCondition(openings.freed)
             openings.none_left()
-            return self._ssn.blocked_jobs.shared(RetryHint(openings.room, missing, openings))
-        return RetryCondition(openings.freed)
+            return blocked_jobs.shared(RetryHint(openings.room, 1.0, openings), missing)
+        if hint.measure() >= 1:
+            openings.recount(search.state(ask))
+        if not missing or not openings.is_same_for(map(search.ask, job.pending.values()), hint):
+            return None if openings.room() else RetryCondition(openings.freed)
+        if hint.measure() >= 1:
+            # Job filters refuse slots that the hints count. Without this the job would be retried in every session.
+            hint = blocked_jobs.after_change(hint)
+        return blocked_jobs.shared(hint, missing)
 
     def _failed(self, task: Task, record: FitRecord) -> None:
         self._ssn.refusals.of_task(task, record)

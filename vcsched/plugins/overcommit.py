@@ -92,8 +92,8 @@ class Overcommit(Plugin):
         self._ssn.refusals.of_amounts(job, partial(self._why, job, found), listed(_TEXT, "overused", found))
         lacking = found[0]
         free = partial(self._free_of, job.priority, lacking.name)
-        lack = RetryHint(free, lacking.asked, ("overcommit", job.priority, lacking.name))
-        self._ssn.lacks(job, lack)
+        hint = RetryHint(free, lacking.asked, ("overcommit", job.priority, lacking.name))
+        self._ssn.retry_on_hint(job, hint)
         return REJECT
 
     def admitted(self, job: Job) -> None:

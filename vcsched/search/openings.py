@@ -1,51 +1,56 @@
-"""Openings: for how many pods of a shape there is room, and how often room was freed that they could take, or storage
-for their claims.
+"""Free-slot bounds: how many pods of a shape fit a node set, so that blocked jobs are retried only when it can help.
 
-While there is too little, a job whose pods are all of one shape need not be tried. For others the place matters, too:
-they are tried whenever such room was freed. Only the rows are looked at that have changed since somebody last asked.
+A job whose pending pods have one shape is retried when the bound covers the pods it needs. For a job with several
+shapes the position of the free resources matters too, so it is retried whenever resources are freed for one of them.
+Bounds are updated from the change logs of the node table, at a cost proportional to the rows that changed.
 
-A plugin may keep some of the room from some jobs. That room is counted, too, and the plugin says what is left for whom.
+A bound ignores filters with `reads="job"`, because it is shared by all jobs. Such a filter can lower the bound for one
+job with a retry hint.
 """
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
+from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from weakref import WeakValueDictionary
 
 import numpy as np
 from mypy_extensions import mypyc_attr
 
+from vcsched.model.waiting.blocked import RetryHint
 from vcsched.search import failures
+from vcsched.search.node_set import NodeSet
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
     from vcsched.model.form import Shape
-    from vcsched.model.waiting.blocked import RetryHint
     from vcsched.model.waiting.fit_errors import FitRecord
     from vcsched.search.live_part import LivePart
     from vcsched.search.rules import Ask, Filter
     from vcsched.search.shape_state import ShapeState
 
-MANY = 512
-"""A row takes no more pods than that."""
+MANY: Final = 512
+"""The most pods that are counted for one node."""
 
 ONE_BY_ONE = 64
-"""So many changed rows are looked at on floats, more as arrays."""
+"""Up to this number of changed rows are counted in a Python loop; more are counted with numpy."""
 
 
 def can_be_counted(live: LivePart) -> bool:
-    """Whether beside room and node nothing decides but storage, and one plugin that tells what it keeps from a job."""
-    rules = [column.filter for column in live.filters if column.filter.reads != "storage"]
-    return not rules or (len(rules) == 1 and rules[0].reads == "job" and rules[0].lack is not None)
+    """Return whether `Openings` is a valid bound for a shape: no filter reads other pods or undeclared state."""
+    return all(column.filter.reads in ("storage", "job") for column in live.filters)
 
 
 @mypyc_attr(weakrefs=True)
 class Openings:
-    """Those of one shape; shared by all who wait for room with it. Made, and `none_left` or `only_kept_left` called,
-    when no node takes a further pod. `rows` has for how many pods each row had room when `room` was last asked."""
+    """Upper bound on how many pods of one shape fit one node set. Jobs that are blocked on both share one instance.
+
+    The bound starts from a failed search, when no node takes another pod. From then on it counts the free resources of
+    the rows that change. `rows` maps each row to the number of pods it takes, as of the last call of `room`.
+    """
 
     __slots__ = (
         "__weakref__",
@@ -53,7 +58,9 @@ class Openings:
         "_freed",
         "_freed_at",
         "_freed_storage_at",
-        "_lack_of_job",
+        "_job_filters",
+        "_nodes",
+        "_owner",
         "_room",
         "_room_at",
         "_shape",
@@ -62,66 +69,88 @@ class Openings:
         "rows",
     )  # fmt: skip
 
-    def __init__(self, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
+    def __init__(self, owner: FailedSearches, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
         cluster_state = self._cluster_state = state.cluster_state
+        self._owner = owner  # lives as long as one of its bounds does
+        self._nodes = owner.nodes
         self._shape = state.shape
-        self._states = states  # know the nodes that refuse a shape whatever room they have
+        self._states = states  # to look up the nodes that refuse the shape even when they are empty
         self._freed_at = cluster_state.freed_log.position
         self._freed_storage_at = self._storage
         self._freed = 0
-        self._lack_of_job = state.live.of_job[0].filter.lack if state.live.of_job else None
+        self._job_filters = [column.filter for column in state.live.of_job]
         self.none_left()
-        if self._lack_of_job is not None:
-            self.only_kept_left(state)
+        if self._job_filters:
+            self.recount(state)
 
-    def left_for(self, ask: Ask) -> RetryHint | None:
-        """For how many pods of this job there is room; None where all jobs have the same."""
-        return None if self._lack_of_job is None else self._lack_of_job(ask, self)
+    def hint_for(self, ask: Ask) -> RetryHint | None:
+        """Return the bound for one job: the lowest of its job filters' hints, or `room` if they give none.
 
-    def is_kept_alike(self, asks: Iterable[Ask], lack: RetryHint) -> bool:
-        """Whether the same room is left for all these pods: one that says how long it runs may have more."""
-        return all((each := self.left_for(ask)) is not None and each.name == lack.name for ask in asks)
+        Returns None if no job filter applies to the shape, so that the bound is the same for all jobs.
+        """
+        if not self._job_filters:
+            return None
+        measures = []
+        name: list[Hashable] = [self]
+        for rule in self._job_filters:
+            hint = None if rule.hint is None else rule.hint(ask, self)
+            name.append(None if hint is None else (hint.name,))
+            if hint is not None:
+                measures.append(hint.measure)
+        if len(measures) > 1:
+            return RetryHint(partial(_lowest, measures), 1.0, tuple(name))
+        return RetryHint(measures[0] if measures else self.room, 1.0, tuple(name))
+
+    def is_same_for(self, asks: Iterable[Ask], hint: RetryHint) -> bool:
+        """Return whether `hint` is the bound of all these pods. It can differ within a job, e.g. by run time."""
+        return all((each := self.hint_for(ask)) is not None and each.name == hint.name for ask in asks)
 
     @property
     def _storage(self) -> int:
-        """Another number when storage for the pods' claims may be there."""
+        """A counter that changes when storage for the shape's claims may have become available."""
         need = self._shape.need
         return need.changed if need is not None else 0
 
     def none_left(self) -> None:
-        """No node takes one more pod now."""
+        """Reset the bound to 0, after a search found that no node of the set takes another pod of any job."""
         self._room_at, self._storage_at = self._cluster_state.room_log.position, self._storage
         self._room = 0.0
         self.rows: dict[int, int] = {}
 
-    def only_kept_left(self, state: ShapeState) -> None:
-        """No node takes one more pod of some job now, though one may of another. The state must be up to date."""
+    def recount(self, state: ShapeState) -> None:
+        """Reset the bound to the nodes that pass all but the job filters. `state` must be up to date."""
         self.none_left()
         takes = state.future_ok & ~state.summary.refused
         for column in state.live.filters:
             if column.filter.reads != "job":
                 takes &= column.codes == 0
-        self._look_at_many(takes.nonzero()[0])
+        self._update_many(takes.nonzero()[0])
 
     def room(self) -> float:
-        """For how many pods there is room now, at most."""
+        """Return the most pods that can fit now; infinity if that is unknown until the next search."""
         log = self._cluster_state.room_log
         end = log.base + len(log.rows)
         if self._room_at != end:
             if self._room != inf:
                 if (few := log.few_since(self._room_at, ONE_BY_ONE)) is not None:
-                    self._look_at(few)
+                    self._update(few)
                 elif (many := log.all_since(self._room_at)) is not None:
-                    self._look_at_many(many)
+                    self._update_many(many)
                 else:
-                    self._room = inf  # the log does not go back so far
+                    self._room = inf  # the log has been truncated
             self._room_at = end
         if self._storage_at != self._storage:
             self._room = inf
         return self._room
 
+    def room_in(self, nodes: NodeSet) -> float:
+        """Return the part of `room` that is on these nodes: the hint of a job filter that allows only them."""
+        if self.room() == inf:
+            return inf
+        return float(sum([pods for row, pods in self.rows.items() if row in nodes]))
+
     def freed(self) -> int:
-        """How often by now room was freed for a pod."""
+        """Return a counter that grows when resources or storage are freed that a pod of the shape could use."""
         if self._freed_storage_at != self._storage:
             self._freed_storage_at = self._storage
             self._freed += 1
@@ -130,39 +159,39 @@ class Openings:
         if self._freed_at != end:
             rows = log.all_since(self._freed_at)
             self._freed_at = end
-            if rows is None or self._take_each(rows):
+            if rows is None or self._count_many(rows):
                 self._freed += 1
         return self._freed
 
-    def _look_at(self, rows: list[int]) -> None:
+    def _update(self, rows: list[int]) -> None:
         for row in rows:
-            takes = self._takes(row)
+            takes = self._count(row)
             if row in self.rows:
                 self._room -= self.rows.pop(row)
             if takes:
                 self._room += takes
                 self.rows[row] = takes
 
-    def _look_at_many(self, changed: IntArray) -> None:
-        """The same as arrays."""
+    def _update_many(self, changed: IntArray) -> None:
         if self.rows:
             changed = np.concatenate((changed, np.fromiter(self.rows, np.int64, len(self.rows))))
-        self.rows = self._take_each(changed)
+        self.rows = self._count_many(changed)
         self._room = float(sum(self.rows.values()))
 
-    def _take_each(self, rows: IntArray) -> dict[int, int]:
-        """Those of many rows that take a pod, and how many."""
+    def _count_many(self, rows: IntArray) -> dict[int, int]:
+        """Return the number of pods that each of these rows takes, without the rows that take none."""
         future, state = self._cluster_state.nodes.future, self._states.get(self._shape)
+        rows = self._nodes.among(rows)
         if state is not None and state.node.is_current and state.node.refuses:
-            rows = rows[~state.node.refused.take(rows, mode="clip")]  # rows beyond the last have no room
+            rows = rows[~state.node.refused.take(rows, mode="clip")]  # rows beyond the last have no resources
         most: Any = MANY
         for column, amount in self._shape.request.items:
             most = np.minimum(most, (future[column][rows] + EPSILON) / max(amount, EPSILON))
         some = most >= 1
         return dict(zip(rows[some].tolist(), most[some].astype(np.int64).tolist(), strict=True))
 
-    def _takes(self, row: int) -> int:
-        """How many pods a row takes."""
+    def _count(self, row: int) -> int:
+        """Return the number of pods that one row takes."""
         future = self._cluster_state.nodes.cells.future
         most = inf
         for column, amount in self._shape.request.items:
@@ -172,17 +201,23 @@ class Openings:
             if amount * most > free:
                 most = free / amount
         state = self._states.get(self._shape)
-        return 0 if state is not None and _refuses(state, row) else int(min(most, MANY))
+        if row not in self._nodes or (state is not None and _refuses(state, row)):
+            return 0
+        return int(min(most, MANY))
+
+
+def _lowest(measures: list[Any]) -> float:
+    return float(min([measure() for measure in measures]))
 
 
 def _refuses(state: ShapeState, row: int) -> bool:
-    """Whether the node of a row is known to refuse the shape, whatever room it has."""
+    """Return whether a node is known to refuse the shape even when it is empty."""
     node = state.node
     return node.is_current and row < len(node.refused) and node.refused_cells[row]
 
 
-class _Refused(NamedTuple):
-    """Why no node took a shape: in which session, for which state of its columns, and whether room counted."""
+class _Failure(NamedTuple):
+    """The reasons of a failed search, with the session, `ShapeState.changed` and `room` argument they belong to."""
 
     session: int
     changed: int
@@ -190,63 +225,84 @@ class _Refused(NamedTuple):
     record: FitRecord
 
 
-class Full:
-    """Shapes that no node took, and why. Thousands may ask the same in one session: while no room has been freed for
-    them, they get the answer of the first. `openings` last while somebody waits for such room."""
+@mypyc_attr(weakrefs=True)
+class FailedSearches:
+    """Cache of the searches that found no node in one node set, so that equal pods do not repeat them.
 
-    def __init__(self) -> None:
+    Key: the shape, plus the name of the job's hint where job filters apply. Value: the reasons of the nodes. An entry
+    is valid until the session ends or the shape's `Openings` has a free slot for the job. `openings` holds these
+    bounds weakly: one lives while a blocked job refers to it, and all are dropped when the registered filters change.
+    """
+
+    def __init__(self, nodes: NodeSet) -> None:
+        self.nodes = nodes
         self.openings: WeakValueDictionary[Shape, Openings] = WeakValueDictionary()
-        self._refused: dict[Shape, _Refused] = {}
-        self._of_jobs: dict[Hashable, FitRecord] = {}  # of those from whom room is kept alike, in this session
+        self._failures: dict[Shape, _Failure] = {}
+        self._by_hint: dict[Hashable, FitRecord] = {}
         self._filters: list[Filter] = []
         self._session = 0
 
     def begin(self, filters: list[Filter]) -> None:
-        """A session begins. Other scores make no difference to openings, other filters do."""
+        """Start a session with these filters."""
         self._session += 1
-        self._of_jobs.clear()
+        self._by_hint.clear()
         if filters != self._filters:
             self._filters = filters
             self.openings.clear()
 
     def forget(self, shape: Shape) -> None:
-        """Its columns have been dropped."""
-        self._refused.pop(shape, None)
+        """Drop the entry of a shape whose `ShapeState` was dropped."""
+        self._failures.pop(shape, None)
+
+    def forget_all(self) -> None:
+        """Drop all entries. The bounds stay."""
+        self._failures.clear()
+        self._by_hint.clear()
 
     def stays(self, ask: Ask) -> bool:
-        """Whether a task of this shape was refused in this session, and no room is there for this one since."""
-        openings = self._since_refused(ask.shape)
+        """Return whether a search for this shape failed in this session and would fail again for this pod."""
+        openings = self._since_failure(ask.shape)
         return openings is not None and (openings.room() < 1 or self.is_kept_from(ask))
 
     def is_kept_from(self, ask: Ask) -> bool:
-        """Whether it is known that what room there is for the shape is kept from this job."""
+        """Return whether job filters apply to the shape and their hints leave this job no free slot."""
         openings = self.openings.get(ask.shape)
-        lack = openings.left_for(ask) if openings is not None else None
-        return lack is not None and lack.measure() < 1
+        hint = openings.hint_for(ask) if openings is not None else None
+        return hint is not None and hint.measure() < 1
 
     def known(self, ask: Ask, *, room: bool) -> FitRecord | None:
-        """Why no node takes the task, if that was found out in this session and still holds."""
-        openings = self._since_refused(ask.shape)
-        if openings is None or self._refused[ask.shape].room != room:
+        """Return the cached reasons why no node takes the pod, or None if there is no valid entry."""
+        openings = self._since_failure(ask.shape)
+        if openings is None or self._failures[ask.shape].room != room:
             return None
-        lack = openings.left_for(ask)
-        if lack is None:
-            return self._refused[ask.shape].record if openings.room() < 1 else None
-        return self._of_jobs.get(lack.name) if room and lack.measure() < 1 else None
+        hint = openings.hint_for(ask)
+        if hint is None:
+            return self._failures[ask.shape].record if openings.room() < 1 else None
+        return self._by_hint.get(hint.name) if room and hint.measure() < 1 else None
 
     def note(self, ask: Ask, state: ShapeState, *, room: bool) -> FitRecord:
-        """Find out why, from columns that are up to date."""
-        before = self._refused.get(ask.shape)
+        """Compute, cache and return the reasons why no node takes the pod. `state` must be up to date."""
+        before = self._failures.get(ask.shape)
         if before is not None and before.room == room and before.changed == state.changed:
             record = before.record
         else:
-            record = failures.record(state.cluster_state, state, room=room, rows=None)
-        self._refused[ask.shape] = _Refused(self._session, state.changed, room, record)
+            record = failures.record(state.cluster_state, state, room=room, rows=self.nodes.rows)
+        self._failures[ask.shape] = _Failure(self._session, state.changed, room, record)
         openings = self.openings.get(ask.shape)
-        if room and openings is not None and (lack := openings.left_for(ask)) is not None:
-            self._of_jobs[lack.name] = record
+        hint = openings.hint_for(ask) if room and openings is not None else None
+        if openings is not None and hint is not None and not _is_for_one_job(record, ask, state, openings):
+            self._by_hint[hint.name] = record
         return record
 
-    def _since_refused(self, shape: Shape) -> Openings | None:
-        refused = self._refused.get(shape)
-        return self.openings.get(shape) if refused is not None and refused.session == self._session else None
+    def _since_failure(self, shape: Shape) -> Openings | None:
+        failure = self._failures.get(shape)
+        return self.openings.get(shape) if failure is not None and failure.session == self._session else None
+
+
+def _is_for_one_job(record: FitRecord, ask: Ask, state: ShapeState, openings: Openings) -> bool:
+    """Return whether a record has a reason of a job filter without a hint, which other jobs may not get."""
+    for column in state.live.of_job:
+        hint = column.filter.hint
+        if any(text in record.counts for text in column.texts) and (hint is None or hint(ask, openings) is None):
+            return True
+    return False

@@ -116,7 +116,7 @@ class Filter(NamedTuple):
     reads: Reads
     applies: Callable[..., object] | None
     version: Callable[..., Any] | None
-    lack: Callable[..., Any] | None
+    hint: Callable[..., Any] | None
 
 
 class Score(NamedTuple):

@@ -12,6 +12,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable
 from time import perf_counter
 from typing import TYPE_CHECKING
+from weakref import WeakValueDictionary
 
 import numpy as np
 
@@ -20,7 +21,8 @@ from vcsched.columns.table import FloatArray, IntArray
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
-from vcsched.search.openings import Full, Openings, can_be_counted
+from vcsched.search.node_set import ALL_NODES, NodeSet
+from vcsched.search.openings import FailedSearches, Openings, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
@@ -63,7 +65,9 @@ class NodeSearch:
         self._bytes = self._round = 0
         self._plain = False  # no plugin takes part in the choice between the best rows
         self._signature: object = None
-        self.full = Full()
+        self.full = FailedSearches(ALL_NODES)
+        self._failed_in: WeakValueDictionary[NodeSet, FailedSearches] = WeakValueDictionary()  # other node sets
+        self._failed_now: dict[NodeSet, FailedSearches] = {}  # those of them that this session has used
         self.filtered_s: list[float] = []
         self.scored_s: list[float] = []
 
@@ -77,6 +81,9 @@ class NodeSearch:
             for shape in list(self._states):
                 self._forget(shape)
         self.full.begin(rules.predicate.filters)
+        for failed in self._failed_now.values():
+            failed.forget_all()
+        self._failed_now.clear()
         self._sampling.begin(self.cluster_state.nodes)
         self._round += 1
         if self._round % SWEEP_EVERY == 0:
@@ -132,6 +139,18 @@ class NodeSearch:
         if state is not None:
             self._bytes -= state.counted
             self.full.forget(shape)
+            for failed in self._failed_now.values():
+                failed.forget(shape)
+
+    def _failed(self, nodes: NodeSet) -> FailedSearches:
+        """Return the cache of failed searches in a node set. Sets that a session does not use cost it nothing."""
+        if nodes.rows is None:
+            return self.full
+        failed = self._failed_now.get(nodes)
+        if failed is None:
+            failed = self._failed_now[nodes] = self._failed_in.setdefault(nodes, FailedSearches(nodes))
+            failed.begin(self._rules.predicate.filters)
+        return failed
 
     # ------------------------------------------------------------------ choosing
 
@@ -174,6 +193,13 @@ class NodeSearch:
                 if row is not None:
                     return Choice(row, idle)
         return None
+
+    def choose_in(self, ask: Ask, nodes: NodeSet) -> Choice | None:
+        """Return the best node of a node set for a task, or None. Unlike `choose` with rows, a search that has failed
+        is not repeated while the set has no free slot for the shape."""
+        if nodes.rows is not None and self._failed(nodes).stays(ask):
+            return None
+        return self.choose(ask, nodes.rows)
 
     def choice_at(self, ask: Ask, row: int) -> Choice | None:
         """The same where one node is all there is to choose from."""
@@ -270,13 +296,22 @@ class NodeSearch:
         """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""
         if rows is not None:
             return failures.record(self.cluster_state, self.state(ask), room=room, rows=rows)
-        return self.full.known(ask, room=room) or self.full.note(ask, self.state(ask), room=room)
+        return self.failure_in(ask, ALL_NODES, room=room)
 
-    def openings(self, ask: Ask) -> Openings | None:
-        """How often room was freed for the task; None where more than room and its node decides whether it fits."""
-        openings = self.full.openings.get(ask.shape)
+    def failure_in(self, ask: Ask, nodes: NodeSet, *, room: bool) -> FitRecord:
+        """Return why no node of a node set takes the task. The answer is cached while the set has no free slot."""
+        failed = self._failed(nodes)
+        return failed.known(ask, room=room) or failed.note(ask, self.state(ask), room=room)
+
+    def openings(self, ask: Ask, nodes: NodeSet = ALL_NODES) -> Openings | None:
+        """Return the free-slot bound of the task's shape in a node set; call it only after a search there has failed.
+
+        Returns None if a filter reads other pods or undeclared state, because then no bound is known.
+        """
+        failed = self._failed(nodes)
+        openings = failed.openings.get(ask.shape)
         if openings is None and can_be_counted((state := self.state(ask)).live):
-            openings = self.full.openings[ask.shape] = Openings(state, self._states)
+            openings = failed.openings[ask.shape] = Openings(failed, state, self._states)
         return openings
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:

@@ -76,7 +76,7 @@ class Capacity(Plugin):
         self._left: list[float] | None = None  # what they were cut to
         self._told: frozenset[str] = frozenset()
         self._gauges = QueueGauges()
-        self._lacks = RetryHints()
+        self._hints = RetryHints()
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -95,7 +95,7 @@ class Capacity(Plugin):
         if self._stopped:
             books.ways = {}
         self._whys = Whys(ssn, books)
-        self._lacks.begin(ssn, books, is_stopped=bool(self._stopped))
+        self._hints.begin(ssn, books, is_stopped=bool(self._stopped))
         self._register(ssn, books)
 
     def close(self, ssn: Session) -> None:
@@ -112,7 +112,7 @@ class Capacity(Plugin):
             waiting = order.waiting if ssn.compat.inner_shares_stand else tree_queue
             ssn.queue_order.add(self, order.first_in_tree, waiting=waiting)
             ssn.victim_queue_order.add(self, order.closer_first, key=order.key_of_victims)
-        ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, lack=self.lack)
+        ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits)
         ssn.preemptive.add(self, self.may_reclaim)
         spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
@@ -214,9 +214,9 @@ class Capacity(Plugin):
         row, found = self._whys.first_excess(queue, needs.amounts)
         return (self._whys.no_more(queue, row, found, needs) if found else None) or ""
 
-    def lack(self, queue: Queue, task: Task) -> RetryHint:
+    def hint(self, queue: Queue, task: Task) -> RetryHint:
         """What has to change before the queue takes the task."""
-        return (self._lacks.of_task(queue, task) if self._is_open(queue) else None) or self._lacks.of_queue()
+        return (self._hints.of_task(queue, task) if self._is_open(queue) else None) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in some resource also
@@ -262,11 +262,11 @@ class Capacity(Plugin):
         fault = self._fault(queue)
         if fault:
             self._ssn.refusals.of_job(job, "queue fault", fault)
-            self._ssn.lacks(job, self._lacks.of_queue())
+            self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT
         if not self._is_open(queue):
             self._ssn.refusals.of_job(job, "queue closed", closed(queue))
-            self._ssn.lacks(job, self._lacks.of_queue())
+            self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT
         if job.min_resources is None:
             return PERMIT
@@ -274,7 +274,7 @@ class Capacity(Plugin):
         if books.admits(queue.name, [(self._column.get(name), amount) for name, amount in job.min_resources.items()]):
             return PERMIT
         row, found = self._whys.first_excess(queue, job.min_resources, claimed=True)
-        self._ssn.lacks(job, self._lacks.of_job(row, found[0]) if found else None)
+        self._ssn.retry_on_hint(job, self._hints.of_job(row, found[0]) if found else None)
         why = partial(self._whys.no_more, queue, row, found, needs_of(job)) if found else None
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
         return REJECT

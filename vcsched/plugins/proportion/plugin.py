@@ -79,8 +79,8 @@ class Proportion(Plugin):
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))
-        ssn.overused.add(self, self.is_overused, lack=self.lack_of_all)
-        ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, lack=self.lack)
+        ssn.overused.add(self, self.is_overused, hint=self.overuse_hint)
+        ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._allowance, self._lasting[1]
@@ -160,7 +160,7 @@ class Proportion(Plugin):
         self._overused[queue.name] = overused
         return overused
 
-    def lack_of_all(self, queue: Queue) -> RetryHint:
+    def overuse_hint(self, queue: Queue) -> RetryHint:
         return RetryHint(lambda: float(not self.is_overused(queue)), 1.0, ("overused", queue.row))
 
     # ------------------------------------------------------------------ limits of placement
@@ -184,7 +184,7 @@ class Proportion(Plugin):
                 return False
         return True
 
-    def lack(self, queue: Queue, task: Task) -> RetryHint:
+    def hint(self, queue: Queue, task: Task) -> RetryHint:
         """What the queue may hold beyond what it does, of the resource that refuses the task."""
         if self._is_open(queue):
             for column, amount in task.request.items:
@@ -235,7 +235,7 @@ class Proportion(Plugin):
         assert queue is not None, "only attached jobs are asked about"
         if not self._is_open(queue):
             self._ssn.refusals.of_job(job, "queue closed", closed(queue))
-            self._ssn.lacks(job, STANDS)
+            self._ssn.retry_on_hint(job, STANDS)
             return REJECT
         if job.min_resources is None:
             return PERMIT
@@ -246,7 +246,7 @@ class Proportion(Plugin):
         why = partial(self._why_no_more, queue, found, needs_of(job))
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
         name, _, _, asked = found[0]
-        self._ssn.lacks(job, RetryHint(lambda: most(name) - taken(name), asked, ("limit", queue.row, name)))
+        self._ssn.retry_on_hint(job, RetryHint(lambda: most(name) - taken(name), asked, ("limit", queue.row, name)))
         return REJECT
 
     def admitted(self, job: Job) -> None:

@@ -89,9 +89,9 @@ class Reservation(Plugin):
         if self._let_in:
             ssn.job_enqueueable.add(self, self.vote)
         if self._kept:
-            ssn.predicate.add(self, vector=self.keep, reads="job", version=self.version, lack=self.lack_of_nodes)
+            ssn.predicate.add(self, vector=self.keep, reads="job", version=self.version, hint=self.nodes_hint)
             ssn.allocatable.add(
-                self, self.leaves_share, why=self.why_not, lack=self.lack, alike=self.standing, under=self.under
+                self, self.leaves_share, why=self.why_not, hint=self.hint, alike=self.standing, under=self.under
             )
 
     def close(self, ssn: Session) -> None:
@@ -207,7 +207,7 @@ class Reservation(Plugin):
     def version(self, ask: Ask) -> Hashable:
         return self.standing(ask.task), self._together.changes, self._ssn.cluster.room_log.position
 
-    def lack_of_nodes(self, ask: Ask, openings: Openings) -> RetryHint:
+    def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
         """For how many such pods there is room beside the gangs. Who was told that some is kept asks again when that
         reason is no longer true."""
         standing, form, request = self.standing(ask.task), ask.form, ask.request
@@ -250,9 +250,9 @@ class Reservation(Plugin):
         finally:
             task.request = own
 
-    def lack(self, queue: Queue, task: Task) -> RetryHint | None:
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """One of those who ask the same of a queue finds out for all whether a gang there still keeps them waiting."""
-        if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_say_lacks:
+        if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
             return None
         task = copy(task)  # it may ask for something else later
         standing, gang = self.standing(task), self._room_for[queue.name]

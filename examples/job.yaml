@@ -8,7 +8,7 @@ spec:
   completions: 3
   podFailurePolicy: # a preempted pod is replaced, and does not count against backoffLimit
     rules:
-      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget }] }
+      - { action: Ignore, onPodConditions: [{ type: DisruptionTarget, status: "True" }] }
   template:
     metadata:
       annotations:

@@ -3,6 +3,7 @@ printed."""
 
 from __future__ import annotations
 
+import base64
 import json
 import urllib.error
 import urllib.parse
@@ -14,6 +15,7 @@ import click
 import yaml
 
 from vcsched.kube.printable import printable, printable_lines
+from vcsched.kube.proxy import proxy_for
 
 TIMEOUT_S = 90.0
 WRONG_USE = 400
@@ -74,10 +76,11 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
     status 2 for what cannot be asked."""
     url = _url(daemon)
     try:
-        headers = {"Authorization": f"Bearer {token}"} if token else {}
         data = body.encode() if body else None
-        request = urllib.request.Request(f"{url}{path}?{urllib.parse.urlencode(query)}", data, headers)
-        with urllib.request.urlopen(request, timeout=TIMEOUT_S) as reply:
+        request = urllib.request.Request(f"{url}{path}?{urllib.parse.urlencode(query)}", data)
+        if token:
+            request.add_unredirected_header("Authorization", f"Bearer {token}")
+        with urllib.request.build_opener(_GoProxy()).open(request, timeout=TIMEOUT_S) as reply:
             return json.load(reply)
     except urllib.error.HTTPError as error:
         said = printable(error.read().decode(errors="replace").strip())
@@ -90,6 +93,27 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
             "and takes a few seconds to start; "
             f"in a cluster try {_FORWARD}, or give --daemon"
         ) from None
+
+
+class _GoProxy(urllib.request.ProxyHandler):
+    """Chooses the proxy as kubectl does. urllib's own rules would send a token for loopback to `http_proxy`."""
+
+    def __init__(self) -> None:
+        super().__init__({})
+
+    def http_open(self, request: urllib.request.Request) -> None:
+        """Direct the request to its proxy, if it has one; the next handler sends it."""
+        if (proxy := proxy_for(request.full_url)) is None:
+            return
+        url = urllib.parse.urlsplit(proxy)
+        if url.scheme != "http":
+            raise ValueError(f"the proxy {url.scheme}://{url.hostname} is not supported, only one with http")
+        if url.username:
+            secret = urllib.parse.unquote(f"{url.username}:{url.password or ''}").encode()
+            request.add_unredirected_header("Proxy-Authorization", f"Basic {base64.b64encode(secret).decode()}")
+        request.set_proxy(url.netloc.rpartition("@")[2], url.scheme)
+
+    https_open = http_open
 
 
 def _url(daemon: str) -> str:

@@ -1,46 +1,39 @@
-"""Login: whatever the official client's loader accepts, with credentials that expire and rotate."""
+"""Login: refusals in one line, and credentials that expire and rotate. `test_as_kubectl` has the kubeconfigs."""
 
 from __future__ import annotations
 
-import json
-import sys
+import asyncio
+import base64
 from pathlib import Path
+from typing import Any
 
-import certifi
 import pytest
-import yaml
-from kubernetes.config import incluster_config
 
-from tests.kube.fake import FakeServer, Seen, failure
-from vcsched.kube.http.client import Client
-from vcsched.kube.http.curl import Answer
+from tests.kube.http.secure import (
+    ALICE,
+    BOB,
+    ROOT,
+    by_request,
+    by_watch,
+    certificate_of,
+    client_of,
+    echoing,
+    kubeconfig,
+    plugin,
+)
+from tests.kube.stage import until
+from vcsched.kube.http import login as login_module
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
 
-
-def kubeconfig(folder: Path, user: object, server: str = "http://server:8080") -> str:
-    path = folder / "config"
-    content = {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "current-context": "c",
-        "clusters": [{"name": "k", "cluster": {"server": server}}],
-        "users": [{"name": "u", "user": user}],
-        "contexts": [{"name": "c", "context": {"cluster": "k", "user": "u"}}],
-    }
-    path.write_text(yaml.safe_dump(content))
-    return str(path)
-
-
-def test_a_kubeconfig_gives_server_and_token(tmp_path: Path) -> None:
-    login = Login.load(kubeconfig(tmp_path, {"token": "secret"}))
-    assert (login.server, login.header, login.tls) == ("http://server:8080", "Bearer secret", None)
+SERVER = {"server": "https://api.test"}
 
 
 def test_master_overrides_the_server(tmp_path: Path) -> None:
-    login = Login.load(kubeconfig(tmp_path, {"token": "secret"}), "http://other:1/")
-    assert (login.server, login.header) == ("http://other:1", "Bearer secret")
-    assert Login.load(master="http://bare:1").server == "http://bare:1"
+    login = Login.load(kubeconfig(tmp_path / "config", SERVER, {"token": "secret"}), "https://other.test:1/prefix/")
+    assert (login.server, login.header) == ("https://other.test:1/prefix", "Bearer secret")
+    assert "secret" not in repr(login)
+    assert Login.load(master="http://bare.test:1").server == "http://bare.test:1"
 
 
 def test_a_missing_kubeconfig_is_one_clear_error(tmp_path: Path) -> None:
@@ -48,87 +41,104 @@ def test_a_missing_kubeconfig_is_one_clear_error(tmp_path: Path) -> None:
         Login.load(str(tmp_path / "nowhere"))
 
 
-@pytest.mark.parametrize("text", ["a: b: c", "- a\n- b", "a", ""])
+@pytest.mark.parametrize("text", ["a: b: c", "- a\n- b", "a", "", "current-context: c\ncontexts: 3", "[" * 5000])
 def test_a_file_that_is_no_kubeconfig_is_one_clear_line(tmp_path: Path, text: str) -> None:
     (tmp_path / "file").write_text(text)
     with pytest.raises(LoginError, match=r"cannot log in with .*file: [^\n]+$"):
         Login.load(str(tmp_path / "file"))
 
 
-def test_outside_a_cluster_without_a_kubeconfig_the_error_says_what_to_give() -> None:
+@pytest.mark.parametrize(
+    ("cluster", "user", "text"),
+    [
+        ({"proxy-url": "socks5://a:secret@proxy.test:1"}, {}, "the proxy socks5://proxy.test is not supported"),
+        ({"server": "https://api.test:port"}, {}, "the server is not a URL"),
+        ({"certificate-authority-data": "YQ=="}, {}, "the certificate authority cannot be used"),
+        ({}, {"token": "secret\nHost: other"}, "the token contains a line break"),
+        ({}, {"token": ["secret"]}, "Expected `str`"),
+        ({}, plugin("{}", command="./nowhere", installHint="Install\nit"), "cannot be run: No such .* Install it"),
+        ({}, plugin("{}"), "neither a token nor a certificate"),
+        ({}, {"auth-provider": {"name": "unknown"}}, "use an exec plugin"),
+    ],
+)
+def test_what_cannot_be_used_is_refused_in_one_line(tmp_path: Path, cluster: Any, user: Any, text: str) -> None:
+    with pytest.raises(LoginError, match=text) as refused:
+        Login.load(kubeconfig(tmp_path / "config", {**SERVER, **cluster}, user))
+    assert "\n" not in str(refused.value)
+    assert "secret" not in str(refused.value).replace(str(tmp_path), "")
+
+
+def test_an_oidc_provider_gives_its_token(tmp_path: Path) -> None:
+    token = "e30." + base64.urlsafe_b64encode(b'{"exp": 99999999999}').decode().rstrip("=") + ".c2ln"
+    user = {"auth-provider": {"name": "oidc", "config": {"id-token": token}}}
+    assert Login.load(kubeconfig(tmp_path / "config", SERVER, user)).header == f"Bearer {token}"
+
+
+def test_outside_a_cluster_the_error_says_what_to_give(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     with pytest.raises(LoginError, match="give --kubeconfig or --master"):
         Login.load()
 
 
-async def test_in_a_cluster_the_service_account_is_used(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    token, ca = tmp_path / "token", tmp_path / "ca.crt"
-    token.write_text("first\n")
-    monkeypatch.setattr(incluster_config, "SERVICE_TOKEN_FILENAME", str(token))
-    monkeypatch.setattr(incluster_config, "SERVICE_CERT_FILENAME", str(ca))
-    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
+async def test_in_a_cluster_the_rotating_token_is_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "token").write_text("first\n")
+    (tmp_path / "ca.crt").write_text(ROOT.pem)
+    monkeypatch.setattr(login_module, "SERVICE_ACCOUNT", tmp_path)
+    monkeypatch.setattr(login_module, "REFRESH_S", 0.01)
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "2001:db8::1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
-    ca.write_text("no certificate")
-    with pytest.raises(LoginError, match="certificates of the service account"):
-        Login.load()
-    ca.write_text(Path(certifi.where()).read_text())
     login = Login.load()
-    assert (login.server, login.header) == ("https://10.0.0.1:443", "bearer first")
-    assert login.tls is not None
-    token.write_text("second\n")
-    await login.renew(login.header)
-    assert login.header == "bearer second"
+    assert (login.server, login.header) == ("https://[2001:db8::1]:443", "Bearer first")
+
+    (tmp_path / "token").write_text("second\n")
+    refreshing = asyncio.create_task(login.keep_fresh())
+    await until(lambda: login.header == "Bearer second")
+    refreshing.cancel()
 
 
-def exec_plugin(folder: Path) -> dict[str, object]:
-    """An exec credential plugin that gives another token each time."""
-    script, counter = folder / "plugin.py", folder / "count"
-    script.write_text(
-        f"""
-import json, pathlib
-counter = pathlib.Path({str(counter)!r})
-n = int(counter.read_text()) + 1 if counter.exists() else 1
-counter.write_text(str(n))
-print(json.dumps({{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential",
-                   "status": {{"token": f"token-{{n}}"}}}}))
-"""
-    )
-    return {
-        "exec": {
-            "apiVersion": "client.authentication.k8s.io/v1",
-            "command": sys.executable,
-            "args": [str(script)],
-        }
-    }
+@pytest.mark.parametrize("in_files", [True, False])
+async def test_both_stacks_reconnect_with_a_rotated_certificate(tmp_path: Path, in_files: bool) -> None:
+    async with echoing(tmp_path) as echo:
+
+        def write(who: Any) -> str:
+            (tmp_path / "both.pem").write_text(who.pem + who.key_pem)
+            user = {"client-certificate": "both.pem", "client-key": "both.pem"} if in_files else certificate_of(who)
+            return kubeconfig(tmp_path / "config", echo.cluster, user)
+
+        async with client_of(write(ALICE)) as client:
+            assert [(await by(client))["certificate"] for by in (by_request, by_watch)] == ["alice", "alice"]
+            write(BOB)
+            echo.revoked.add("alice")
+            assert [(await by(client))["certificate"] for by in (by_request, by_watch)] == ["bob", "bob"]
 
 
-async def test_a_401_makes_the_login_load_anew_and_the_request_leave_once_more(tmp_path: Path) -> None:
-    async with FakeServer() as server:
-        inner = server._answer
-        headers: list[str] = []
+async def test_a_failed_plugin_leaves_the_old_token_and_is_run_again(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(login_module, "RETRY_S", 0.0)
+    token = tmp_path / "token"
+    token.write_text("first")
+    user = plugin(f"dict(token=open({str(token)!r}).read())")
+    async with echoing(tmp_path) as echo, client_of(kubeconfig(tmp_path / "config", echo.cluster, user)) as client:
+        token.unlink()
+        echo.revoked.add("Bearer first")
+        with pytest.raises(ApiError, match=r"exec plugin .* ended with status 1"):
+            await by_request(client)
+        assert client.login.header == "Bearer first"
 
-        def guarded(seen: Seen) -> object:
-            return inner(seen) if headers[-1] == "Bearer token-2" else failure(401, "Unauthorized", "expired")
+        token.write_text("second")
+        assert (await by_request(client))["token"] == "Bearer second"
 
-        server._answer = guarded  # type: ignore[assignment]
-        client = Client(Login.load(kubeconfig(tmp_path, exec_plugin(tmp_path), server.url)))
-        await client.open()
-        curl = client._open_curl
-        send = curl.send
 
-        async def noting(method: str, url: str, body: bytes | None, lines: list[str], timeout_s: float) -> Answer:
-            headers.append(next(line.removeprefix("Authorization: ") for line in lines if "Authorization" in line))
-            return await send(method, url, body, lines, timeout_s)
+@pytest.mark.parametrize("name", ["c", "another"])
+async def test_a_changed_kubeconfig_never_leads_to_another_cluster(tmp_path: Path, name: str) -> None:
+    config = tmp_path / "config"
+    async with echoing(tmp_path) as echo, client_of(kubeconfig(config, echo.cluster, {"token": "ours"})) as client:
+        kubeconfig(config, {"server": f"https://127.0.0.1:{echo.ports['plain']}"}, {"token": "theirs"}, name)
+        echo.revoked.add("Bearer ours")
 
-        curl.send = noting  # type: ignore[method-assign]
-        try:
-            assert json.loads(await client.get("/version")) == {"gitVersion": "v1.36.1"}
-            assert headers == ["Bearer token-1", "Bearer token-2"]
-            headers.clear()
-            await client.login.renew("Bearer token-1")  # somebody else's stale answer: nothing to do
-            assert client.login.header == "Bearer token-2"
-            await client.login.renew("Bearer token-2")
-            with pytest.raises(ApiError) as refused:
-                await client.get("/version")
-            assert refused.value.status == 401
-        finally:
-            await client.close()
+        with pytest.raises(ApiError) as refused:
+            await by_request(client)
+
+        assert refused.value.status == 401
+        assert (client.login.server, client.login.header) == (echo.cluster["server"], "Bearer ours")

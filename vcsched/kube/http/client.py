@@ -19,6 +19,7 @@ import msgspec
 from aiohttp.connector import Connection
 from yarl import URL
 
+from vcsched.kube.http.credentials import Credential
 from vcsched.kube.http.curl import Curl
 from vcsched.kube.http.errors import ApiError, LoginError, from_answer
 from vcsched.kube.http.fence import Fence
@@ -35,7 +36,8 @@ STRATEGIC_PATCH: Final = "application/strategic-merge-patch+json"
 ANSWER_S = 10.0
 """How long a watch may take to start; the server answers before there are events."""
 
-_PULSE = ((socket.TCP_KEEPIDLE, 10), (socket.TCP_KEEPINTVL, 5), (socket.TCP_KEEPCNT, 3))
+_PULSE = {"TCP_KEEPIDLE": 10, "TCP_KEEPALIVE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
+"""Socket options by name, since each platform has only some: TCP_KEEPALIVE is TCP_KEEPIDLE on macOS."""
 
 Params = Mapping[str, str | int]
 
@@ -70,7 +72,7 @@ class Client:
         """Make the connections; must run on the loop that will send the requests."""
         self._curl = Curl(self.login, self.fence)
         self._session = aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(limit=0, ssl=self.login.tls or True, keepalive_timeout=60),
+            connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=60),
             cookie_jar=aiohttp.DummyCookieJar(),
             auto_decompress=False,
             request_class=_gated(self.fence),
@@ -136,14 +138,14 @@ class Client:
         await (via or self._bucket(path)).take()
         for again in (True, False):
             self.fence.check()
-            used = self.login.header
+            used = self.login.credential
             began, status = time.monotonic(), 0
             try:
                 status, retry_after, data = await self._open_curl.send(
                     method,
                     self.login.url + self._target(path, params),
                     body,
-                    self._lines(used, content_type),
+                    self._lines(used.header, content_type),
                     timeout_s or self._timeout_s,
                 )
             finally:
@@ -171,12 +173,14 @@ class Client:
         self.fence.check()
         await self._bucket(path).take()
         timeout = aiohttp.ClientTimeout(total=total_s, sock_connect=10, sock_read=silence_s)
-        used, began = self.login.header, time.monotonic()
+        used, began = self.login.credential, time.monotonic()
         try:
             async with asyncio.timeout(ANSWER_S):
                 answer = await self._open_session.get(
                     URL(self.login.server + self._target(path, params), encoded=True),
-                    headers={"Authorization": used} if used else {},
+                    headers=self.login.headers,
+                    ssl=self.login.tls or True,  # connections are pooled by context, so a new certificate reconnects
+                    allow_redirects=False,
                     timeout=timeout,
                     proxy=self.login.proxy,
                     server_hostname=self.login.server_name,
@@ -226,7 +230,7 @@ class Client:
             raise RuntimeError("the client was not opened")
         return self._curl
 
-    async def _renew(self, used: str) -> None:
+    async def _renew(self, used: Credential) -> None:
         try:
             await self.login.renew(used)
         except LoginError as error:
@@ -246,8 +250,9 @@ class Client:
             if len(self._headers) > 8:  # a rotated token leaves its old entries behind
                 self._headers.clear()
             made = [f"Content-Type: {content_type}", f"Accept: {JSON}", "Expect:"]
-            if authorization:
-                made.append(f"Authorization: {authorization}")
+            made += [f"{name}: {value}" for name, value in self.login.headers]
+            if self.login.server_name:
+                made.append(f"Host: {URL(self.login.server).host_port_subcomponent}")
             self._headers[key] = made
         return made
 
@@ -258,8 +263,9 @@ def _feel_the_pulse(answer: aiohttp.ClientResponse) -> None:
     sock = transport.get_extra_info("socket") if transport is not None else None
     if sock is not None:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for option, value in _PULSE:
-            sock.setsockopt(socket.IPPROTO_TCP, option, value)
+        for name, value in _PULSE.items():
+            if hasattr(socket, name):
+                sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
 
 
 def _forget(_: float) -> None:

@@ -14,6 +14,7 @@ over HTTP/1.1 an API server took a tenth more writes a second here than over HTT
 from __future__ import annotations
 
 import asyncio
+import ssl
 from typing import NamedTuple
 
 import pycurl
@@ -51,10 +52,14 @@ class Curl:
         self._pause_s = FIRST_S
         self._steps_soon = False
         self._free: list[pycurl.Curl] = []
+        self._tls = login.tls  # identifies the client certificate that the free handles have
         self._ends: dict[pycurl.Curl, asyncio.Future[int]] = {}  # handle -> 0, or libcurl's error
 
     async def send(self, method: str, url: str, body: bytes | None, headers: list[str], timeout_s: float) -> Answer:
         """One request. Raises `ApiError` with status 0 when no answer came, `FencedError` behind a shut fence."""
+        tls = self._login.tls
+        if tls is not self._tls:  # libcurl reuses no connection that was made with another certificate
+            self._tls, self._free = tls, []
         handle = self._free.pop() if self._free else self._handle()
         data: list[bytes] = []
         handle.setopt(pycurl.URL, url)
@@ -75,7 +80,8 @@ class Curl:
         finally:
             if self._ends.pop(handle, None) is not None:  # cancelled: the handle is still at work
                 self._multi.remove_handle(handle)
-            self._free.append(handle)
+            if tls is self._tls:
+                self._free.append(handle)
         if error:
             raise self._failure(handle, error, f"{method} {url}")
         return Answer(handle.getinfo(pycurl.RESPONSE_CODE), handle.getinfo(pycurl.RETRY_AFTER), b"".join(data))
@@ -105,16 +111,13 @@ class Curl:
         handle.setopt(pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_1_1)
         # asked when the connection stands and the request is about to leave, however long connecting took
         handle.setopt(pycurl.PREREQFUNCTION, self._may_leave)
-        if login.proxy:
-            handle.setopt(pycurl.PROXY, login.proxy)
-        if login.ca_file:
-            handle.setopt(pycurl.CAINFO, login.ca_file)
-        if not login.verify:
-            handle.setopt(pycurl.SSL_VERIFYPEER, 0)
-            handle.setopt(pycurl.SSL_VERIFYHOST, 0)
-        if login.cert_file:
-            handle.setopt(pycurl.SSLCERT, login.cert_file)
-            handle.setopt(pycurl.SSLKEY, login.key_file or login.cert_file)
+        handle.setopt(pycurl.PROXY, login.proxy or "")  # with these two set, libcurl ignores the environment
+        handle.setopt(pycurl.NOPROXY, "")
+        if login.tls is not None:
+            _set_trust(handle, login)
+        if login.credential.certificate:
+            handle.setopt(pycurl.SSLCERT_BLOB, login.credential.certificate)
+            handle.setopt(pycurl.SSLKEY_BLOB, login.credential.key)
         if login.connect_to:
             handle.setopt(pycurl.CONNECT_TO, [login.connect_to])
         return handle
@@ -188,3 +191,23 @@ class Curl:
         end = self._ends.pop(handle, None)
         if end is not None and not end.done():
             end.set_result(error)
+
+
+def _set_trust(handle: pycurl.Curl, login: Login) -> None:
+    """Trust what `login.tls` trusts and nothing else, for the server and for an https proxy."""
+    system = ssl.get_default_verify_paths()
+    for prefix in ("", "PROXY_"):
+        blob, file, folder, peer, host = (
+            getattr(pycurl, prefix + name)
+            for name in ("CAINFO_BLOB", "CAINFO", "CAPATH", "SSL_VERIFYPEER", "SSL_VERIFYHOST")
+        )
+        if not login.verify:
+            handle.setopt(peer, 0)
+            handle.setopt(host, 0)
+        elif login.authority:
+            handle.setopt(blob, login.authority)
+            handle.unsetopt(folder)
+        else:
+            for option, path in ((file, system.cafile), (folder, system.capath)):
+                if path:
+                    handle.setopt(option, path)

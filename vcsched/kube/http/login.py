@@ -1,57 +1,82 @@
-"""Login: the address of the API server, and our credentials.
+"""Login: every setting of the connection to the API server, decided once and used by both HTTP stacks.
 
-It uses the loader of the official client, so that it accepts everything that kubectl accepts: kubeconfig with client
-certificates, token files, exec plugins and auth providers, and the in-cluster service account with its rotating
-token. `--master` overrides the server of the kubeconfig (spec 02 §1.2).
-
-The loader blocks (files, exec plugins), so it never runs on the event loop: `renew` and `keep_fresh` go
-through a thread. Nothing here is logged or dumped, since it holds secrets.
+The rules are client-go's. Server, trust, proxy and impersonation are fixed at the start; only the credential changes.
+`--master` overrides the server of the kubeconfig (spec 02 §1.2). Nothing here is logged or dumped, since it holds
+secrets.
 """
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
+import os
 import ssl
+import tempfile
+import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
-import yaml
-from kubernetes import client as official
-from kubernetes import config as loader
-from kubernetes.config.config_exception import ConfigException
-
+from vcsched.kube.http import credentials, kubeconfig
+from vcsched.kube.http.credentials import Credential, header_value
 from vcsched.kube.http.errors import LoginError
+from vcsched.kube.http.kubeconfig import Cluster, Selection, User
+from vcsched.kube.proxy import proxy_for
 
 log = logging.getLogger(__name__)
 
 REFRESH_S = 30.0
-"""How often an expiring credential is looked at; service account tokens are re-read once a minute."""
+"""How often files are read again, and plugins whose credential is about to expire are run."""
+
+RETRY_S = 1.0
+"""How long a failure to fetch the credential is remembered, so that waiting requests do not each run the plugin."""
+
+SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
 @dataclass
 class Login:
     """A server and an identity.
 
-    `server` has no trailing slash; `header` is the whole value of the Authorization header, "" for none;
-    `tls` is None for plain HTTP; `server_name` replaces the host name in certificate checks. The same trust
-    as file names, for libcurl: `ca_file` ("" for the system's), `cert_file` and `key_file`, `verify`.
+    `server` has no trailing slash. `authority` has the trusted certificates as PEM, empty for the system's.
+    `server_name` replaces the host name in certificate checks. `tls` is the same trust and the client certificate for
+    Python's `ssl`, None without TLS; it is replaced when the certificate changes, which tells both stacks to reconnect.
     """
 
     server: str
-    header: str = ""
-    tls: ssl.SSLContext | None = None
-    server_name: str | None = None
-    proxy: str | None = None
-    kubeconfig: str = ""
-    master: str = ""
-    ca_file: str = ""
-    cert_file: str = ""
-    key_file: str = ""
+    credential: Credential = field(default_factory=Credential)
+    authority: bytes = field(default=b"", repr=False)
     verify: bool = True
+    server_name: str | None = None
+    proxy: str | None = field(default=None, repr=False)
+    impersonation: tuple[tuple[str, str], ...] = ()
+    fetch: Callable[[], Credential] = field(default=Credential, repr=False)
+
+    def __post_init__(self) -> None:
+        self.tls = self._context(self.credential)
+        self._renewing = asyncio.Lock()
+        self._failure = 0.0, ""  # until when it is remembered, and its text
+
+    @classmethod
+    def load(cls, kubeconfig: str = "", master: str = "", context: str = "") -> Login:
+        """Log in by kubeconfig, by bare URL, or, with neither, as the pod we run in. Raises `LoginError`."""
+        try:
+            return _login(kubeconfig, master, context)
+        except LoginError as error:
+            source = kubeconfig or ("--master" if master else "the in-cluster service account")
+            raise LoginError(f"cannot log in with {source}: {' '.join(str(error).split())}") from error
+
+    @property
+    def header(self) -> str:
+        """The value of the Authorization header, "" for none."""
+        return self.credential.header
+
+    @property
+    def headers(self) -> list[tuple[str, str]]:
+        """The headers that say who we are."""
+        return [*([("Authorization", self.header)] if self.header else []), *self.impersonation]
 
     @property
     def connect_to(self) -> str:
@@ -59,105 +84,136 @@ class Login:
         if not self.server_name:
             return ""
         url = urlsplit(self.server)
-        port = url.port or 443
-        return f"{self.server_name}:{port}:{url.hostname}:{port}"
+        return f"{_in_url(self.server_name)}:{url.port or 443}:{_in_url(url.hostname or '')}:{url.port or 443}"
 
     @property
     def url(self) -> str:
-        """The server as single requests name it: with `server_name` for its host where that is set."""
+        """The server as libcurl is given it: with `server_name` for its host where that is set."""
         if not self.server_name:
             return self.server
         url = urlsplit(self.server)
-        return f"{url.scheme}://{self.server_name}:{url.port or 443}{url.path}"
+        return f"{url.scheme}://{_in_url(self.server_name)}:{url.port or 443}{url.path}"
 
-    def __post_init__(self) -> None:
-        self._official: official.Configuration | None = None
-        self._renewing = asyncio.Lock()
+    async def renew(self, stale: Credential) -> None:
+        """Replace the credential `stale`; concurrent calls share one fetch.
 
-    @classmethod
-    def load(cls, kubeconfig: str = "", master: str = "") -> Login:
-        """Log in by kubeconfig, by bare URL, or, with neither, as the pod we run in. Raises `LoginError`."""
-        made = cls(server="", kubeconfig=kubeconfig, master=master)
-        made._load()
-        return made
-
-    async def renew(self, stale: str) -> None:
-        """Load the credentials again after a 401 for the header `stale`; concurrent calls share one load.
-
-        Raises `LoginError`.
+        Raises `LoginError`, and then the old credential stays in use.
         """
         async with self._renewing:
-            if self.header == stale:
-                await asyncio.to_thread(self._load)
+            if self.credential is not stale:
+                return
+            if time.monotonic() < self._failure[0]:
+                raise LoginError(self._failure[1])
+            try:
+                self.credential, self.tls = await asyncio.to_thread(self._fetched)
+            except LoginError as error:
+                self._failure = time.monotonic() + RETRY_S, " ".join(str(error).split())
+                raise LoginError(self._failure[1]) from error
 
     async def keep_fresh(self) -> None:
-        """Run the loader's expiry checks regularly, until cancelled."""
+        """Renew the credential before it expires, until cancelled."""
         while True:
             await asyncio.sleep(REFRESH_S)
             try:
-                await asyncio.to_thread(self._refresh)
-            except (LoginError, ConfigException, OSError) as error:
+                if self.credential.good_until < time.time() + REFRESH_S:
+                    await self.renew(self.credential)
+            except LoginError as error:
                 log.warning("credentials could not be refreshed, the old ones stay in use: %s", error)
 
-    def _load(self) -> None:
-        if not self.kubeconfig and self.master:
-            self.server = self.master.rstrip("/")
-            if self.server.startswith("https"):
-                self.tls = ssl.create_default_context()
-                self.ca_file = _system_trust()
-            return
-        made = official.Configuration()
-        source = self.kubeconfig or "in-cluster service account"
+    def _fetched(self) -> tuple[Credential, ssl.SSLContext | None]:
+        new, old = self.fetch(), self.credential
+        return new, self.tls if (new.certificate, new.key) == (old.certificate, old.key) else self._context(new)
+
+    def _context(self, credential: Credential) -> ssl.SSLContext | None:
+        """Make a TLS context that trusts as Go does: an intermediate CA is an anchor, and no extension is demanded."""
+        if not any(url.startswith("https") for url in (self.server, self.proxy or "")):
+            return None
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
         try:
-            if self.kubeconfig:
-                load: Callable[..., None] = loader.load_kube_config
-                load(self.kubeconfig, client_configuration=made, persist_config=False)
+            if not self.verify:
+                context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+            elif self.authority:
+                context.load_verify_locations(cadata=self.authority.decode("ascii", "ignore"))
             else:
-                load_in_cluster: Callable[..., None] = loader.load_incluster_config
-                load_in_cluster(client_configuration=made)
-        except (ConfigException, OSError, ValueError, KeyError, TypeError, AttributeError, yaml.YAMLError) as error:
-            hint = "" if self.kubeconfig else "; outside a cluster give --kubeconfig or --master"
-            why = " ".join(str(error).split())
-            if self.kubeconfig and not Path(self.kubeconfig).expanduser().exists():
-                why = "there is no such file"  # which the loader calls invalid
-            raise LoginError(f"cannot log in with {source}: {why}{hint}") from error
-        self._official = made
-        self.server = (self.master or made.host).rstrip("/")
-        self.server_name = made.tls_server_name
-        self.proxy = made.proxy
-        if self.server.startswith("https"):
-            self._load_tls(made)
-        self._refresh()
-
-    def _load_tls(self, made: official.Configuration) -> None:
-        """A context that is in use is changed in place, so that new connections use a new certificate."""
-        self.ca_file, self.verify = made.ssl_ca_cert or _system_trust(), bool(made.verify_ssl)
-        self.cert_file, self.key_file = made.cert_file or "", made.key_file or ""
+                context.load_default_certs()
+        except (OSError, ValueError) as error:
+            raise LoginError(f"the certificate authority cannot be used: {error}") from error
         try:
-            if self.tls is None:
-                self.tls = ssl.create_default_context(cafile=made.ssl_ca_cert)
-                if not made.verify_ssl:
-                    self.tls.check_hostname = False
-                    self.tls.verify_mode = ssl.CERT_NONE
-            elif made.ssl_ca_cert:
-                self.tls.load_verify_locations(cafile=made.ssl_ca_cert)
-            if made.cert_file:
-                self.tls.load_cert_chain(made.cert_file, made.key_file)
-        except (ssl.SSLError, OSError) as error:
-            whose = self.kubeconfig or "the service account"
-            raise LoginError(f"cannot use the certificates of {whose}: {error}") from error
-
-    def _refresh(self) -> None:
-        """Ask the loader for the token; it re-reads or re-runs what has expired."""
-        if self._official is None:
-            return
-        token = self._official.get_api_key_with_prefix("BearerToken")
-        self.header = (token or "").strip()
-        if not self.header and self._official.username:
-            with contextlib.suppress(UnicodeError):
-                self.header = self._official.get_basic_auth_token() or ""
+            if credential.files is not None:
+                context.load_cert_chain(*credential.files, password="")
+            elif credential.certificate:
+                with tempfile.NamedTemporaryFile() as file:  # `ssl` takes a key from a file only
+                    file.write(credential.certificate + b"\n" + credential.key)
+                    file.flush()
+                    context.load_cert_chain(file.name, password="")
+        except OSError as error:
+            raise LoginError(f"the client certificate and key cannot be used: {error}") from error
+        return context
 
 
-def _system_trust() -> str:
-    """The file with the certificates that this system trusts, or ""."""
-    return ssl.get_default_verify_paths().cafile or ""
+def _login(paths: str, master: str, context: str) -> Login:
+    if paths:
+        start = kubeconfig.select(paths, context)
+    else:
+        start = Selection("", Cluster(), User()) if master else _in_cluster()
+    cluster = start.cluster
+    server = _checked("server", master or cluster.server).rstrip("/")
+    proxy = cluster.proxy_url or proxy_for(server)
+    proxy = _checked("proxy", proxy) if proxy else None
+    impersonation = _impersonation(start.user)
+    if not server.startswith("https"):  # client-go sends no credential in clear text
+        return Login(server, proxy=proxy, impersonation=impersonation)
+    path = cluster.certificate_authority
+    return Login(
+        server,
+        credentials.fetch(start.user, cluster),
+        kubeconfig.read_bytes(path) if path else cluster.certificate_authority_data,
+        not cluster.insecure_skip_tls_verify,
+        header_value("tls-server-name", cluster.tls_server_name) or None,
+        proxy,
+        impersonation,
+        partial(_fetch_again, paths, start),
+    )
+
+
+def _in_cluster() -> Selection:
+    host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
+    if not host or not port:
+        raise LoginError("KUBERNETES_SERVICE_HOST or _PORT is not set; outside a cluster give --kubeconfig or --master")
+    cluster = Cluster(f"https://{_in_url(host)}:{port}", certificate_authority=str(SERVICE_ACCOUNT / "ca.crt"))
+    return Selection("", cluster, User(token_file=str(SERVICE_ACCOUNT / "token")))
+
+
+def _fetch_again(paths: str, start: Selection) -> Credential:
+    """Fetch the credential of the context of the start. The kubeconfig may have been rewritten with a new one; if the
+    context is gone or leads to another server by now, the user of the start is kept."""
+    try:
+        now = kubeconfig.select(paths, start.context) if paths else start
+    except LoginError:
+        now = start
+    return credentials.fetch(now.user if now.cluster.server == start.cluster.server else start.user, start.cluster)
+
+
+def _checked(what: str, address: str) -> str:
+    """Return the URL of a server or proxy, with http for a missing scheme. Errors leave out its password."""
+    try:
+        url = urlsplit(address if "://" in address else f"http://{address}")
+        is_valid = bool(url.hostname) and url.port != 0
+    except ValueError:
+        is_valid = False
+    if not is_valid:
+        raise LoginError(f"the {what} is not a URL; write https://HOST:PORT")
+    if url.scheme not in ("http", "https"):
+        raise LoginError(f"the {what} {url.scheme}://{url.hostname} is not supported; use one with http or https")
+    return url.geturl()
+
+
+def _impersonation(user: User) -> tuple[tuple[str, str], ...]:
+    headers = [("User", user.as_user), ("Uid", user.as_uid), *(("Group", group) for group in user.as_groups)]
+    headers += [(f"Extra-{quote(key, safe='')}", each) for key, values in user.as_user_extra.items() for each in values]
+    return tuple((f"Impersonate-{name}", header_value("`as`", value)) for name, value in headers if value)
+
+
+def _in_url(host: str) -> str:
+    return f"[{host}]" if ":" in host else host

@@ -39,16 +39,19 @@ def test_the_role_is_enough_for_all_that_is_written(cluster: Cluster, daemon: St
     assert scheduler.terminate() == 0
 
 
-def test_nothing_is_asked_that_our_role_forbids(installed: ControlPlane, cluster: Cluster, daemon: StartDaemon) -> None:
+@pytest.mark.parametrize("account", [OUR_ACCOUNT, REFERENCE_ACCOUNT])
+def test_nothing_is_asked_that_the_role_forbids(
+    installed: ControlPlane, cluster: Cluster, daemon: StartDaemon, account: str
+) -> None:
     asked_before = len(installed.asked())
     cluster.nodes(1, cpu=4)
     cluster.gang("fits", pods=2, cpu=1)
     cluster.submit()
 
-    daemon("--leader-elect=true")
+    daemon("--leader-elect=true", account=account)
 
     cluster.wait(lambda: cluster.phase("fits") == "Running")
-    us = f"system:serviceaccount:volcano-system:{OUR_ACCOUNT}"
+    us = f"system:serviceaccount:volcano-system:{account}"
 
     def ours() -> list[audit.Request]:
         return [asked for asked in installed.asked()[asked_before:] if asked.user == us]

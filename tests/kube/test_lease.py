@@ -133,3 +133,16 @@ async def test_a_lease_is_released_although_a_renewal_was_under_way_and_not_if_i
         server.put(PATH, {**taken, "spec": {**taken["spec"], "holderIdentity": "b"}})
         await a.release()
         assert holder(server) == "b"
+
+
+async def test_the_duration_in_the_record_counts_and_not_the_candidates_own() -> None:
+    async with FakeServer() as server, candidate(server, "b", duration_s=0.3) as b:
+        server.put(PATH, {"metadata": {}, "spec": {"holderIdentity": "a", "leaseDurationSeconds": 137}})
+        waiting = asyncio.create_task(b.acquire())
+        await until(lambda: len(server.sent("GET")) > 15)  # 15 pauses are longer than its own duration
+        assert holder(server) == "a"
+        waiting.cancel()
+    async with FakeServer() as server, candidate(server, "b", duration_s=600.0) as b:
+        server.put(PATH, {"metadata": {}, "spec": {"holderIdentity": "a", "leaseDurationSeconds": 1}})
+        await b.acquire()
+        assert holder(server) == "b"

@@ -111,7 +111,7 @@ async def test_missing_rights_are_named_and_a_missing_patch_alone_is_none() -> N
                 ("watch", "nodes"),
             },
         )
-        assert await probe.missing_rights(s.client, [Node, PodGroup]) == [
+        assert (await probe.review(s.client, [Node, PodGroup])).missing == [
             "watch nodes",
             "patch or update queues/status (scheduling.volcano.sh)",
         ]
@@ -120,7 +120,7 @@ async def test_missing_rights_are_named_and_a_missing_patch_alone_is_none() -> N
 async def test_a_server_that_does_not_tell_rights_is_no_obstacle() -> None:
     async with Stage() as s:
         s.server.fail("POST", "reviews", 404, times=99)
-        assert await probe.missing_rights(s.client, [Node]) == []
+        assert await probe.review(s.client, [Node]) == ([], [])
         assert await probe.server_version(s.client) == "v1.36.1"
 
 

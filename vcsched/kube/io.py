@@ -11,7 +11,8 @@ from __future__ import annotations
 import asyncio
 import logging
 import threading
-from collections.abc import Callable, Collection, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping
+from contextlib import suppress
 from typing import Any, TypeVar
 
 import uvloop
@@ -24,15 +25,17 @@ from vcsched.kube.http.fence import Fence
 from vcsched.kube.http.login import Login
 from vcsched.kube.http.tally import Figures
 from vcsched.kube.lease import Election
-from vcsched.kube.link import Deleted, Inbound, Link
+from vcsched.kube.link import Deleted, Inbound, Link, Upsert
 from vcsched.kube.objects import KINDS, Node, Object, Pod, Queue
 from vcsched.kube.settings import IOSettings, Stats
 from vcsched.kube.watch.filters import Filter, own_or_bound, own_part
 from vcsched.kube.watch.known import Known
 from vcsched.kube.watch.reflector import Reflector
 from vcsched.kube.watch.ring import Ring
+from vcsched.kube.watch.ungrouped import UngroupedPods
 from vcsched.kube.write.apply import Applier
 from vcsched.kube.write.events import Recorder
+from vcsched.kube.write.rights import Verbs
 from vcsched.kube.write.writer import Writer
 
 log = logging.getLogger(__name__)
@@ -49,16 +52,26 @@ class IO:
 
     The constructor reads the credentials and may raise `LoginError`. Pods are filtered to those of `own_names` and
     bound ones. `on_lost()` is called on the loop when the lease is lost, after the fence went up. Methods that may
-    wait long take `stopped`, an event that ends the wait.
+    wait long take `stopped`, an event that ends the wait. `alive` is passed to the `Election`.
     """
 
-    def __init__(self, link: Link, settings: IOSettings, on_lost: Callable[[], None] | None = None) -> None:
+    def __init__(
+        self,
+        link: Link,
+        settings: IOSettings,
+        on_lost: Callable[[], None] | None = None,
+        alive: Callable[[], Awaitable[None]] | None = None,
+    ) -> None:
         self.fence = Fence()
         self._link = link
         self._settings = settings
         self._on_lost = on_lost
+        self._alive = alive
         self._login = Login.load(settings.kubeconfig, settings.master)
         self._client = Client(self._login, qps=settings.qps, burst=settings.burst, fence=self.fence)
+        self._verbs = Verbs(self._client)
+        self._ungrouped = UngroupedPods(link.put)
+        self._stateless: set[str] = set()  # own queues whose state no controller had set when they were last seen
         own_names = settings.own_names
         self._recorder = Recorder(self._client, own_names[0] if len(own_names) == 1 else "volcano")
         self._agreement: Agreement | None = None
@@ -87,8 +100,11 @@ class IO:
         return self._wait(queues.ensure_queue(self._client, name, reclaimable), stopped)
 
     def missing_rights(self, kinds: Iterable[type[Object]]) -> list[str]:
-        """Rights that our role lacks, as texts for the log."""
-        return self.call(probe.missing_rights(self._client, kinds))
+        """Rights that our role lacks, as texts for the log. The writer avoids those that have an alternative."""
+        gaps = self.call(probe.review(self._client, kinds))
+        for right in gaps.avoidable:
+            self.loop.call_soon_threadsafe(self._verbs.refuse, right)
+        return gaps.missing
 
     def unwatchable(self, kinds: Iterable[type[Object]]) -> list[str]:
         """Try a watch of each kind; returns a text for each that fails."""
@@ -110,7 +126,7 @@ class IO:
             return True
         if member is not None:
             self._agreement = Agreement(self._client, lease, member)
-        self._election = Election(self._client, lease, self._agreement)
+        self._election = Election(self._client, lease, self._agreement, self._alive)
         return self._wait(self._election.acquire(), stopped)
 
     def follow(self, kinds: Iterable[type[Object]]) -> None:
@@ -184,13 +200,17 @@ class IO:
         return own_part(names, lambda key: ring.owner(key) == member.ordinal)
 
     async def _follow(self, kinds: Iterable[type[Object]]) -> None:
+        if self._writer is None:
+            for queue in list(self._own_queues):
+                await self._look_for_controller(queue)
+        puts: dict[type[Object], Callable[[Inbound], None]] = {Queue: self._put_queue, Pod: self._ungrouped.put}
         followed = {reflector.kind for reflector in self._reflectors}
         filters = self._filters()
         new = [
             Reflector(
                 self._client,
                 kind,
-                self._put_queue if kind is Queue else self._link.put,
+                puts.get(kind, self._link.put),
                 filters.get(kind),
                 vital=kind in _VITAL,
                 pace=self._settings.pace,
@@ -206,7 +226,7 @@ class IO:
             self._spawn(self._reflect(reflector))
 
     def _begin_to_write(self, known: dict[type[Object], Known[Any]]) -> None:
-        applier = Applier(self._client, known, self._recorder.record)
+        applier = Applier(self._client, known, self._recorder.record, verbs=self._verbs)
         self._writer = Writer(self._link, applier, self._recorder, self.fence, patience=self._settings.patience)
         self._link.on_send = self._writer.wake
         if self._election is not None:
@@ -220,6 +240,18 @@ class IO:
         self._link.put(message)
         if isinstance(message, Deleted) and message.key in self._own_queues:
             self._spawn(self._restore(message.key))
+        elif isinstance(message, Upsert) and (name := message.obj.metadata.name) in self._own_queues:
+            if not message.obj.status.state:
+                self._stateless.add(name)
+            elif name in self._stateless:
+                self._stateless.remove(name)
+                self._spawn(self._look_for_controller(name))
+
+    async def _look_for_controller(self, queue: str) -> None:
+        with suppress(FencedError):
+            if await queues.has_foreign_controller(self._client, queue) and not self._ungrouped.has_controller:
+                log.info("a controller manages queue %s: new pods without a PodGroup wait for it to make one", queue)
+                self._ungrouped.has_controller = True
 
     async def _restore(self, queue: str) -> None:
         log.warning("queue %s was deleted; it is made anew, as its jobs would wait for ever", queue)

@@ -109,3 +109,5 @@ REASON_EVICTION_REFUSED = "EvictionRefused"
 REASON_PREEMPTION = "PreemptionByScheduler"
 REASON_CONFIGURATION_REFUSED = "ConfigurationRefused"
 REASON_LEADER_ELECTION = "LeaderElection"
+
+EXEC_EXTENSION = "client.authentication.k8s.io/exec"  # of a cluster in a kubeconfig: data for exec plugins

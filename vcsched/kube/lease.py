@@ -1,18 +1,20 @@
 """Leader election with a Lease object: only one scheduler is active at a time.
 
 The protocol is the one of Kubernetes' own components, so that a replica of Volcano and one of ours, or two of
-ours, exclude each other: a holder renews; a candidate that saw the same record unchanged for the whole lease
-duration, by its own clock, takes over. A holder that cannot renew within the deadline shuts the fence, so that none
-of its decisions are written any more. On a clean stop the Lease is released, so that the next leader need not wait.
-Spec 02 §3, W36.
+ours, exclude each other: a holder renews; a candidate that saw the same record unchanged for the duration that
+the record states, by its own clock, takes over. A holder that cannot renew within the deadline shuts the fence, so that
+none of its decisions are written any more. On a clean stop the Lease is released, so that the next leader need not
+wait. Spec 02 §3, W36.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import random
 import time
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 import msgspec
@@ -32,9 +34,21 @@ _JITTER = 1.2
 
 
 class Election:
-    """Our part in the election. With an agreement we lead only while that stands."""
+    """Our part in the election. With an agreement we lead only while that stands.
 
-    def __init__(self, client: Client, settings: LeaseSettings, agreement: Agreement | None = None) -> None:
+    `alive` returns once the process that decides has answered. The lease is neither taken nor renewed without that, so
+    a process that is stopped loses it although this one runs.
+    """
+
+    def __init__(
+        self,
+        client: Client,
+        settings: LeaseSettings,
+        agreement: Agreement | None = None,
+        alive: Callable[[], Awaitable[None]] | None = None,
+    ) -> None:
+        self._alive = alive
+        self._awaited = "the API server"
         self._client = client
         self._settings = settings
         self._agreement = agreement
@@ -134,7 +148,7 @@ class Election:
         try:
             await asyncio.wait_for(self._renew(began), timeout_s)
         except TimeoutError:
-            log.warning("the lease was not answered for within %.1f s", timeout_s)
+            log.warning("the lease is not renewed: %s did not answer within %.1f s", self._awaited, timeout_s)
             return False
         except FencedError:
             return False
@@ -148,6 +162,10 @@ class Election:
         return True
 
     async def _renew(self, now: float) -> None:
+        if self._alive is not None:
+            self._awaited = "the main process"
+            await self._alive()
+            self._awaited = "the API server"
         self._agreed = self._agreement is None or await self._agreement.stands()
         if self._agreed:
             await self._get_or_keep(now)
@@ -156,7 +174,7 @@ class Election:
         settings = self._settings
         if self._leading:
             try:  # the usual case: nobody touched it since our last renewal
-                await self._write(self._raw, now)
+                await self._write(self._raw)
                 return
             except ApiError as error:
                 if error.status not in (404, 409):
@@ -166,15 +184,16 @@ class Election:
         except ApiError as error:
             if error.status != 404:
                 raise
-            await self._write({}, now)
+            await self._write({})
             return
-        self._observe(raw, now)
+        self._observe(raw)
         holder = self.holder
-        if holder and holder != settings.identity and now < self._seen_at + settings.duration_s:
+        duration_s = (raw.get("spec") or {}).get("leaseDurationSeconds") or settings.duration_s
+        if holder and holder != settings.identity and now < self._seen_at + duration_s:
             return
-        await self._write(raw, now)
+        await self._write(raw)
 
-    async def _write(self, raw: dict[str, Any], now: float) -> None:
+    async def _write(self, raw: dict[str, Any]) -> None:
         settings = self._settings
         before = raw.get("spec") or {}
         ours = before.get("holderIdentity") == settings.identity
@@ -182,7 +201,7 @@ class Election:
         spec = {
             **before,
             "holderIdentity": settings.identity,
-            "leaseDurationSeconds": round(settings.duration_s),
+            "leaseDurationSeconds": math.ceil(settings.duration_s),
             "acquireTime": before.get("acquireTime") if ours else stamp,
             "renewTime": stamp,
             "leaseTransitions": (before.get("leaseTransitions") or 0) + (0 if ours or not raw else 1),
@@ -197,16 +216,16 @@ class Election:
             answer = await self._client.put(self._path, body, via=via)
         else:
             answer = await self._client.create(self._collection, body, via=via)
-        self._observe(msgspec.json.decode(answer), now)
+        self._observe(msgspec.json.decode(answer))
 
-    def _observe(self, raw: dict[str, Any], now: float) -> None:
+    def _observe(self, raw: dict[str, Any]) -> None:
         """Remember the record and when it changed by our own clock, since the holder's may differ."""
         self._raw = raw
         spec = raw.get("spec") or {}
         record = (spec.get("holderIdentity"), spec.get("renewTime"), spec.get("acquireTime"))
         if record != self._record:
             self._record = record
-            self._seen_at = now
+            self._seen_at = time.monotonic()  # not the time of the request, whose answer may have taken long
 
     @property
     def holder(self) -> str:

@@ -1,7 +1,6 @@
 """Queries the server's version and our rights once at start, so that missing rights are logged.
 
-This is information only: writer and reflectors handle the 403 of a missing right themselves, but an administrator
-should learn of it at the start.
+An administrator learns of them at the start, and the writer sends no patch that is known to be forbidden.
 """
 
 from __future__ import annotations
@@ -40,6 +39,20 @@ class Right(NamedTuple):
         return f"{self.verb} {self.resource}" + (f" ({self.group})" if self.group else "")
 
 
+PATCH_POD = Right("patch", "", "pods/status")
+PATCH_PODGROUP = Right("patch", KINDS[PodGroup].group, KINDS[PodGroup].plural)
+PATCH_QUEUE = Right("patch", KINDS[Queue].group, "queues/status")
+_GET_PODGROUP = PATCH_PODGROUP._replace(verb="get")
+
+
+class Gaps(NamedTuple):
+    """What our role lacks. `missing`: as text, rights without which something fails; `avoidable`: rights for which the
+    role has an alternative."""
+
+    missing: list[str]
+    avoidable: list[Right]
+
+
 class _Version(msgspec.Struct, rename="camel"):
     git_version: str = ""
 
@@ -57,15 +70,12 @@ async def server_version(client: Client) -> str:
     return msgspec.json.decode(await client.get("/version"), type=_Version).git_version
 
 
-async def missing_rights(client: Client, kinds: Iterable[type[Object]]) -> list[str]:
-    """Rights that we need and do not have, each as text; empty if the server does not answer the question.
-
-    Where patch and update serve the same end, only the lack of both is told.
-    """
+async def review(client: Client, kinds: Iterable[type[Object]]) -> Gaps:
+    """Ask which of the rights that we use are missing; none if the server does not answer the question."""
     kinds = tuple(kinds)
     rights = [Right(verb, KINDS[k].group, KINDS[k].plural) for k in kinds for verb in ("list", "watch")]
     rights += [Right("update", "", KINDS[k].plural) for k in kinds if k in (PersistentVolume, PersistentVolumeClaim)]
-    pods, podgroups, queues = KINDS[Pod], KINDS[PodGroup], KINDS[Queue]
+    pods, queues = KINDS[Pod], KINDS[Queue]
     rights += [
         Right("get", "", pods.plural),
         Right("delete", "", pods.plural),
@@ -75,23 +85,17 @@ async def missing_rights(client: Client, kinds: Iterable[type[Object]]) -> list[
         Right("get", queues.group, queues.plural),
         Right("create", queues.group, queues.plural),
     ]
-    either = [
-        ("", "pods/status"),
-        (podgroups.group, podgroups.plural),
-        (queues.group, "queues/status"),
-    ]
-    patches = [Right("patch", group, resource) for group, resource in either]
-    updates = [Right("update", group, resource) for group, resource in either]
-    asked = rights + patches + updates
+    instead = {patch: patch._replace(verb="update") for patch in (PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE)}
+    instead[_GET_PODGROUP] = _GET_PODGROUP._replace(verb="list")
+    asked = list(dict.fromkeys([*rights, *instead, *instead.values()]))
     try:
-        allowed = dict(zip(asked, await asyncio.gather(*(_may(client, r) for r in asked)), strict=True))
+        allowed = dict(zip(asked, await asyncio.gather(*(may(client, r) for r in asked)), strict=True))
     except ApiError:
-        return []
-    lacking = [str(right) for right in rights if not allowed[right]]
-    for patch, update in zip(patches, updates, strict=True):
-        if not allowed[patch] and not allowed[update]:
-            lacking.append(f"patch or {update}")
-    return lacking
+        return Gaps([], [])
+    denied = {right: other for right, other in instead.items() if not allowed[right]}
+    missing = [str(right) for right in rights if not allowed[right]]
+    missing += [f"{right.verb} or {other}" for right, other in denied.items() if not allowed[other]]
+    return Gaps(missing, [right for right, other in denied.items() if allowed[other]])
 
 
 async def unwatchable(client: Client, kinds: Iterable[type[Object]]) -> list[str]:
@@ -109,7 +113,8 @@ async def unwatchable(client: Client, kinds: Iterable[type[Object]]) -> list[str
     return failures
 
 
-async def _may(client: Client, right: Right) -> bool:
+async def may(client: Client, right: Right) -> bool:
+    """Whether we have a right in all namespaces. Raises `ApiError`."""
     resource, _, sub = right.resource.partition("/")
     attributes = {"verb": right.verb, "group": right.group, "resource": resource, "subresource": sub}
     body = msgspec.json.encode(

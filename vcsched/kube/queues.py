@@ -39,6 +39,22 @@ async def ensure_queue(
     await _get_or_create(client, name, reclaimable)
 
 
+async def has_foreign_controller(client: Client, name: str) -> bool:
+    """Whether a controller that is not ours has set the state of a queue, as Volcano's controller manager does.
+
+    The names under which Volcano writes differ between its releases, so ours and kubectl's are excluded instead.
+    """
+    try:
+        queue = msgspec.json.decode(await client.get(KINDS[Queue].path("", name)))
+    except ApiError:
+        return False
+    return any(
+        "f:state" in entry.get("fieldsV1", {}).get("f:status", {})
+        and not entry.get("manager", "").startswith(("vcsched", "kubectl"))
+        for entry in queue.get("metadata", {}).get("managedFields") or ()
+    )
+
+
 async def _get_or_create(client: Client, name: str, reclaimable: bool) -> None:
     resource = KINDS[Queue]
     try:

@@ -14,6 +14,9 @@ from dataclasses import dataclass, field
 LOST = 0
 """The number of what the I/O process says unasked: the lease is lost. Calls count from 1."""
 
+PING = -1
+"""The number of the I/O process's question whether the main process is alive; it is answered by the call "pong"."""
+
 
 @dataclass(frozen=True)
 class Pace:
@@ -23,6 +26,7 @@ class Pace:
     `absent_s` lies between looks for a kind that never was there, at most `missed_s` between those for one that was.
     `gone_s`: how long a once served kind must be missing before its objects are given up; an API server that starts
     up answers 404 for custom resources for a moment.
+    `throttled_s`: how long a page or a watch is repeated while the server answers 429, before the list starts over.
     """
 
     page: int = 500
@@ -34,6 +38,7 @@ class Pace:
     retry_most_s: float = 30.0
     missed_s: float = 5.0
     gone_s: float = 90.0
+    throttled_s: float = 30.0
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ from vcsched.metrics.histograms import go_bound
 
 _REQUESTS = "rest_client_requests_total"
 _DURATION = "rest_client_request_duration_seconds"
+_FAILED = "vcsched_failed_writes_total"
 
 
 class RequestMetrics:
@@ -26,8 +27,11 @@ class RequestMetrics:
         ended: Mapping[tuple[str, str], int],
         took: Mapping[str, Sequence[int]],
         seconds: Mapping[str, float],
+        failed_writes: Mapping[tuple[str, str], int] | None = None,
     ) -> None:
-        """Requests by method and code; by method how many took at most each bound, and how long all took."""
+        """Requests by method and code; by method how many took at most each bound, and how long all took;
+        writes that were given up, by type and code."""
+        failed = (failed_writes or {}).items()
         requests = [
             f'{_REQUESTS}{{code="{code}",host="{host}",method="{method}"}} {count}'
             for (method, code), count in ended.items()
@@ -39,6 +43,9 @@ class RequestMetrics:
             f"# HELP {_DURATION} How long a request took, without our own waiting time",
             f"# TYPE {_DURATION} histogram",
             *(line for verb in took for line in _histogram(host, verb, bounds_s, took[verb], seconds[verb])),
+            f"# HELP {_FAILED} Writes that were given up, by type and last status",
+            f"# TYPE {_FAILED} counter",
+            *[f'{_FAILED}{{code="{code}",write="{write}"}} {count}' for (write, code), count in failed],
         )
 
     def text(self) -> str:

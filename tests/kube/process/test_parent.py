@@ -108,3 +108,29 @@ def test_a_question_ends_the_wait_and_a_process_that_is_stopped_does_not_hold_up
         finally:
             os.kill(io.pid, signal.SIGKILL)
         assert not io.stop()
+
+
+def test_a_stopped_main_process_loses_its_lease_although_the_io_process_runs() -> None:
+    code = (
+        "import sys, threading, time\n"
+        "from vcsched.kube.objects import Queue\n"
+        "from vcsched.kube.process.parent import IOProcess\n"
+        "from vcsched.kube.settings import IOSettings, LeaseSettings\n"
+        "lease = LeaseSettings('default', duration_s=4, renew_deadline_s=3, retry_s=0.1)\n"
+        "io = IOProcess(IOSettings('', sys.argv[1], ('volcano',), lease=lease))\n"
+        "io.start(), io.elect(threading.Event()), io.follow([Queue])\n"
+        "print('leads', file=sys.stderr, flush=True)\n"
+        "time.sleep(600)\n"
+    )
+    with (
+        ApiServer() as server,
+        subprocess.Popen([sys.executable, "-c", code, server.url], stderr=subprocess.PIPE, text=True) as main,
+    ):
+        try:
+            assert main.stderr is not None
+            assert "leads\n" in main.stderr
+            main.send_signal(signal.SIGSTOP)
+            assert any("the main process did not answer" in line for line in main.stderr)
+            assert "leader election lost\n" in main.stderr
+        finally:
+            main.kill()

@@ -36,7 +36,7 @@ async def test_versions_that_restart_after_a_restore_are_believed() -> None:
 async def test_what_was_listed_before_is_asked_for_again_soon_whatever_a_restarting_server_says(
     status: int, headers: dict[str, str]
 ) -> None:
-    pace = replace(PACE, absent_s=3600.0, missed_s=0.05)
+    pace = replace(PACE, absent_s=3600.0, missed_s=0.05, throttled_s=0.0)
     async with FakeServer() as server, following(server, pace=pace, vital=True) as f:
         await until(lambda: f.reflector.synced)
         server.fail("GET", "/pods", status, times=4, headers=headers)

@@ -194,15 +194,14 @@ async def test_an_eviction_does_not_touch_a_namesake() -> None:
         assert pod_path("a") in s.server.objects
 
 
-@pytest.mark.parametrize("status", [400, 403, 500, 0])
-async def test_conditions_that_cannot_be_written_do_not_stop_an_eviction(status: int) -> None:
+@pytest.mark.parametrize(("status", "is_evicted"), [(400, False), (403, False), (500, True), (0, True)])
+async def test_no_victim_is_deleted_before_its_conditions_are_written(status: int, is_evicted: bool) -> None:
     async with Stage() as s:
         s.pods("a")
-        s.server.fail("PATCH", "/status", status, times=100)
-        s.server.fail("PUT", "/status", status, times=100)
+        fault = s.server.fail("PATCH", "/status", status, times=5)
         results = await s.write(evict(1, "a"))
-        assert results[1].ok
-        assert pod_path("a") not in s.server.objects
+        assert results[1].ok == is_evicted == (pod_path("a") not in s.server.objects)
+        assert fault.times == (0 if is_evicted else 4)
 
 
 @pytest.mark.parametrize("applied", [True, False])

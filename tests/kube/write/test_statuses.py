@@ -12,6 +12,7 @@ from tests.kube.fake import Raw
 from tests.kube.stage import Stage, pg_path, pod, pod_path, until
 from vcsched.kube.link import Bind, Condition, PodGroupStatus, PodStatus, QueueStatus
 from vcsched.kube.objects import Pod, PodGroup, Queue, decode
+from vcsched.kube.probe import PATCH_PODGROUP
 from vcsched.kube.watch.known import Known
 
 QUEUE = "/apis/scheduling.volcano.sh/v1beta1/queues/q"
@@ -162,6 +163,7 @@ async def test_a_condition_of_others_that_was_only_sent_along_does_not_take_back
 async def test_a_put_that_conflicts_is_repeated_on_the_fresh_object() -> None:
     async with Stage() as s:
         forbid(s, "PATCH")
+        s.applier.verbs.refuse(PATCH_PODGROUP)
         s.server.put(pg_path("g"), group())
         s.server.fail("PUT", "/podgroups/g", 409, times=2)
         results = await s.write(pg_status(1, phase="Running"))

@@ -20,11 +20,10 @@ import msgspec
 
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.http.kubeconfig import Cluster, Exec, User, read_bytes
+from vcsched.kube.keys import EXEC_EXTENSION
 
 PLUGIN_S = 60.0
 """How long an exec plugin may run."""
-
-_EXEC_EXTENSION = "client.authentication.k8s.io/exec"
 
 
 @dataclass(frozen=True)
@@ -139,7 +138,7 @@ def _cluster_info(cluster: Cluster) -> dict[str, Any]:
         "insecure-skip-tls-verify": cluster.insecure_skip_tls_verify,
         "certificate-authority-data": read_bytes(path) if path else cluster.certificate_authority_data,
         "proxy-url": cluster.proxy_url,
-        "config": next((e.get("extension") for e in cluster.extensions if e.get("name") == _EXEC_EXTENSION), None),
+        "config": next((e.get("extension") for e in cluster.extensions if e.get("name") == EXEC_EXTENSION), None),
     }
     return {key: value for key, value in info.items() if value}
 

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import re
+
 import msgspec
 
 LONGEST_WAIT_S = 5.0
 """A server that restarts may ask for an hour's patience, and be well a moment later."""
+
+_BY_AUTHORIZER = re.compile(r'User ".*" cannot \w+ resource')
 
 
 class ApiError(Exception):
@@ -32,8 +36,8 @@ class ApiError(Exception):
 
     @property
     def forbidden_by_role(self) -> bool:
-        """Whether a missing right is the cause; admission plugins answer 403 as well, for other reasons."""
-        return self.status == 403 and "admission" not in self.message and "terminated" not in self.message
+        """Whether a missing right is the cause; admission answers 403 as well, but not in the authorizer's words."""
+        return self.status == 403 and _BY_AUTHORIZER.search(self.message) is not None
 
     @property
     def worth_a_retry(self) -> bool:

@@ -19,20 +19,27 @@ class Figures(NamedTuple):
     ended: dict[tuple[str, str], int]  # (method, code) -> requests
     took: dict[str, list[int]]
     seconds: dict[str, float]
+    failed_writes: dict[tuple[str, str], int]  # (type of write, code) -> writes that were given up
 
 
 class Tally:
     """Counts the requests of one client."""
 
     def __init__(self, host: str) -> None:
-        self.figures = Figures(host, BOUNDS_S, {}, {}, {})
+        self.figures = Figures(host, BOUNDS_S, {}, {}, {}, {})
 
     def add(self, method: str, code: int, seconds: float) -> None:
         """A request has ended; code 0: without an answer."""
-        _, _, ended, took, total = self.figures
+        _, _, ended, took, total, _ = self.figures
         key = method, str(code) if code else FAILED
         ended[key] = ended.get(key, 0) + 1
         if method not in took:
             took[method], total[method] = [0] * (len(BOUNDS_S) + 1), 0.0
         took[method][bisect_left(BOUNDS_S, seconds)] += 1
         total[method] += seconds
+
+    def add_failed_write(self, write: str, code: int) -> int:
+        """Count a write that was given up; returns how many of this type and code there were."""
+        failed, key = self.figures.failed_writes, (write, str(code) if code else FAILED)
+        failed[key] = failed.get(key, 0) + 1
+        return failed[key]

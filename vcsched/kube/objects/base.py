@@ -58,6 +58,7 @@ class Meta(Wire, frozen=True, kw_only=True):
 class ObjectMeta(Meta, frozen=True, kw_only=True):
     creation_timestamp: datetime | None = None
     deletion_grace_period_seconds: int | None = None
+    generation: int = 0
     labels: dict[str, str] = {}
     annotations: dict[str, str] = {}
     owner_references: tuple[OwnerReference, ...] = ()

@@ -1,12 +1,14 @@
 """The I/O side as a process: `kube.io` behind two sockets. Started by `parent`, which is its only caller.
 
 Over the control socket come calls as `(number, method, arguments)`, answered by `(number, error, value)`; the number
-0 is said unasked: the lease is lost. `interrupt` ends the calls that wait and has no answer. When the daemon ends for
-whatever reason, the fence is raised and this process ends, since the results of further writes would be lost.
+0 is said unasked: the lease is lost. Before each renewal of the lease `PING` asks for the call `pong`. `interrupt` ends
+the calls that wait and has no answer. When the daemon ends for whatever reason, the fence is raised and this process
+ends, since the results of further writes would be lost.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import logging
 import os
@@ -21,7 +23,7 @@ from typing import Any, NoReturn
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.io import IO
 from vcsched.kube.process.socket_link import IOEnd
-from vcsched.kube.settings import LOST, IOSettings
+from vcsched.kube.settings import LOST, PING, IOSettings
 
 log = logging.getLogger(__name__)
 
@@ -40,6 +42,7 @@ class Server:
         self._io: IO | None = None
         self._interrupted = threading.Event()
         self._saying = threading.Lock()
+        self._pong = asyncio.Event()
 
     def run(self) -> None:
         """Answer until told to stop, or until the daemon is gone."""
@@ -52,6 +55,9 @@ class Server:
                 if method == "stop":
                     self._answer(number, method, arguments)
                     return
+                if method == "pong":
+                    self.io.loop.call_soon_threadsafe(self._pong.set)
+                    continue
                 if method == "interrupt":
                     self._interrupted.set()
                     self._interrupted = threading.Event()
@@ -59,6 +65,12 @@ class Server:
                 if method in _WAITING:
                     arguments = (*arguments, self._interrupted)
                 calls.submit(self._answer, number, method, arguments)
+
+    async def _alive(self) -> None:
+        """Return once the main process has answered a ping."""
+        self._pong.clear()
+        self._say(PING, None, None)
+        await self._pong.wait()
 
     def _cut(self, why: str) -> None:
         if not self._stops:
@@ -90,7 +102,7 @@ class Server:
     def start(self, settings: IOSettings) -> str:
         """Log in and meet the server; its version. Raises `LoginError`, `ApiError`."""
         logging.getLogger().setLevel(settings.log_level)
-        io = IO(self._link, settings, lambda: self._say(LOST, None, None))
+        io = IO(self._link, settings, lambda: self._say(LOST, None, None), self._alive)
         version = io.start()
         io.call(self._link.open())
         self._io = io

@@ -22,7 +22,7 @@ from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.tally import Figures
 from vcsched.kube.objects import Object
 from vcsched.kube.process.socket_link import SessionEnd
-from vcsched.kube.settings import LOST, IOSettings, Stats
+from vcsched.kube.settings import LOST, PING, IOSettings, Stats
 
 _LOOK_S = 0.05  # how often a wait looks whether it is stopped
 _ANSWER_S = 10.0  # for what is answered at once
@@ -157,14 +157,15 @@ class IOProcess:
                 answer.set_exception(self._gone())
         return answer
 
-    def _interrupt(self) -> None:
+    def _notify(self, method: str) -> None:
+        """Make a call that has no answer."""
         with self._asking, contextlib.suppress(OSError):
-            self._control.send((next(self._numbers), "interrupt", ()))
+            self._control.send((next(self._numbers), method, ()))
 
     def _wait(self, answer: Future[bool], stopped: threading.Event) -> bool:
         while not answer.done():
             if stopped.wait(_LOOK_S):
-                self._interrupt()
+                self._notify("interrupt")
                 return False
         return answer.result()
 
@@ -174,6 +175,9 @@ class IOProcess:
                 number, error, value = self._control.recv()
             except (EOFError, OSError):
                 break
+            if number == PING:
+                self._notify("pong")
+                continue
             if number == LOST:
                 self._lose("leaderelection lost")
                 continue

@@ -44,7 +44,9 @@ class SessionEnd(Link):
         self.sent = 0
         self._sock = sock
         self._unpacker = Unpacker()
-        self._wake = os.eventfd(0, os.EFD_NONBLOCK | os.EFD_CLOEXEC)
+        self._wake, self._waker = os.pipe()  # not an eventfd, which only Linux has
+        for end in (self._wake, self._waker):
+            os.set_blocking(end, False)
         self._poll = select.poll()
         self._poll.register(self._wake, select.POLLIN)
         self._poll.register(sock, select.POLLIN)
@@ -56,7 +58,7 @@ class SessionEnd(Link):
 
     def drain(self) -> list[Inbound]:
         with contextlib.suppress(BlockingIOError):
-            os.eventfd_read(self._wake)
+            os.read(self._wake, 1 << 16)
         taken = super().drain()
         size, until = 0, 0.0
         while size < _AT_ONCE:
@@ -96,7 +98,8 @@ class SessionEnd(Link):
 
     def put(self, message: Inbound) -> None:
         super().put(message)
-        os.eventfd_write(self._wake, 1)
+        with contextlib.suppress(BlockingIOError):  # a full pipe wakes as well
+            os.write(self._waker, b"!")
 
     def close(self) -> None:
         """Send no more. What has arrived can still be drained."""

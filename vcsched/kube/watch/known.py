@@ -24,6 +24,7 @@ from vcsched.kube.watch.unreadable import explain, meta_of, name_of, skeleton
 O = TypeVar("O", bound=Object)  # noqa: E741
 
 
+_COUNTERS = ("resource_version", "generation")  # they also grow with changes of fields that are not read
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -50,7 +51,7 @@ class Known(Generic[O]):
         self._entries: dict[str, _Entry[O]] = {}
         self._body = tuple(name for name in kind.__struct_fields__ if name != "metadata")
         meta = type(kind().metadata)
-        self._meta = attrgetter(*(name for name in meta.__struct_fields__ if name != "resource_version"))
+        self._meta = attrgetter(*(name for name in meta.__struct_fields__ if name not in _COUNTERS))
 
     def __len__(self) -> int:
         return len(self._entries)

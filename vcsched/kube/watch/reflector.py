@@ -6,6 +6,7 @@
 - A kind that the cluster does not serve is one log line; it counts as synced, and is looked for again.
 - A server that restarts may answer anything for a moment, 404 and "wait an hour" too. What was listed before is asked
   for again at once and then every few seconds, whatever the answer was.
+- After a 429 the same page or watch is asked for again, after the pause that the server asks for.
 - While nodes or pods are not watched the session thread is told so (`Unwatched`), as no decision on stale state is
   right. Only a whole new list ends that: a resumed watch does not say when it has caught up.
 
@@ -136,6 +137,8 @@ class Reflector(Generic[O]):
         self._failures += 1
         if self._listed or self._vital:
             wait_s = min(self._backoff.next(), self._pace.missed_s) if self._failures > 1 else 0.0
+            if error.status == 429 or self._failures > 1:
+                wait_s = max(wait_s, min(error.retry_after_s, self._pace.missed_s))
         elif error.status in _ABSENT:
             wait_s = self._pace.absent_s
         else:
@@ -158,7 +161,7 @@ class Reflector(Generic[O]):
         params: dict[str, str | int] = {"limit": size} if size else {}
         first = True
         while True:
-            raw = await self._client.get(self._path, params, timeout_s=self._pace.list_s)
+            raw = await self._page(params)
             try:
                 page = _PAGE.decode(raw)
             except msgspec.DecodeError as error:
@@ -178,11 +181,23 @@ class Reflector(Generic[O]):
         if not self._vital:
             self._sync()
 
+    async def _page(self, params: dict[str, str | int]) -> bytes:
+        """Fetch one page. It is repeated while the server throttles us, since a long list would never get through."""
+        until, backoff = time.monotonic() + self._pace.throttled_s, Backoff(self._pace.retry_s, self._pace.missed_s)
+        while True:
+            try:
+                return await self._client.get(self._path, params, timeout_s=self._pace.list_s)
+            except ApiError as error:
+                if error.status != 429 or time.monotonic() >= until:
+                    raise
+                await asyncio.sleep(min(error.retry_after_s or backoff.next(), self._pace.missed_s))
+
     # ---------------------------------------------------------------- watch
 
     async def _watch(self) -> None:
         """Follow the watch over any number of connections, until the server has forgotten our version, or does not
         let us resume."""
+        watched_at = time.monotonic()
         while True:
             began = time.monotonic()
             self._told = False
@@ -195,9 +210,12 @@ class Reflector(Generic[O]):
                 error = failed
                 # every watch ends some time; only one that cannot be resumed at once is news
                 log.log(logging.INFO if self._failures else _V4, "%s: %s; resuming", self._resource.plural, error)
-            if self._told or time.monotonic() - began > _LASTING_S:
+            if self._told or (error.status != 429 and time.monotonic() - began > _LASTING_S):
                 self._failures = 0
                 self._backoff.reset()
+                watched_at = time.monotonic()
+            elif error.status == 429 and time.monotonic() - watched_at < self._pace.throttled_s:
+                await self._pause(error)
             elif error.status in _ABSENT or (self._vital and self._failures):
                 raise error
             else:

@@ -8,7 +8,8 @@ exact role and our own both work (spec 08 §8.1, §0.1, §2.7).
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from typing import Any, NamedTuple, TypeVar
 
 import msgspec
@@ -18,6 +19,7 @@ from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Bind, Event, Evict, PodGroupStatus, PodStatus, QueueStatus, Reference
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, decode, key_of
+from vcsched.kube.probe import PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE, Right
 from vcsched.kube.watch.known import Known
 from vcsched.kube.write import bodies, overlay, storage
 from vcsched.kube.write.lanes import PendingWrite
@@ -26,8 +28,12 @@ from vcsched.kube.write.storage import StorageWrite
 
 O = TypeVar("O", bound=Object)  # noqa: E741
 
-MARK_TRIES = 2
-"""An eviction goes on to the deletion when its conditions could not be written in this many tries."""
+
+class _Written(NamedTuple):
+    """The object after a write; `was_sent` is false if it already had what was to be written."""
+
+    raw: bytes
+    was_sent: bool = True
 
 
 class Outcome(NamedTuple):
@@ -52,8 +58,10 @@ class Applier:
         known: Mapping[type[Object], Known[Any]],
         record: Callable[[Event], None],
         try_s: float = 10.0,
+        verbs: Verbs | None = None,
     ) -> None:
-        self.verbs = Verbs()
+        self.verbs = verbs or Verbs(client)
+        self.tally = client.tally
         self._client = client
         self._known = known
         self._record = record
@@ -122,15 +130,15 @@ class Applier:
         return Outcome(True, status)
 
     async def _evict(self, job: PendingWrite, evict: Evict) -> Outcome:
-        """Conditions as far as possible, then always the deletion; a pod that is gone was evicted."""
+        """Write the conditions, then delete; a pod that is gone was evicted. Without `DisruptionTarget` nothing is
+        deleted, since a Job would count the pod as failed by its own fault."""
         if not job.marked:
             try:
                 await self._write_pod_status(job, evict)
             except ApiError as error:
                 if error.status == 404:
                     return Outcome(True, 404)
-                if error.worth_a_retry and job.tries + 1 < MARK_TRIES:
-                    raise
+                raise
             job.marked = True
         path = self._pods.path(evict.namespace, evict.name)
         try:
@@ -158,7 +166,8 @@ class Applier:
     async def _write_pod_status(self, job: PendingWrite, write: PodStatus | Evict) -> bytes:
         path = self._pods.path(write.namespace, write.name, "status")
         now = bodies.now_text()
-        if self.verbs.may("patch", "pods/status"):
+
+        async def patch() -> _Written:
             if job.stale:  # the conflict may have been the UID: is it still our pod?
                 await self._fresh(Pod, write.namespace, write.name, write.uid)
             seen = self._seen(Pod, f"{write.namespace}/{write.name}")
@@ -166,65 +175,65 @@ class Applier:
                 seen = None
             body = bodies.pod_patch(write, seen, now)
             try:
-                return await self._client.patch(path, body, STRATEGIC_PATCH, self._try_s)
+                return _Written(await self._client.patch(path, body, STRATEGIC_PATCH, self._try_s))
             except ApiError as error:
                 if error.status == 422 and "metadata.uid" in error.message:  # how a real server says it
                     text = f"Pod {write.namespace}/{write.name} was replaced by a namesake"
                     raise ApiError(404, "NotFound", text) from error
-                if not error.forbidden_by_role:
-                    raise
-                self.verbs.refuse("patch", "pods/status")
-        raw = await self._fresh(Pod, write.namespace, write.name, write.uid)
-        if not overlay.pod_status(raw, write, now):
-            return bodies.whole(raw)
-        return await self._client.put(path, bodies.whole(raw), self._try_s)
+                raise
+
+        async def put() -> _Written:
+            raw = await self._fresh(Pod, write.namespace, write.name, write.uid)
+            return await self._put(path, raw, overlay.pod_status(raw, write, now))
+
+        return await self._patch_or_put(PATCH_POD, patch, put)
 
     # ---------------------------------------------------------------- PodGroups and Queues
 
     async def _podgroup_status(self, job: PendingWrite, write: PodGroupStatus) -> Outcome:
         """The status of a PodGroup lives in the main resource. A conflict means news: read, lay in, guard."""
-        resource = self._podgroups
-        path = resource.path(write.namespace, write.name)
-        status, version = bodies.podgroup_status(write), self._newest(write)
-        if not job.stale and self.verbs.may("patch", resource.plural):
-            try:
-                body = bodies.podgroup_patch(write, status, version)
-                return self._news(PodGroup, await self._client.patch(path, body, MERGE_PATCH, self._try_s))
-            except ApiError as error:
-                if error.forbidden_by_role:
-                    self.verbs.refuse("patch", resource.plural)
-                elif error.status not in (409, 422):  # 422: the guard met another UID
-                    raise
-                job.stale = True
-        raw = await self._fresh(PodGroup, write.namespace, write.name, write.uid)
-        if not overlay.podgroup(raw, write):
-            return self._news(PodGroup, bodies.whole(raw))
-        if self.verbs.may("patch", resource.plural):
+        path = self._podgroups.path(write.namespace, write.name)
+        status = bodies.podgroup_status(write)
+
+        async def patch() -> _Written:
+            if not job.stale:
+                try:
+                    body = bodies.podgroup_patch(write, status, self._newest(write))
+                    return _Written(await self._client.patch(path, body, MERGE_PATCH, self._try_s))
+                except ApiError as error:
+                    if error.status not in (409, 422):  # 422: the guard met another UID
+                        raise
+                    job.stale = True
+            raw = await self._fresh(PodGroup, write.namespace, write.name, write.uid)
+            if not overlay.podgroup(raw, write):
+                return _Written(bodies.whole(raw), was_sent=False)
             merged = _only(raw["status"], status)
             body = bodies.podgroup_patch(write, merged, raw["metadata"].get("resourceVersion", ""))
-            return self._news(PodGroup, await self._client.patch(path, body, MERGE_PATCH, self._try_s))
-        return self._news(PodGroup, await self._client.put(path, bodies.whole(raw), self._try_s))
+            return _Written(await self._client.patch(path, body, MERGE_PATCH, self._try_s))
+
+        async def put() -> _Written:
+            raw = await self._fresh(PodGroup, write.namespace, write.name, write.uid)
+            return await self._put(path, raw, overlay.podgroup(raw, write))
+
+        return self._news(PodGroup, await self._patch_or_put(PATCH_PODGROUP, patch, put))
 
     async def _queue_status(self, job: PendingWrite, write: QueueStatus) -> Outcome:
-        resource = self._queues
-        path = resource.path("", write.name, "status")
-        if self.verbs.may("patch", "queues/status"):
-            try:
-                body = bodies.queue_patch(write.allocated, self._seen(Queue, write.name))
+        path = self._queues.path("", write.name, "status")
+
+        async def patch() -> _Written:
+            body = bodies.queue_patch(write.allocated, self._seen(Queue, write.name))
+            raw = await self._client.patch(path, body, MERGE_PATCH, self._try_s)
+            queue = decode(Queue, raw)
+            if (queue.status.allocated or {}).keys() - write.allocated.keys():
+                body = bodies.queue_patch(write.allocated, queue)
                 raw = await self._client.patch(path, body, MERGE_PATCH, self._try_s)
-                queue = decode(Queue, raw)
-                if (queue.status.allocated or {}).keys() - write.allocated.keys():
-                    body = bodies.queue_patch(write.allocated, queue)
-                    raw = await self._client.patch(path, body, MERGE_PATCH, self._try_s)
-                return self._news(Queue, raw)
-            except ApiError as error:
-                if not error.forbidden_by_role:
-                    raise
-                self.verbs.refuse("patch", "queues/status")
-        found = await self._fresh(Queue, "", write.name, "")
-        if not overlay.queue(found, write.allocated):
-            return self._news(Queue, bodies.whole(found))
-        return self._news(Queue, await self._client.put(path, bodies.whole(found), self._try_s))
+            return _Written(raw)
+
+        async def put() -> _Written:
+            raw = await self._fresh(Queue, "", write.name, "")
+            return await self._put(path, raw, overlay.queue(raw, write.allocated))
+
+        return self._news(Queue, await self._patch_or_put(PATCH_QUEUE, patch, put))
 
     # ---------------------------------------------------------------- claims and volumes
 
@@ -238,19 +247,19 @@ class Applier:
 
     # ---------------------------------------------------------------- parts
 
+    async def _patch_or_put(
+        self, right: Right, patch: Callable[[], Awaitable[_Written]], put: Callable[[], Awaitable[_Written]]
+    ) -> bytes:
+        return (await self.verbs.either(right, patch, put, lambda written: written.was_sent)).raw
+
+    async def _put(self, path: str, raw: dict[str, Any], is_changed: bool) -> _Written:
+        body = bodies.whole(raw)
+        return _Written(await self._client.put(path, body, self._try_s) if is_changed else body, is_changed)
+
     async def _fresh(self, kind: type[Object], namespace: str, name: str, uid: str) -> dict[str, Any]:
         """The newest state of an object as a dict. Raises 404 also if another one has its name by now."""
-        resource = KINDS[kind]
-        raw = b""
-        if self.verbs.may("get", resource.plural):
-            try:
-                raw = await self._client.fresh(kind, namespace, name)
-            except ApiError as error:
-                if not error.forbidden_by_role:
-                    raise
-                self.verbs.refuse("get", resource.plural)
-        if not raw:
-            raw = await self._client.fresh(kind, namespace, name, by_list=True)
+        resource, get = KINDS[kind], partial(self._client.fresh, kind, namespace, name)
+        raw = await self.verbs.either(Right("get", resource.group, resource.plural), get, partial(get, by_list=True))
         found: dict[str, Any] = msgspec.json.decode(raw)
         if uid and found.get("metadata", {}).get("uid") != uid:
             raise ApiError(404, "NotFound", f"{resource.kind} {namespace}/{name} was replaced by a namesake")

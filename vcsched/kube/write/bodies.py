@@ -49,7 +49,8 @@ def deletion(uid: str) -> bytes:
 def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:
     """A strategic merge patch of a pod's status; conditions merge by type, so foreign ones stay.
 
-    The transition time is written only if the status changes against the pod as `seen`.
+    The transition time is written only if the status changes against the pod as `seen`, which is also the
+    generation that was observed.
     """
     before = {c.type: c.status for c in seen.status.conditions} if seen is not None else {}
     conditions = []
@@ -57,6 +58,8 @@ def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:
         made = condition(wanted)
         if before.get(wanted.type) != wanted.status:
             made["lastTransitionTime"] = now
+        if seen is not None and seen.metadata.generation:
+            made["observedGeneration"] = seen.metadata.generation
         conditions.append(made)
     status: dict[str, Any] = {}
     if conditions:

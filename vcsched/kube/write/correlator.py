@@ -5,7 +5,7 @@ The behaviour users know from Kubernetes' own components (spec 02 §17), kept as
 - an Event that was told before raises the count of its series;
 - from the tenth different message of one (object, type, reason) within ten minutes on, all go to one series
   whose message begins with "(combined from similar events): ";
-- an object may cause 25 Events at once, then one in five minutes.
+- an object may cause 25 Events of one type at once, then one in five minutes, so warnings never displace `Scheduled`.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class Correlator:
         self._steady = steady
         self._similar: _Recent[_Key, _Similar] = _Recent()
         self._series: _Recent[tuple[_Key, str], Series] = _Recent()
-        self._tokens: _Recent[Reference, _Tokens] = _Recent()
+        self._tokens: _Recent[tuple[Reference, str], _Tokens] = _Recent()
 
     def observe(self, event: Event) -> Series | None:
         """Count one Event; returns its series, or None if it is not to be told now."""
@@ -91,7 +91,7 @@ class Correlator:
         series.message = COMBINED + event.message if combined else event.message
         series.count += 1
         series.last = when
-        return series if self._may_speak(event.about, now) else None
+        return series if self._may_speak((event.about, event.type), now) else None
 
     def _is_one_too_many(self, key: _Key, message: str, now: float) -> bool:
         similar = self._similar.get(key)
@@ -105,11 +105,11 @@ class Correlator:
         similar.messages.pop()
         return True
 
-    def _may_speak(self, about: Reference, now: float) -> bool:
-        tokens = self._tokens.get(about)
+    def _may_speak(self, key: tuple[Reference, str], now: float) -> bool:
+        tokens = self._tokens.get(key)
         if tokens is None:
             tokens = _Tokens(now)
-            self._tokens.put(about, tokens)
+            self._tokens.put(key, tokens)
         tokens.left = min(float(BURST), tokens.left + (now - tokens.at) / REFILL_S)
         tokens.at = now
         if tokens.left < 1.0:

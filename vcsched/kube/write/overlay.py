@@ -18,17 +18,19 @@ def pod_status(raw: Raw, write: PodStatus | Evict, now: str) -> bool:
     """Conditions by type, the transition time kept while the status stays; and the nominated node."""
     status = _child(raw, "status")
     conditions: list[Raw] = _list(status, "conditions")
+    generation = _child(raw, "metadata").get("generation")
+    observed = {"observedGeneration": generation} if generation else {}
     changed = False
     for wanted in write.conditions:
         ours = condition(wanted)
         found = next((c for c in conditions if c.get("type") == wanted.type), None)
         if found is None:
-            conditions.append({**ours, "lastTransitionTime": now})
+            conditions.append({**ours, **observed, "lastTransitionTime": now})
             changed = True
         elif any(found.get(name) != value for name, value in ours.items()):
             if found.get("status") != wanted.status:
                 found["lastTransitionTime"] = now
-            found.update(ours)
+            found.update(ours | observed)
             changed = True
     nominated = getattr(write, "nominated", None)
     if nominated is not None and (status.get("nominatedNodeName") or "") != nominated:

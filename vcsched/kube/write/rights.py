@@ -1,35 +1,88 @@
-"""Verbs that our role does not allow, remembered for a while after a 403.
+"""Verbs that our role is known to lack, so that the longer way is taken without a refused request first.
 
-Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); a wider role has.
-Both work: the better way is tried first, and tried again some time later in case the role was changed.
+Volcano's role has no `patch` on statuses and no `get` on PodGroups (spec 08 §8.1); ours has these, but no `update`. A
+403 alone proves nothing: an API server that has just started refuses everything. A verb therefore counts as missing
+only if an access review says so and allows the alternative, or if the alternative has worked after a 403.
 """
 
 from __future__ import annotations
 
 import logging
 import time
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from vcsched.kube import probe
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.probe import Right
 
 log = logging.getLogger(__name__)
 
-FORGET_S = 600.0
+T = TypeVar("T")
+
+REVIEW_S = 600.0
+"""After this time a missing verb is reviewed again, in case the role was widened."""
 
 
 class Verbs:
-    """Verbs refused so far, by (verb, resource), such as ("patch", "podgroups")."""
+    """The missing rights, each with the time at which that was last confirmed."""
 
-    def __init__(self) -> None:
-        self._refused: dict[tuple[str, str], float] = {}
-        self._said: set[tuple[str, str]] = set()
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._missing: dict[Right, float] = {}
 
-    def may(self, verb: str, resource: str) -> bool:
-        """Whether it is worth trying."""
-        since = self._refused.get((verb, resource))
-        return since is None or time.monotonic() - since > FORGET_S
+    def refuse(self, right: Right) -> None:
+        """Record that the role lacks a right and allows the alternative."""
+        if right not in self._missing:
+            log.warning("our role may not %s: doing it the longer way (one more request a write)", right)
+        self._missing[right] = time.monotonic()
 
-    def refuse(self, verb: str, resource: str) -> None:
-        """The API server said no; the other way is taken from now on."""
-        key = (verb, resource)
-        self._refused[key] = time.monotonic()
-        if key not in self._said:
-            self._said.add(key)
-            log.warning("our role has no %s on %s: doing it the longer way (one more request a write)", *key)
+    async def either(
+        self,
+        right: Right,
+        direct: Callable[[], Awaitable[T]],
+        longer: Callable[[], Awaitable[T]],
+        is_proof: Callable[[T], bool] = lambda _: True,
+    ) -> T:
+        """Return the result of `direct`, which needs `right`, or else of `longer`. Raises `ApiError`.
+
+        `is_proof` tells whether a result shows that `longer` is allowed: it may have had nothing to write.
+        """
+        if await self._lacks(right):
+            try:
+                return await longer()
+            except ApiError as error:
+                if not error.forbidden_by_role:
+                    raise
+            result = await direct()
+            self._missing.pop(right, None)
+            return result
+        try:
+            return await direct()
+        except ApiError as error:
+            if not error.forbidden_by_role:
+                raise
+            refusal = error
+        try:
+            result = await longer()
+        except ApiError as error:
+            if error.forbidden_by_role:
+                raise refusal from error
+            raise
+        if is_proof(result):
+            self.refuse(right)
+        return result
+
+    async def _lacks(self, right: Right) -> bool:
+        since = self._missing.get(right)
+        if since is None or time.monotonic() - since < REVIEW_S:
+            return since is not None
+        self._missing[right] = time.monotonic()  # one review serves all concurrent writes
+        try:
+            if not await probe.may(self._client, right):
+                return True
+        except ApiError as error:
+            log.debug("the right to %s cannot be reviewed, so it is tried: %s", right, error)
+        self._missing.pop(right, None)
+        return False

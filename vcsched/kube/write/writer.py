@@ -24,6 +24,7 @@ from vcsched.kube.link import Bind, Event, Link, Wrote
 from vcsched.kube.settings import Patience
 from vcsched.kube.write.apply import Applier, Outcome
 from vcsched.kube.write.events import Recorder
+from vcsched.kube.write.failures import Failures
 from vcsched.kube.write.lanes import Lanes, PendingWrite
 from vcsched.kube.write.parallelism import Parallelism
 from vcsched.kube.write.turns import Turns
@@ -53,6 +54,7 @@ class Writer:
         self._fence = fence
         self._patience = patience or Patience()
         self._lanes = Lanes()
+        self._failures = Failures(applier.tally)
         self._tasks: set[asyncio.Task[None]] = set()
         self._event_tasks = 0
         self._paused: dict[int, tuple[asyncio.TimerHandle, PendingWrite]] = {}
@@ -178,15 +180,15 @@ class Writer:
             await self._failed(job, error)
         except Exception as error:
             log.exception("a write of %s failed in an unforeseen way", job.key)
-            self._finish(job, Outcome(False, 0, f"internal error: {error}"))
+            self._end(job, Outcome(False, 0, f"internal error: {error}"))
         else:
             self.parallelism.answered(time.monotonic() - began, busy)
-            self._finish(job, outcome)
+            self._end(job, outcome)
 
     async def _failed(self, job: PendingWrite, error: ApiError) -> None:
         """Pause and try again, leave it to a newer write, or end it."""
         if not error.worth_a_retry:
-            self._finish(job, Outcome(False, error.status, str(error)))
+            self._end(job, Outcome(False, error.status, str(error)))
             return
         rival = self._lanes.rival(job)
         if rival is not None:
@@ -199,7 +201,7 @@ class Writer:
         pause_s = delay_s(job.tries, self._patience.pause_s, self._patience.pause_most_s)
         pause_s = max(error.retry_after_s, pause_s)
         if time.monotonic() + pause_s > job.began + self._patience.deadline_s:
-            self._finish(job, await self._last_word(job, error))
+            self._end(job, await self._last_word(job, error))
             return
         job.tries += 1
         job.stale = job.stale or error.status == 409
@@ -223,6 +225,11 @@ class Writer:
         self._start()
 
     # ---------------------------------------------------------------- results
+
+    def _end(self, job: PendingWrite, outcome: Outcome) -> None:
+        """Finish a write with what the API server made of it, as opposed to one that we withdraw."""
+        self._failures.add(job, outcome)
+        self._finish(job, outcome)
 
     def _finish(self, job: PendingWrite, outcome: Outcome) -> None:
         message = job.message

@@ -1,0 +1,55 @@
+"""Beside a PodGroup controller, a new pod reaches the scheduler only with its PodGroup."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+import pytest
+
+from tests.kube.stage import pod, until
+from vcsched.kube.keys import GROUP_NAME
+from vcsched.kube.link import Deleted, Upsert
+from vcsched.kube.objects import Pod
+from vcsched.kube.watch import ungrouped
+from vcsched.kube.watch.ungrouped import UngroupedPods
+
+
+def upsert(name: str, group: str = "", **spec: Any) -> Upsert:
+    raw = pod(name, **spec)
+    raw["metadata"] |= {"annotations": {GROUP_NAME: group} if group else {}, "ownerReferences": [{"uid": "job"}]}
+    return Upsert(msgspec.convert(raw, Pod))
+
+
+def passed(*messages: Any) -> list[Any]:
+    told: list[Any] = []
+    pods = UngroupedPods(told.append)
+    for message in messages:
+        pods.put(message)
+    return told
+
+
+async def test_without_a_controller_nothing_waits() -> None:
+    messages = [upsert("a", "podgroup-of-my-own"), upsert("b")]
+    assert passed(*messages) == messages
+
+
+async def test_once_a_controller_has_grouped_a_pod_new_ones_wait_for_it() -> None:
+    earlier, bound, grouped = upsert("a", "podgroup-job"), upsert("b", nodeName="n"), upsert("c", "podgroup-job")
+    assert passed(earlier, upsert("c"), bound, grouped) == [earlier, bound, grouped]
+
+
+async def test_pods_go_on_when_the_controller_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ungrouped, "WAIT_S", 0.02)
+    told: list[Any] = []
+    pods = UngroupedPods(told.append)
+    pods.has_controller = True
+    deleted = Deleted(Pod, "ns/b", "uid-b")
+    for message in (upsert("a"), upsert("b"), deleted, upsert("a", priority=1)):
+        pods.put(message)
+    assert told == [deleted]
+
+    await until(lambda: len(told) > 1)
+    pods.put(upsert("c"))
+
+    assert told == [deleted, upsert("a", priority=1), upsert("c")]

@@ -73,6 +73,30 @@ SHARED_ASCEND_PREFIX = "hami.io/node-register-Ascend"  # node annotation: its NP
 
 GPU_PRODUCT = "nvidia.com/gpu.product"  # node label: which GPUs it has
 
+# ---------------------------------------------------------------- controllers (spec 08 §1 to §5, 09)
+
+VOLCANO_PREFIX = "volcano.sh/"  # a PodGroup inherits the annotations of its pods' owner that begin with this
+TASK_INDEX = "volcano.sh/task-index"  # this and the next seven: labels and annotations of the pods of a vcjob
+JOB_NAMESPACE = "volcano.sh/job-namespace"
+JOB_QUEUE_NAME = "volcano.sh/queue-name"
+JOB_VERSION = "volcano.sh/job-version"
+JOB_RETRY_COUNT = "volcano.sh/job-retry-count"
+TEMPLATE_UID = "volcano.sh/template-uid"
+PARTITION_ID = "volcano.sh/partition-id"
+HCCL_RANK = "hccl/rankIndex"
+OUT_OF_SYNC = "volcano.sh/controller-out-of-sync"  # pod annotation: the job controller itself deletes the pod
+REPLACES = "volcano.sh/replaces"  # pod annotation, ours: "<event>,<exit code>,<Unix time>" of the pod's predecessor
+CRON_SCHEDULED = "volcano.sh/cronjob-scheduled-timestamp"  # this and the next two: on a vcjob, where it came from
+CREATED_BY_TEMPLATE = "volcano.sh/createdByJobTemplate"
+CREATED_BY_FLOW = "volcano.sh/createdByJobFlow"
+CLOSED_BY_PARENT = "volcano.sh/closed-by-parent"  # queue annotation
+TOPOLOGY_MODE = "volcano.sh/network-topology-mode"  # pod annotation
+TOPOLOGY_HIGHEST_TIER = "volcano.sh/network-topology-highest-tier"  # pod annotation
+TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"  # HyperNode label: which discovery made it
+RESOURCE_GROUP = "volcano.sh/resource-group"  # pod annotation, read by the webhook
+GANG_LABELS = ("scheduling.x-k8s.io/pod-group", "pod-group.scheduling.sigs.k8s.io")  # pod labels of coscheduling
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+
 # ---------------------------------------------------------------- resource names
 
 CPU = "cpu"

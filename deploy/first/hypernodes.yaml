@@ -98,7 +98,7 @@ spec:
               type: object
               properties:
                 nodeCount:
-                  description: Number of existing nodes in this HyperNode and in those below it.
+                  description: Number of distinct names that the members match.
                   type: integer
                   format: int64
                   minimum: 0

@@ -13,6 +13,7 @@ from vcsched.built import built
 
 _COMMANDS = {
     "run": "Run the scheduler with the flags of vc-scheduler.",
+    "controllers": "Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows.",
     "demo": "Show the scheduler at work on an embedded cluster, in under a minute.",
     "simulate": "Serve a Kubernetes API from memory, with nodes and pods that run.",
     "explain": "Say why something waits: a PodGroup, a pod, or everything.",

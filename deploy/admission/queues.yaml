@@ -1,0 +1,198 @@
+# A queue by itself.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-queues
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [queues]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    - name: limits-or-hierarchy-change # the controllers can still close a queue that is older than this policy
+      expression: >-
+        oldObject == null
+        || ['capability', 'deserved', 'guarantee'].exists(f, object.?spec[?f].orValue({}) != oldObject.?spec[?f].orValue({}))
+        || object.?spec.parent.orValue('root') != oldObject.?spec.parent.orValue('root')
+        || ['volcano.sh/hierarchy', 'volcano.sh/hierarchy-weights'].exists(a,
+          object.metadata.?annotations[?a].orValue('') != oldObject.metadata.?annotations[?a].orValue(''))
+  variables:
+    - name: capability
+      expression: object.?spec.capability.orValue({})
+    - name: deserved
+      expression: object.?spec.deserved.orValue({})
+    - name: guarantee
+      expression: object.?spec.guarantee.resource.orValue({})
+    - name: overGuaranteed
+      expression: >-
+        variables.guarantee.filter(r, !(r in variables.deserved)
+          || quantity(string(variables.deserved[r])).isLessThan(quantity(string(variables.guarantee[r]))))
+    - name: overDeserved
+      expression: >-
+        variables.deserved.filter(r, r in variables.capability
+          && quantity(string(variables.capability[r])).isLessThan(quantity(string(variables.deserved[r]))))
+    - name: path
+      expression: object.metadata.?annotations[?'volcano.sh/hierarchy'].orValue('')
+    - name: weights
+      expression: object.metadata.?annotations[?'volcano.sh/hierarchy-weights'].orValue('')
+  validations:
+    - expression: >-
+        [variables.capability, variables.deserved, variables.guarantee].all(l, l.all(r,
+          !quantity(string(l[r])).isLessThan(quantity('0'))))
+      message: amounts in capability, deserved and guarantee must be greater than or equal to 0
+    - expression: size(variables.overGuaranteed) == 0
+      messageExpression: >-
+        'deserved[' + variables.overGuaranteed[0] + '] must be >= guarantee[' + variables.overGuaranteed[0] + ']='
+        + string(variables.guarantee[variables.overGuaranteed[0]])
+    - expression: size(variables.overDeserved) == 0
+      messageExpression: >-
+        'deserved[' + variables.overDeserved[0] + ']=' + string(variables.deserved[variables.overDeserved[0]])
+        + ' must be <= capability[' + variables.overDeserved[0] + ']='
+        + string(variables.capability[variables.overDeserved[0]])
+    - expression: size(variables.path.split('/')) == size(variables.weights.split('/'))
+      message: volcano.sh/hierarchy must have the same length with volcano.sh/hierarchy-weights
+    - expression: >-
+        variables.path + variables.weights == ''
+        || variables.weights.split('/').all(w, w.matches('^[0-9]*[.]?[0-9]+$') && double(w) > 0.0)
+      message: each weight in volcano.sh/hierarchy-weights must be a number, and must be larger than 0
+    - expression: object.?spec.parent.orValue('') != object.metadata.name
+      messageExpression: "'queue ' + object.metadata.name + ' cannot use itself as parent'"
+    - expression: >-
+        object.metadata.name != 'root' || oldObject == null
+        || variables.capability == oldObject.?spec.capability.orValue({})
+        && variables.deserved == oldObject.?spec.deserved.orValue({})
+        && variables.guarantee == oldObject.?spec.guarantee.resource.orValue({})
+      message: root queue's resource attributes (capability, deserved, guarantee) cannot be modified
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-queues
+spec:
+  policyName: vcsched-queues
+  validationActions: [Deny]
+---
+# The two queues that the scheduler creates stay.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-queue-deletion
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [queues]
+        operations: [DELETE]
+  validations:
+    - expression: "!(oldObject.metadata.name in ['default', 'root'])"
+      messageExpression: "'`' + oldObject.metadata.name + '` queue can not be deleted'"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-queue-deletion
+spec:
+  policyName: vcsched-queue-deletion
+  validationActions: [Deny]
+---
+# A queue with children stays. Sums over siblings and the depth of the tree are checked by the webhook,
+# and reported as events by the queue controller.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-queue-children
+spec:
+  failurePolicy: Ignore # the API server may not know the Queue kind yet; the controllers check again
+  paramKind: { apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue }
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [queues]
+        operations: [DELETE]
+  validations:
+    - expression: params.?spec.parent.orValue('') != oldObject.metadata.name || params.metadata.name == oldObject.metadata.name
+      messageExpression: >-
+        'queue ' + oldObject.metadata.name + ' can not be deleted because it has the child queue ' + params.metadata.name
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-queue-children
+spec:
+  policyName: vcsched-queue-children
+  validationActions: [Deny]
+  paramRef: { selector: {}, parameterNotFoundAction: Allow } # evaluated once for each queue
+---
+# A PodGroup by itself.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-podgroups
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [podgroups]
+        operations: [CREATE]
+  variables:
+    - name: offenders
+      expression: >-
+        object.?spec.subGroupPolicy.orValue([]).filter(p,
+          p.?networkTopology.highestTierAllowed.hasValue() && p.?networkTopology.highestTierName.orValue('') != '')
+  validations:
+    - expression: >-
+        !object.?spec.networkTopology.highestTierAllowed.hasValue()
+        || object.?spec.networkTopology.highestTierName.orValue('') == ''
+      message: must not specify 'highestTierAllowed' and 'highestTierName' in networkTopology simultaneously.
+    - expression: size(variables.offenders) == 0
+      messageExpression: >-
+        "in subGroupPolicy '" + variables.offenders[0].?name.orValue('')
+        + "': must not specify 'highestTierAllowed' and 'highestTierName' in networkTopology simultaneously."
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-podgroups
+spec:
+  policyName: vcsched-podgroups
+  validationActions: [Deny]
+---
+# A new PodGroup needs an open queue.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-podgroup-queues
+spec:
+  failurePolicy: Ignore # the API server may not know the Queue kind yet; the controllers check again
+  paramKind: { apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue }
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [podgroups]
+        operations: [CREATE]
+  matchConditions:
+    - name: not-of-a-vcjob # its queue was checked with the job, which may now be restarting
+      expression: "!object.metadata.?ownerReferences.orValue([]).exists(o, o.apiVersion == 'batch.volcano.sh/v1alpha1')"
+  validations:
+    - expression: params.metadata.name != object.?spec.queue.orValue('') || params.?status.state.orValue('Open') == 'Open'
+      messageExpression: >-
+        'can only submit PodGroup to queue with state `Open`, queue `' + params.metadata.name + '` status is `'
+        + params.status.state + '`.'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-podgroup-queues
+spec:
+  policyName: vcsched-podgroup-queues
+  validationActions: [Deny]
+  paramRef: { selector: {}, parameterNotFoundAction: Allow } # evaluated once for each queue

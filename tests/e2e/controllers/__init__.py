@@ -1,0 +1,1 @@
+"""The controllers as a process, under their own role, on a real API server."""

@@ -1,0 +1,72 @@
+"""`vcsched controllers` as a child process."""
+
+import subprocess
+import sys
+import time
+import urllib.request
+
+from tests.controlplane.kubectl import DEPLOY, kubectl
+from tests.controlplane.launch import ports_of, reserve_ports
+
+ACCOUNT = "vcsched-controllers"
+PATIENCE_S = 90
+
+
+def install(plane):
+    """Apply the CRDs and the controllers' role; returns a kubeconfig of their account."""
+    kubectl(plane.admin, "apply", "-k", str(DEPLOY / "first"))
+    kubectl(plane.admin, "apply", "-k", str(DEPLOY / "controllers"))
+    kubectl(plane.admin, "wait", "--for=condition=Established", "crd", "--all", "--timeout=120s")
+    return plane.service_account_kubeconfig("volcano-system", ACCOUNT)
+
+
+def wait(condition, expected=None):
+    """Return the value of `condition` once it is true, or equal to `expected`."""
+    deadline = time.monotonic() + PATIENCE_S
+    while not ((value := condition()) if expected is None else (value := condition()) == expected):
+        assert time.monotonic() < deadline, f"still {value!r}, expected {expected!r}"
+        time.sleep(0.05)
+    return value
+
+
+class Controllers:
+    """One replica. Its output of all starts is in `log_file`."""
+
+    def __init__(self, kubeconfig, log_file, *flags):
+        self._reserved = reserve_ports(1)
+        self._address = f"127.0.0.1:{ports_of(self._reserved)[0]}"
+        self._flags = [f"--kubeconfig={kubeconfig}", f"--healthz-address={self._address}", "--listen-address=", *flags]
+        self._log_file = log_file
+        self._offset = 0
+        self.process = None
+
+    @property
+    def log(self):
+        """The output since the last start."""
+        return self._log_file.read_bytes()[self._offset :].decode()
+
+    def start(self, *flags, until="controllers started"):
+        with self._log_file.open("ab") as log:
+            self._offset = log.tell()
+            command = [sys.executable, "-m", "vcsched", "controllers", *self._flags, *flags]
+            self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT)
+        wait(lambda: self.process.poll() is not None or until in self.log)
+        assert until in self.log, self.log
+
+    def stop(self):
+        """Send SIGTERM; returns the exit status."""
+        self.process.terminate()
+        return self.process.wait(PATIENCE_S)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def close(self):
+        if self.process is not None:
+            self.kill()
+        self._reserved[0].close()
+
+    def get(self, path):
+        with urllib.request.urlopen(f"http://{self._address}{path}", timeout=30) as reply:
+            return reply.read().decode()

@@ -1,0 +1,223 @@
+"""The controllers process: start-up checks, the lease, the endpoints, and shutdown.
+
+Every replica watches and serves the webhook. Only the holder of the lease builds the controllers and writes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import signal
+from collections.abc import Awaitable, Callable, Coroutine
+from typing import Any, Protocol
+
+import uvloop
+from aiohttp import web
+from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
+
+from vcsched.controllers import kinds, metrics, volcano
+from vcsched.controllers.admission.webhook import Webhook
+from vcsched.controllers.cluster import Cluster
+from vcsched.controllers.cronjob import CronJobController
+from vcsched.controllers.gc import GarbageCollector
+from vcsched.controllers.hypernode import HyperNodeController
+from vcsched.controllers.job.controller import JobController
+from vcsched.controllers.jobflow import JobFlowController
+from vcsched.controllers.jobtemplate import JobTemplateController
+from vcsched.controllers.podgroup import PodGroupController
+from vcsched.controllers.pods import Pods
+from vcsched.controllers.queue import QueueController
+from vcsched.controllers.settings import Settings
+from vcsched.controllers.store import Store
+from vcsched.controllers.watches import Reflection, Watches
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError, FencedError, LoginError
+from vcsched.kube.http.login import Login
+from vcsched.kube.lease import Election
+from vcsched.kube.objects.kinds import Resource
+
+log = logging.getLogger(__name__)
+
+_RETRY_S = 2.0
+
+
+class Controller(Protocol):
+    """A controller subscribes to the stores when it is built, and starts to write in `run`."""
+
+    async def run(self) -> None: ...
+
+
+_CONTROLLERS: dict[str, tuple[Callable[[Cluster, Pods, Settings], Controller], tuple[Resource, ...]]] = {
+    "queue": (QueueController, (kinds.QUEUE, kinds.POD_GROUP, kinds.COMMAND)),
+    "podgroup": (PodGroupController, (kinds.POD_GROUP,)),
+    "hypernode": (HyperNodeController, (kinds.HYPER_NODE,)),
+    "job": (JobController, (kinds.JOB, kinds.POD_GROUP, kinds.QUEUE, kinds.COMMAND, kinds.PRIORITY_CLASS)),
+    "gc": (GarbageCollector, (kinds.JOB,)),
+    "cronjob": (CronJobController, (kinds.CRON_JOB, kinds.JOB)),
+    "jobflow": (JobFlowController, (kinds.JOB_FLOW, kinds.JOB_TEMPLATE, kinds.JOB)),
+    "jobtemplate": (JobTemplateController, (kinds.JOB_TEMPLATE, kinds.JOB)),
+}
+"""Name -> the controller and the resources whose stores it reads."""
+
+
+class Fatal(Exception):
+    """The process cannot go on; the text says why and what to do."""
+
+
+def main(settings: Settings, debug: bool = False) -> int:
+    """Run until a signal or a fatal error; returns the exit status."""
+    logging.getLogger("kopf").setLevel(logging.DEBUG if debug else logging.WARNING)
+    try:
+        login = Login.load(settings.kubeconfig, settings.master)
+    except LoginError as error:
+        log.error("%s", error)
+        return 2
+    return uvloop.run(App(settings, login).run())
+
+
+class App:
+    """One replica."""
+
+    def __init__(self, settings: Settings, login: Login) -> None:
+        self._settings = settings
+        self._client = Client(login, qps=settings.qps, burst=settings.burst)
+        self._cluster = Cluster(self._client)
+        self._election = Election(self._client, settings.lease) if settings.lease else None
+        needed = [resource for name in sorted(settings.controllers) for resource in _CONTROLLERS[name][1]]
+        self._cluster.stores = {resource: Store() for resource in needed + [kinds.QUEUE] * bool(settings.webhook)}
+        self._ready = False
+        self._writers: list[asyncio.Task[None]] = []
+        self._others: list[asyncio.Task[None]] = []
+        self._ended = asyncio.Event()
+        self._status = 0
+
+    async def run(self) -> int:
+        await self._client.open()
+        self._handle_signals()
+        self._spawn(self._client.login.keep_fresh(), self._others)
+        self._spawn(self._start(), self._writers)
+        await self._ended.wait()
+        for task in self._writers:
+            task.cancel()
+        await asyncio.gather(*self._writers, return_exceptions=True)
+        if self._election is not None and not self._client.fence.is_shut:
+            await self._election.release()
+        self._client.fence.shut("the process ends")
+        await self._client.close()
+        for task in self._others:
+            task.cancel()
+        await asyncio.wait(self._others, timeout=5)
+        return self._status
+
+    async def _start(self) -> None:
+        settings, cluster = self._settings, self._cluster
+        await self._serve()
+        if settings.controllers:
+            await self._refuse_volcano()
+        for resource in cluster.stores:
+            await self._patiently(resource, self._client.get, resource.path(), {"limit": 1})
+        watches = Watches(cluster)
+        if settings.webhook is not None:
+            await self._patiently(kinds.QUEUE, cluster.refresh, kinds.QUEUE)
+            try:
+                Webhook(cluster, settings, settings.webhook).register(watches.registry, watches.settings)
+            except ValueError as error:
+                raise Fatal(str(error)) from None
+        self._spawn(watches.run(), self._others)
+        await watches.started.wait()
+        self._handle_signals()  # kopf has installed its own
+        self._spawn(watches.reconcile_stores(), self._writers)
+        self._ready = True
+        if settings.controllers:
+            await self._lead()
+        await self._ended.wait()
+
+    async def _lead(self) -> None:
+        settings, cluster = self._settings, self._cluster
+        if self._election is not None:
+            await self._election.acquire()
+            self._spawn(self._hold(self._election), self._writers)
+        await self._refuse_volcano()
+        for resource in cluster.stores:
+            await self._patiently(resource, cluster.refresh, resource)
+        pods = Pods(settings.scheduler_names)
+        controllers = [_CONTROLLERS[name][0](cluster, pods, settings) for name in sorted(settings.controllers)]
+        suspected = asyncio.Event()
+        pods.on_volcano = suspected.set
+        reflection = Reflection(self._client, pods)
+        self._spawn(reflection.run(), self._writers)
+        await reflection.synced.wait()
+        for work in (cluster.send_events(), *(controller.run() for controller in controllers)):
+            self._spawn(work, self._writers)
+        metrics.LEADER.set(1)
+        log.info("controllers started: %s", ", ".join(sorted(settings.controllers)))
+        while await suspected.wait():
+            suspected.clear()
+            await self._refuse_volcano()
+            await asyncio.sleep(_RETRY_S)
+
+    async def _hold(self, election: Election) -> None:
+        await election.hold()
+        raise Fatal("the lease is lost; stopping, so that another replica can take over")
+
+    async def _refuse_volcano(self) -> None:
+        pod = await self._patiently(kinds.POD, volcano.find_controller, self._cluster, self._settings.namespace)
+        if pod:
+            raise Fatal(
+                f"Volcano's controllers run in pod {pod}, and two controllers would fight over each job; stop them "
+                f"first: kubectl -n {pod.partition('/')[0]} scale deployment -l app=volcano-controller --replicas=0"
+            )
+
+    async def _patiently(self, resource: Resource, call: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
+        """Repeat a request until it succeeds. CRDs and roles may arrive after the pod that needs them."""
+        logged = ""
+        while True:
+            try:
+                return await call(*arguments)
+            except ApiError as error:
+                advice = {
+                    403: "apply deploy/controllers/rbac.yaml",
+                    404: "kubectl apply -k deploy/first, or switch off what needs it with --controllers",
+                }.get(error.status, "retrying")
+                text = f"cannot list {resource.full_name}: {error}; {advice}"
+                if text != logged:
+                    log.warning("%s", logged := text)
+                await asyncio.sleep(_RETRY_S)
+
+    async def _serve(self) -> None:
+        async def healthz(_: web.Request) -> web.Response:
+            return web.Response(text="ok")
+
+        async def readyz(_: web.Request) -> web.Response:
+            return web.Response(text="ok") if self._ready else web.Response(status=503, text="starting; see the log")
+
+        async def scrape(_: web.Request) -> web.Response:
+            return web.Response(body=generate_latest(metrics.REGISTRY), headers={"Content-Type": CONTENT_TYPE_LATEST})
+
+        app = web.Application()
+        app.add_routes([web.get("/healthz", healthz), web.get("/readyz", readyz), web.get("/metrics", scrape)])
+        runner = web.AppRunner(app, access_log=None)
+        await runner.setup()
+        for host, port in filter(None, {self._settings.healthz, self._settings.metrics}):
+            try:
+                await web.TCPSite(runner, host or None, port).start()
+            except OSError as error:
+                raise Fatal(f"cannot listen on {host}:{port}: {error.strerror}; choose another address") from None
+
+    def _handle_signals(self) -> None:
+        for number in (signal.SIGINT, signal.SIGTERM):
+            asyncio.get_running_loop().add_signal_handler(number, self._ended.set)
+
+    def _spawn(self, work: Coroutine[Any, Any, None], tasks: list[asyncio.Task[None]]) -> None:
+        """Start a task that runs for as long as the process does. If it ends, the process ends with status 1."""
+        tasks.append(asyncio.create_task(work))
+        tasks[-1].add_done_callback(self._task_ended)
+
+    def _task_ended(self, task: asyncio.Task[None]) -> None:
+        error = None if task.cancelled() else task.exception()
+        if self._ended.is_set():
+            return
+        expected = isinstance(error, Fatal | FencedError)
+        log.error("%s", error or "a watch has stopped", exc_info=None if expected else error)
+        self._status = 1
+        self._ended.set()

@@ -1,0 +1,155 @@
+"""The controllers' access to the API server: requests whose replies update the stores, and events."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from typing import Any
+
+import msgspec
+
+from vcsched.controllers.objects import Note, Obj, key_of, name_of, namespace_of, picked, uid_of
+from vcsched.controllers.store import Store
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.link import Event, Reference
+from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.write.events import Recorder
+
+COMPONENT = "vc-controller-manager"
+_PAGE = 500
+_LONGEST_MESSAGE = 1000
+
+encode = msgspec.json.Encoder().encode
+decode = msgspec.json.Decoder(dict[str, Any]).decode
+
+
+class Cluster:
+    """Requests and cached objects. Methods raise `ApiError`, and `FencedError` once the lease is lost."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.stores: dict[Resource, Store] = {}
+        self._recorder = Recorder(client, COMPONENT)
+        self._recorded = asyncio.Event()
+        self._recorder.on_ready = self._recorded.set
+
+    # ---------------------------------------------------------------- reading
+
+    async def get(self, resource: Resource, key: str) -> Obj | None:
+        """Read the live object; None if it does not exist."""
+        namespace, _, name = key.rpartition("/")
+        store = self.stores.get(resource)
+        cached = store.get(key) if store else None
+        try:
+            return self._seen(resource, await self.client.get(resource.path(namespace, name)))
+        except ApiError as error:
+            if error.status != 404:
+                raise
+        if store and cached:
+            store.remove(cached)
+        return None
+
+    async def items(self, resource: Resource, **params: str) -> AsyncIterator[Obj]:
+        """List the live objects of all namespaces, page by page."""
+        while True:
+            page = decode(await self.client.get(resource.path(), {"limit": _PAGE, **params}, timeout_s=60))
+            for item in page.get("items") or ():
+                yield item
+            params["continue"] = page["metadata"].get("continue", "")
+            if not params["continue"]:
+                return
+
+    async def refresh(self, resource: Resource) -> None:
+        """Bring a store in line with a complete list. What changes while the list is read is left as it is."""
+        store = self.stores[resource]
+        unlisted = dict(store.objects)
+        async for obj in self.items(resource):
+            before = unlisted.pop(key_of(obj), None)
+            store.put(obj, force=before is not None and before is store.get(key_of(obj)))
+        for obj in unlisted.values():
+            store.remove(obj)
+
+    # ---------------------------------------------------------------- writing
+
+    async def create(self, resource: Resource, obj: Obj) -> Obj:
+        path = resource.path(obj["metadata"].get("namespace", ""))
+        return self._seen(resource, await self.client.create(path, typed(resource, obj)))
+
+    async def ensure(self, resource: Resource, obj: Obj) -> tuple[Obj, bool]:
+        """Create an object, or read the one that has its name. Returns it and whether it was created."""
+        try:
+            return await self.create(resource, obj), True
+        except ApiError as error:
+            found = await self.get(resource, key_of(obj)) if error.status == 409 else None
+            if found is None:
+                raise
+            return found, False
+
+    async def update(self, resource: Resource, obj: Obj) -> Obj:
+        """Replace an object; a conflict if it has changed since it was read."""
+        return await self._write("PUT", resource, obj, "", typed(resource, obj))
+
+    async def set_status(self, resource: Resource, obj: Obj, status: Obj) -> Obj:
+        """Replace the status of a custom resource, if it differs; a conflict if the object has changed."""
+        if status == (obj.get("status") or {}):
+            return obj
+        meta = picked(obj["metadata"], ("name", "namespace", "uid", "resourceVersion"))
+        return await self._write("PUT", resource, obj, "status", typed(resource, {"metadata": meta, "status": status}))
+
+    async def patch(self, resource: Resource, obj: Obj, patch: Obj, subresource: str = "") -> Obj:
+        """Apply a merge patch to this very object, not to a later one of the same name."""
+        guarded = patch | {"metadata": patch.get("metadata", {}) | {"uid": uid_of(obj)}}
+        return await self._write("PATCH", resource, obj, subresource, encode(guarded))
+
+    async def delete(self, resource: Resource, obj: Obj, propagation: str = "Background") -> None:
+        """Delete this very object. It is not an error if it is gone already."""
+        options = {"preconditions": {"uid": uid_of(obj)}, "propagationPolicy": propagation}
+        store = self.stores.get(resource)
+        try:
+            reply = decode(await self.client.delete(resource.path(namespace_of(obj), name_of(obj)), encode(options)))
+        except ApiError as error:
+            if error.status not in (404, 409):
+                raise
+            reply = {}
+        if store and reply.get("metadata", {}).get("finalizers"):
+            store.put(reply)
+        elif store:
+            store.remove(obj)
+
+    async def _write(self, method: str, resource: Resource, obj: Obj, subresource: str, body: bytes) -> Obj:
+        path = resource.path(namespace_of(obj), name_of(obj), subresource)
+        try:
+            send = self.client.put if method == "PUT" else self.client.patch
+            return self._seen(resource, await send(path, body))
+        except ApiError as error:
+            if error.status in (404, 409) and resource in self.stores:
+                await self.get(resource, key_of(obj))  # so that the next attempt does not wait for the watch
+            raise
+
+    def _seen(self, resource: Resource, reply: bytes) -> Obj:
+        obj = decode(reply)
+        if resource in self.stores:
+            self.stores[resource].put(obj)
+        return obj
+
+    # ---------------------------------------------------------------- events
+
+    def record(self, resource: Resource, obj: Obj, note: Note) -> None:
+        """Queue an event about an object."""
+        about = Reference(resource.kind, namespace_of(obj), name_of(obj), uid_of(obj), resource.api_version)
+        self._recorder.record(Event(about, note.type, note.reason, note.message[:_LONGEST_MESSAGE]))
+        self._recorded.set()
+
+    async def send_events(self) -> None:
+        """Send queued events one at a time, until cancelled."""
+        while True:
+            await self._recorded.wait()
+            self._recorded.clear()
+            while await self._recorder.send_one():
+                pass
+
+
+def typed(resource: Resource, obj: Obj) -> bytes:
+    """Encode an object with its apiVersion and kind."""
+    return encode({"apiVersion": resource.api_version, "kind": resource.kind, **obj})

@@ -1,0 +1,44 @@
+"""Commands, by which vcctl asks for an action on a vcjob or a Queue (spec 08 §2.5, 09 §4).
+
+A Command is deleted after its action has been written, so none is lost when the process dies in between.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from vcsched.controllers import kinds
+from vcsched.controllers.cluster import Cluster
+from vcsched.controllers.objects import Obj, at, is_deleting, is_name, namespace_of, refers_to, uid_of
+from vcsched.controllers.store import Index, oldest_first
+from vcsched.kube.objects.kinds import Resource
+
+
+class Commands:
+    """The Commands whose target is of one resource. `changed` is called with the key of the target."""
+
+    def __init__(self, cluster: Cluster, resource: Resource, changed: Callable[[str], None]) -> None:
+        self._cluster = cluster
+        self._resource = resource
+        self._by_target = Index(cluster.stores[kinds.COMMAND], self._target_key, changed)
+
+    async def next_for(self, key: str) -> Obj | None:
+        """Return the oldest Command for the live object of this key. Those whose target is gone are deleted."""
+        if key not in self._by_target:
+            return None
+        name = at(self._by_target.get(key)[0], "target", "name")
+        target = await self._cluster.get(self._resource, key) if is_name(name) else None
+        for command in oldest_first(self._by_target.get(key)):
+            if target is not None and at(command, "target", "uid") in (None, "", uid_of(target)):
+                return command
+            await self.done(command)
+        return None
+
+    async def done(self, command: Obj) -> None:
+        await self._cluster.delete(kinds.COMMAND, command)
+
+    def _target_key(self, command: Obj) -> str:
+        name = at(command, "target", "name")
+        if not name or is_deleting(command) or not refers_to(command["target"], self._resource):
+            return ""
+        return f"{namespace_of(command)}/{name}" if self._resource.namespaced else str(name)

@@ -1,0 +1,435 @@
+"""The job controller: reads the state of one vcjob, asks `policies` and `lifecycle`, and sends the requests."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import copy
+import logging
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TypeVar
+
+from vcsched.controllers import kinds, metrics
+from vcsched.controllers.cluster import Cluster, decode, encode, typed
+from vcsched.controllers.commands import Commands
+from vcsched.controllers.job import lifecycle, manifests, policies, validation
+from vcsched.controllers.job.lifecycle import ACTIVE, RESTARTING, Step, phase_of
+from vcsched.controllers.job.plugins import plugins_of
+from vcsched.controllers.job.plugins.base import Plugin
+from vcsched.controllers.job.resources import Resources, Waiting
+from vcsched.controllers.job.spec import Job, JobSpec, Task, read_job, with_defaults
+from vcsched.controllers.objects import (
+    INVALID_SPEC,
+    NORMAL,
+    Note,
+    Obj,
+    at,
+    created_s,
+    is_deleting,
+    key_of,
+    name_of,
+    owner_key,
+    uid_of,
+)
+from vcsched.controllers.pods import JobPod, Pods
+from vcsched.controllers.settings import Settings
+from vcsched.controllers.store import Index
+from vcsched.controllers.workqueue import WorkQueue
+from vcsched.kube import keys
+from vcsched.kube.http.backoff import delay_s
+from vcsched.kube.http.errors import ApiError
+
+log = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+_POD_REQUESTS = 48  # in flight, for all jobs together
+_BATCH = 32  # pods of one job in flight; a refusal stops the batches that follow
+_PODS_PER_TURN = 512  # then a large job looks at its commands again
+_GATHER_S = 0.05  # pod changes within this time share one status write
+_POLL_S = 3.0  # for a claim or an object of an earlier job, which are not watched
+
+
+@dataclass(slots=True)
+class _Memory:
+    """What is kept for one job between reconciliations. All of it can be derived again after a restart."""
+
+    job: Job
+    generation: int = -1
+    flaw: str = ""
+    plugins: list[Plugin] = field(default_factory=list)
+    provisioned: bool = False  # claims, plugin objects and PodGroup are those of this generation
+    departed: dict[str, JobPod] = field(default_factory=dict)  # pods that others deleted, until they are replaced
+    noticed: dict[tuple[str, str], float] = field(default_factory=dict)
+    refusal: Note | None = None  # why the API server refuses to create something for the job
+    refusals: int = 0
+    retry_at_s: float = 0.0
+    group_message: str = ""  # this and `announced`: the texts of events that need not be repeated
+    announced: set[str] = field(default_factory=set)
+
+
+class JobController:
+    """Runs vcjobs."""
+
+    def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
+        self._cluster = cluster
+        self._pods = pods
+        self._settings = settings
+        self._jobs = cluster.stores[kinds.JOB]
+        self._queues = cluster.stores[kinds.QUEUE]
+        self._resources = Resources(cluster)
+        self._memories: dict[str, _Memory] = {}
+        self._pod_requests = asyncio.Semaphore(_POD_REQUESTS)
+        self._work = WorkQueue("job", self._reconcile)
+        self._commands = Commands(cluster, kinds.JOB, self._work.add)
+        self._children = Index(self._queues, lambda queue: at(queue, "spec", "parent") or "")
+        self._waiting_for_queue = Index(self._jobs, _awaited_queue)
+        self._jobs.subscribe(self._job_changed)
+        self._queues.subscribe(self._queue_changed)
+        cluster.stores[kinds.POD_GROUP].subscribe(self._group_changed)
+        pods.on_change = self._pod_changed
+
+    async def run(self) -> None:
+        await self._work.run(self._settings.workers)
+
+    # ---------------------------------------------------------------- triggers
+
+    def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
+        self._work.add_changed(old, new)
+        if old is not None and new is None:
+            self._memories.pop(key_of(old), None)
+            for gauge in metrics.JOB_PHASES.values():
+                with contextlib.suppress(KeyError):
+                    gauge.remove(key_of(old), at(old, "spec", "queue"))
+
+    def _pod_changed(self, key: str, departed: JobPod | None) -> None:
+        memory = self._memories.get(key)
+        if departed is not None and memory is not None and departed.job_uid == memory.job.uid:
+            memory.departed[departed.name] = departed
+        self._work.add(key, _GATHER_S)
+
+    def _group_changed(self, old: Obj | None, new: Obj | None) -> None:
+        if key := owner_key(new or old or {}, kinds.JOB):
+            if key in self._memories and old is not None and at(old, "spec") != at(new, "spec"):
+                self._memories[key].provisioned = False
+            self._work.add(key)
+
+    def _queue_changed(self, old: Obj | None, new: Obj | None) -> None:
+        for name in {name_of(new or old or {}), at(old, "spec", "parent") or ""}:
+            for job in self._waiting_for_queue.get(name):
+                self._work.add(key_of(job))
+
+    # ---------------------------------------------------------------- one reconciliation
+
+    async def _reconcile(self, key: str) -> None:
+        command = await self._commands.next_for(key)
+        obj = self._jobs.get(key)
+        if obj is None or is_deleting(obj):
+            return
+        memory = self._recall(key, obj)
+        if self._suspects_deletion(memory) and await self._has_changed(obj):
+            return
+        if not phase_of(obj) and not memory.flaw and await self._write_defaults(memory.job):
+            return
+        if command is not None:
+            await self._obey(memory, command)
+            return
+        now = time.time()
+        pods, departed = self._pods_of(memory.job), dict(memory.departed)
+        waiting = await self._follow_policies(memory, pods, departed, now)
+        if waiting is not None:
+            await self._sync(memory, pods, departed, waiting)
+
+    def _recall(self, key: str, obj: Obj) -> _Memory:
+        """Return the memory of a job, with its spec read and checked once for each generation."""
+        memory = self._memories.get(key)
+        first_sight = memory is None
+        if memory is None:
+            memory = self._memories[key] = _Memory(Job(obj, JobSpec()))
+        memory.job.obj = obj
+        if memory.generation != obj["metadata"]["generation"]:
+            memory.generation = obj["metadata"]["generation"]
+            memory.provisioned, memory.refusal, memory.refusals = False, None, 0
+            try:
+                memory.job = read_job(obj, self._settings.scheduler_names[0])
+                memory.flaw = "; ".join(validation.flaws(memory.job, self._settings.disabled_plugins)[:5])
+            except ValueError as error:
+                memory.flaw = str(error)
+            memory.plugins = [one for one in plugins_of(memory.job) if one.name not in self._settings.disabled_plugins]
+        if first_sight and not memory.flaw and phase_of(obj) in ACTIVE and at(obj, "status", "taskStatusCount"):
+            lost = policies.lost_pods(memory.job, self._pods_of(memory.job), time.time())
+            memory.departed = {pod.name: pod for pod in lost}
+        return memory
+
+    def _pods_of(self, job: Job) -> list[JobPod]:
+        uid = job.uid
+        return [pod for pod in self._pods.of(key_of(job.obj)).values() if pod.job_uid == uid]
+
+    def _suspects_deletion(self, memory: _Memory) -> bool:
+        """Whether pods or the PodGroup vanished. They may have gone with the job, whose watch is slower."""
+        if phase_of(memory.job.obj) not in ACTIVE[1:] or memory.flaw:
+            return False
+        evicted = any(not pod.marked for pod in memory.departed.values())
+        return evicted or (self._resources.group_of(memory.job) is None and bool(self._pods_of(memory.job)))
+
+    async def _has_changed(self, obj: Obj) -> bool:
+        await self._cluster.get(kinds.JOB, key_of(obj))
+        return self._jobs.get(key_of(obj)) is not obj
+
+    async def _write_defaults(self, job: Job) -> bool:
+        """Write defaults and the names of new claims into the spec, where Volcano's controller would expect them."""
+        spec = with_defaults(job.obj["spec"], self._settings.scheduler_names[0])
+        for position, volume in enumerate(spec.get("volumes", ())):
+            volume["volumeClaimName"] = job.claim_name(position)
+        if spec == job.obj["spec"]:
+            return False
+        try:
+            written = await self._cluster.update(kinds.JOB, job.obj | {"spec": spec})
+        except ApiError as error:
+            if error.worth_a_retry or error.status == 404:
+                raise
+            log.warning("job %s runs with defaults that its spec does not show: %s", key_of(job.obj), error)
+            return False
+        return bool(written["metadata"]["generation"] != job.obj["metadata"]["generation"])
+
+    async def _obey(self, memory: _Memory, command: Obj) -> None:
+        job, action = memory.job, command.get("action", "")
+        if at(job.obj, "status", "controlledResources", lifecycle.LAST_COMMAND) != uid_of(command):
+            text = f"Start to execute command {action}, and clean it up to make sure executed not more than once."
+            why = command.get("message") or f"requested by Command {name_of(command)}"
+            known = action in policies.JOB_ACTIONS
+            if known and (status := lifecycle.apply_action(job, action, why, time.time())):
+                lifecycle.set_resource(status, lifecycle.LAST_COMMAND, uid_of(command))
+                await self._write_status(job, status)
+                self._record(job, Note("CommandIssued", text, NORMAL))
+                self._record(job, Note("ExecuteAction", f"Start to execute action {action} ", NORMAL))
+            elif known:
+                self._record(job, Note("CommandIssued", f"{action} does nothing in phase {phase_of(job.obj)}", NORMAL))
+            elif action != "SyncJob":
+                choices = ", ".join(policies.JOB_ACTIONS)
+                self._record(job, Note("InvalidCommand", f"action is {action!r}; use one of {choices}"))
+        await self._commands.done(command)
+
+    async def _follow_policies(
+        self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], now: float
+    ) -> list[policies.Trigger] | None:
+        """Apply the action that is due and return None, or else return the triggers whose timeouts still run."""
+        job, phase = memory.job, phase_of(memory.job.obj)
+        if memory.flaw or phase not in (*ACTIVE, RESTARTING):
+            return []
+        restarting = lifecycle.restart_targets(job.obj.get("status") or {}) if phase == RESTARTING else set()
+        for pod in departed.values():
+            pod.marked |= policies.is_targeted(job, restarting, pod)
+        watched = [pod for pod in pods if not (restarting and policies.is_targeted(job, restarting, pod))]
+        group_phase = at(self._resources.group_of(job), "status", "phase") if phase in ACTIVE else ""
+        found = policies.triggers(job, [*watched, *departed.values()], group_phase, now, memory.noticed)
+        due = [trigger for trigger in found if trigger.due_s <= now]
+        if not due:
+            if found:
+                self._work.add(key_of(job.obj), found[0].due_s - now)
+            return found
+        first = next((trigger for trigger in due if not trigger.target), due[0])
+        targets = {trigger.target for trigger in due} if first.target else set()
+        status = lifecycle.apply_action(job, first.action, first.cause.text, now, targets)
+        if status is not None:
+            await self._write_status(job, status)
+            self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
+        return None
+
+    async def _sync(
+        self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], waiting: list[policies.Trigger]
+    ) -> None:
+        """Take the next step. `pods` is the state that the policies have seen; what changes later comes next time."""
+        now = time.time()
+        job, key = memory.job, key_of(memory.job.obj)
+        old: Obj = job.obj.get("status") or {}
+        status = copy.deepcopy(old)
+        self._report_timeouts(memory, waiting)
+        backing_off = memory.refusal is not None and now < memory.retry_at_s
+        if backing_off:
+            self._work.add(key, memory.retry_at_s - now)
+        obstacle = Note(INVALID_SPEC, memory.flaw) if memory.flaw else None
+        if phase_of(job.obj) not in ACTIVE:
+            memory.provisioned, memory.refusal, memory.refusals = False, None, 0
+        elif obstacle is None and not backing_off:
+            obstacle = await self._provision(memory, status)
+        group = self._resources.group_of(job)
+        step = lifecycle.next_step(job, status, pods, group, now, valid=not memory.flaw)
+        if obstacle is not None or backing_off or not memory.provisioned:
+            step.create = []
+        elif not step.create:
+            memory.refusal, memory.refusals = None, 0
+        obstacle = obstacle or memory.refusal
+        lifecycle.set_obstacle(status, obstacle)
+        if obstacle is not None and at(status, "state", "message") != at(old, "state", "message"):
+            self._record(job, obstacle)
+        if not phase_of(job.obj) and not memory.flaw:
+            for text in validation.warnings(job):
+                self._record(job, Note("SpecWarning", text))
+        self._report_group(memory, group)
+        await self._write_status(job, status)
+        await self._carry_out(memory, step, group, waiting)
+        timed = {trigger.cause.pod.name for trigger in waiting if trigger.cause.pod}
+        for name, pod in departed.items():
+            if memory.departed.get(name) is pod and (name not in timed or name in self._pods.of(key)):
+                del memory.departed[name]
+        if memory.refusal is not None and 0 <= self._settings.max_requeues < memory.refusals:
+            await self._give_up(job, memory.refusal)
+
+    async def _provision(self, memory: _Memory, status: Obj) -> Note | None:
+        """Create what must exist before the pods. Returns what the job waits for, if anything."""
+        job = memory.job
+        has_group = self._resources.group_of(job) is not None
+        if memory.provisioned and has_group:
+            return None
+        if not has_group and not status.get("version") and not self._pods_of(job):
+            name = job.spec.queue
+            if why := validation.queue_flaw(name, self._queues.get(name), len(self._children.get(name))):
+                return Note(lifecycle.QUEUE_ERROR, why)
+        for reason, request in (
+            (lifecycle.CLAIM_ERROR, partial(self._resources.sync_claims, job, status)),
+            (lifecycle.PLUGIN_ERROR, partial(self._resources.sync_plugins, job, memory.plugins, status)),
+            (lifecycle.GROUP_ERROR, partial(self._resources.sync_group, job)),
+        ):
+            try:
+                await request()
+            except Waiting as waiting:
+                self._work.add(key_of(job.obj), _POLL_S)
+                return Note(reason, str(waiting))
+            except ApiError as error:
+                return self._refused(memory, Note(reason, error.message), error)
+        memory.provisioned = True
+        return None
+
+    async def _carry_out(self, memory: _Memory, step: Step, group: Obj | None, waiting: list[policies.Trigger]) -> None:
+        job, key = memory.job, key_of(memory.job.obj)
+        if step.delete:
+            self._work.add(key, _GATHER_S)
+            if error := await self._in_batches(step.delete, partial(self._delete_pod, job, step.status)):
+                self._record(job, Note("FailedDelete", f"Error deleting pods: {error.message}"))
+                raise error
+        if step.delete_group and group is not None:
+            await self._cluster.delete(kinds.POD_GROUP, group)
+        if step.delete_plugin_objects:
+            status = copy.deepcopy(step.status)
+            await self._resources.delete_plugin_objects(job, memory.plugins, status)
+            await self._write_status(job, status)
+        if step.create and group is not None:
+            taken = self._pods.of(key)  # pods of an earlier job of this name; their deletion wakes this one
+            free = [(task, index) for task, index in step.create if job.pod_name(task.name, index) not in taken]
+            inherited = {
+                trigger.cause.pod.name: trigger.cause.annotation
+                for trigger in reversed(waiting)
+                if trigger.cause.pod and trigger.cause.pod.departed_s
+            }
+            create = partial(self._create_pod, memory, name_of(group), step.status, inherited)
+            if error := await self._in_batches(free[:_PODS_PER_TURN], create):
+                self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
+
+    def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
+        """Count a refused request and plan the retry. An outage of the API server does not count against the job."""
+        if error.worth_a_retry:
+            raise error
+        wait_s = delay_s(memory.refusals, 0.005, 60.0)
+        if memory.refusal is None or memory.refusal.reason != note.reason:
+            memory.refusal = note  # the first text stays; later ones differ only in the name of the pod
+        memory.refusals, memory.retry_at_s = memory.refusals + 1, time.time() + wait_s
+        self._work.add(key_of(memory.job.obj), min(wait_s, _GATHER_S))
+        return memory.refusal
+
+    async def _give_up(self, job: Job, refusal: Note) -> None:
+        if status := lifecycle.apply_action(job, policies.TERMINATE, refusal.message, time.time()):
+            await self._write_status(job, status)
+            self._record(job, Note("ExecuteAction", "Job failed on action SyncJob for retry limit reached"))
+
+    # ---------------------------------------------------------------- requests
+
+    async def _write_status(self, job: Job, status: Obj) -> None:
+        before = phase_of(job.obj)
+        job.obj = await self._cluster.set_status(kinds.JOB, job.obj, status)
+        phase = phase_of(job.obj)
+        if phase != before:
+            log.info("job %s is %s %s", key_of(job.obj), phase, at(status, "state", "message") or "")
+            if phase in metrics.JOB_PHASES and key_of(job.obj) in self._memories:
+                metrics.JOB_PHASES[phase].labels(key_of(job.obj), job.spec.queue).inc()
+
+    async def _in_batches(self, items: Sequence[T], request: Callable[[T], Awaitable[None]]) -> ApiError | None:
+        """Send one request for each item; returns the first refusal."""
+
+        async def limited(item: T) -> None:
+            async with self._pod_requests:
+                await request(item)
+
+        for start in range(0, len(items), _BATCH):
+            results = await asyncio.gather(*map(limited, items[start : start + _BATCH]), return_exceptions=True)
+            for result in results:
+                if isinstance(result, ApiError):
+                    return result
+                if result is not None:
+                    raise result
+        return None
+
+    async def _create_pod(
+        self, memory: _Memory, group: str, status: Obj, inherited: dict[str, str], place: tuple[Task, int]
+    ) -> None:
+        job, client = memory.job, self._cluster.client
+        pod = manifests.pod(job, *place, group, status, memory.plugins)
+        name = name_of(pod)
+        if name in inherited:
+            pod["metadata"]["annotations"][keys.REPLACES] = inherited[name]
+        try:
+            self._pods.created(await client.create(kinds.POD.path(job.namespace), typed(kinds.POD, pod)))
+        except ApiError as error:
+            if error.reason != "AlreadyExists":
+                raise
+            found = await client.get(kinds.POD.path(job.namespace, name))
+            if owner_key(decode(found), kinds.JOB) != key_of(job.obj) or not self._pods.created(found):
+                raise ApiError(422, error.reason, f"pod {name} exists and does not belong to this job") from None
+            return
+        if not status.get("version") and not status.get("retryCount"):
+            metrics.POD_CREATION.observe((time.time() - created_s(job.obj)) * 1000)
+
+    async def _delete_pod(self, job: Job, status: Obj, pod: JobPod) -> None:
+        client, path = self._cluster.client, kinds.POD.path(job.namespace, pod.name)
+        try:
+            if lifecycle.needs_mark(pod, status):
+                mark = {"metadata": {"uid": pod.uid, "annotations": {keys.OUT_OF_SYNC: "true"}}}
+                await client.patch(path, encode(mark))
+            if not pod.deleting:
+                await client.delete(path, encode({"preconditions": {"uid": pod.uid}}))
+        except ApiError as error:
+            if error.status not in (404, 409):
+                raise
+        self._pods.deleted(key_of(job.obj), pod)
+
+    # ---------------------------------------------------------------- events
+
+    def _report_timeouts(self, memory: _Memory, waiting: list[policies.Trigger]) -> None:
+        texts = {f"Execute action {trigger.action} after {trigger.timeout}" for trigger in waiting}
+        for text in texts - memory.announced:
+            self._record(memory.job, Note("ExecuteAction", text, NORMAL))
+        memory.announced = texts
+
+    def _report_group(self, memory: _Memory, group: Obj | None) -> None:
+        true = [one for one in at(group, "status", "conditions") or () if one.get("status") == "True"]
+        newest = max(reversed(true), key=lambda one: one.get("lastTransitionTime") or "", default=None)
+        text = ""
+        if newest and newest.get("type") != keys.REASON_SCHEDULED and phase_of(memory.job.obj) in ACTIVE:
+            job = memory.job
+            text = (
+                f"PodGroup {job.namespace}:{job.name} {newest.get('type', '').lower()}, reason: {newest.get('message')}"
+            )
+            if text != memory.group_message:
+                self._record(job, Note("PodGroupPending", text))
+        memory.group_message = text
+
+    def _record(self, job: Job, note: Note) -> None:
+        self._cluster.record(kinds.JOB, job.obj, note)
+
+
+def _awaited_queue(job: Obj) -> str:
+    waits = at(job, "status", "state", "reason") == lifecycle.QUEUE_ERROR
+    return (at(job, "spec", "queue") or "default") if waits else ""

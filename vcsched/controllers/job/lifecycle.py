@@ -1,0 +1,246 @@
+"""The state machine of a vcjob (spec 09 §3, §5), as pure functions from the current state to the next step.
+
+An action only changes the status: phase, version, retry count, and which pods a restart replaces. `next_step` then
+derives the deletions from that status. The controller can therefore die between any two requests; its successor
+finishes the action and does not count it again.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections import Counter
+from collections.abc import Collection
+from dataclasses import dataclass, field
+
+from vcsched.conf.duration import format_duration
+from vcsched.controllers.job import policies
+from vcsched.controllers.job.spec import Job, Task
+from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, created_s, timestamp, without_empty
+from vcsched.controllers.pods import FAILED, PENDING, RUNNING, SUCCEEDED, JobPod
+
+RESTARTING, ABORTING, ABORTED = "Restarting", "Aborting", "Aborted"
+COMPLETING, COMPLETED, TERMINATING, TERMINATED = "Completing", "Completed", "Terminating", "Terminated"
+ACTIVE = ("", PENDING, RUNNING)
+FINISHED = (COMPLETED, FAILED, TERMINATED)
+
+_STOPS = {policies.ABORT: ABORTING, policies.COMPLETE: COMPLETING, policies.TERMINATE: TERMINATING}
+_STOPPED = {ABORTING: ABORTED, COMPLETING: COMPLETED, TERMINATING: TERMINATED}
+
+# Entries of status.controlledResources. Volcano's controller keeps entries that it does not know.
+RESTART = "restart"  # the targets of the restart in progress, separated by commas
+LAST_COMMAND = "last-command"  # UID of the Command that was applied last
+PLUGIN = "plugin-"
+_WHOLE_JOB, _FAILED_PODS = "job", "failed"
+
+QUEUE_ERROR, CLAIM_ERROR, PLUGIN_ERROR = "QueueError", "PVCError", "PluginError"
+GROUP_ERROR, FAILED_CREATE = "PodGroupError", "FailedCreate"
+_OBSTACLES = (INVALID_SPEC, QUEUE_ERROR, CLAIM_ERROR, PLUGIN_ERROR, GROUP_ERROR, FAILED_CREATE)
+
+
+@dataclass(slots=True)
+class Step:
+    """What to do next: first write `status`, then the rest."""
+
+    status: Obj
+    create: list[tuple[Task, int]] = field(default_factory=list)
+    delete: list[JobPod] = field(default_factory=list)
+    delete_group: bool = False
+    delete_plugin_objects: bool = False
+
+
+def phase_of(obj: Obj) -> str:
+    """Return the phase of a vcjob or JobFlow."""
+    return at(obj, "status", "state", "phase") or ""
+
+
+def restart_targets(status: Obj) -> set[str]:
+    return set(filter(None, (at(status, "controlledResources", RESTART) or "").split(",")))
+
+
+def apply_action(job: Job, action: str, why: str, now: float, targets: Collection[str] = ()) -> Obj | None:
+    """Return the status after an action; None if the action does nothing in the job's phase."""
+    phase = phase_of(job.obj)
+    status = copy.deepcopy(job.obj.get("status") or {})
+    replaced = restart_targets(status)
+    if action == policies.RESUME:
+        if phase not in (ABORTING, ABORTED):
+            return None
+        replaced, new_phase = {_FAILED_PODS}, RESTARTING
+    elif phase not in (*ACTIVE, RESTARTING):
+        return None
+    elif action in _STOPS:
+        replaced, new_phase = set(), _STOPS[action]
+        _count_up(status, "version")
+    else:
+        if phase != RESTARTING:  # what fails during a restart is part of that restart
+            _count_up(status, "retryCount")
+        if action == policies.RESTART_JOB:
+            _count_up(status, "version")
+        replaced, new_phase = replaced | set(targets or [_WHOLE_JOB]), RESTARTING
+    set_resource(status, RESTART, ",".join(sorted(replaced)))
+    _enter(job, status, new_phase, now, action, why)
+    return status
+
+
+def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None, now: float, valid: bool) -> Step:
+    """Return the next step for a job with these pods and this PodGroup. `status` is changed and becomes the step's.
+
+    The pods of a job that is not `valid` are counted, but none is created or scaled down.
+    """
+    phase = at(status, "state", "phase") or ""
+    step = Step(status)
+    if phase in ACTIVE:
+        step.delete = [pod for pod in pods if pod.marked or (valid and not job.expects(pod.task, pod.index))]
+    elif phase == RESTARTING:
+        step.delete = _replaced(job, status, pods)
+        step.delete_group = group is not None and _WHOLE_JOB in restart_targets(status)
+    else:
+        step.delete = [pod for pod in pods if not pod.finished]
+        step.delete_group = group is not None
+        step.delete_plugin_objects = any(name.startswith(PLUGIN) for name in status.get("controlledResources", ()))
+    _count(job, status, pods, {pod.name for pod in step.delete})
+    step.delete = [pod for pod in step.delete if not pod.deleting or needs_mark(pod, status)]
+    busy = step.delete or step.delete_group or step.delete_plugin_objects
+
+    if not phase:
+        _enter(job, status, PENDING, now)
+    elif phase == PENDING and valid:
+        if sum(status.get(name, 0) for name in ("running", "succeeded", "failed")) >= job.spec.min_available:
+            _enter(job, status, RUNNING, now)
+    elif phase == RUNNING and valid:
+        _judge_running(job, status, now)
+    elif phase == RESTARTING and not busy:
+        _end_restart(job, status, now, valid)
+    elif phase in _STOPPED and not busy and not status.get("terminating"):
+        _enter(job, status, _STOPPED[phase], now, at(status, "state", "reason"), at(status, "state", "message"))
+
+    admitted = at(group, "status", "phase") not in (None, "", PENDING)
+    if valid and admitted and phase in ACTIVE and status["state"]["phase"] in ACTIVE:
+        step.create = _missing(job, pods)
+    return step
+
+
+def needs_mark(pod: JobPod, status: Obj) -> bool:
+    """Whether the deletion of a pod would look like an eviction. That of a pod of an earlier run does not."""
+    return not pod.marked and pod.job_version >= status.get("version", 0)
+
+
+def set_obstacle(status: Obj, obstacle: Note | None) -> None:
+    """Show in the state and in its condition what holds up an active job, or that nothing does any more."""
+    state = status["state"]
+    if state["phase"] not in ACTIVE or (obstacle is None and state.get("reason") not in _OBSTACLES):
+        return
+    if obstacle is not None and (state.get("reason"), state.get("message")) == obstacle[:2]:
+        return
+    conditions = [condition for condition in status.get("conditions", ()) if condition["status"] == state["phase"]]
+    for place in (state, *conditions):
+        place.pop("reason", None)
+        place.pop("message", None)
+        if obstacle is not None:
+            place.update(reason=obstacle.reason, message=obstacle.message)
+
+
+def set_resource(status: Obj, name: str, value: str) -> None:
+    """Set an entry of `status.controlledResources`; "" removes it."""
+    _set(status, "controlledResources", without_empty(status.get("controlledResources", {}) | {name: value}))
+
+
+def _replaced(job: Job, status: Obj, pods: Collection[JobPod]) -> list[JobPod]:
+    targets = restart_targets(status)
+    keep_finished = status.get("retryCount", 0) >= job.spec.max_retry  # no run follows; their logs tell why
+
+    def is_replaced(pod: JobPod) -> bool:
+        if pod.finished and keep_finished:
+            return False
+        if pod.marked or _WHOLE_JOB in targets or (_FAILED_PODS in targets and pod.phase == FAILED):
+            return True
+        return (not pod.finished and pod.job_version < status.get("version", 0)) or policies.is_targeted(
+            job, targets, pod
+        )
+
+    return list(filter(is_replaced, pods))
+
+
+def _end_restart(job: Job, status: Obj, now: float, valid: bool) -> None:
+    set_resource(status, RESTART, "")
+    if status.get("retryCount", 0) >= job.spec.max_retry:
+        last = at(status, "state", "message")
+        _finish(job, status, FAILED, now, "RetryLimitReached", f"all {job.spec.max_retry} runs are used up; {last}")
+    elif not valid or job.replicas - status.get("terminating", 0) >= job.spec.min_available:
+        _enter(job, status, PENDING, now)
+
+
+def _judge_running(job: Job, status: Obj, now: float) -> None:
+    spec, succeeded = job.spec, status.get("succeeded", 0)
+    if not job.replicas:
+        return
+    if spec.min_success and succeeded >= spec.min_success:
+        _finish(job, status, COMPLETED, now)
+    elif succeeded + status.get("failed", 0) >= job.replicas:
+        needs = [("the job", succeeded, spec.min_success or spec.min_available)]
+        if spec.min_available >= sum(task.min_available for task in spec.tasks):
+            needs += [
+                (f"task {task.name}", at(status, "taskStatusCount", task.name, "phase", SUCCEEDED), task.min_available)
+                for task in spec.tasks
+            ]
+        unmet = [
+            f"{who} needs {need} succeeded pods and has {has or 0}" for who, has, need in needs if (has or 0) < need
+        ]
+        _finish(job, status, FAILED if unmet else COMPLETED, now, "PodsFailed" if unmet else "", "; ".join(unmet))
+    elif status.get("pending", 0) > job.replicas - spec.min_available:
+        _enter(job, status, PENDING, now)
+
+
+def _missing(job: Job, pods: Collection[JobPod]) -> list[tuple[Task, int]]:
+    taken = {(pod.task, pod.index) for pod in pods}
+    ready = Counter(
+        pod.task
+        for pod in pods
+        if not pod.deleting and (pod.phase == SUCCEEDED or (pod.phase == RUNNING and pod.ready))
+    )
+
+    def may_start(task: Task) -> bool:
+        if task.depends_on is None or not task.depends_on.name:
+            return True
+        met = (ready[name] >= job.tasks[name].min_available for name in task.depends_on.name)
+        return any(met) if task.depends_on.iteration == "any" else all(met)
+
+    tasks = filter(may_start, job.spec.tasks)
+    return [(task, index) for task in tasks for index in range(task.replicas) if (task.name, index) not in taken]
+
+
+def _count(job: Job, status: Obj, pods: Collection[JobPod], leaving: Collection[str]) -> None:
+    staying = Counter((pod.task, pod.phase) for pod in pods if not pod.deleting and pod.name not in leaving)
+    totals = dict.fromkeys(("pending", "running", "succeeded", "failed", "unknown"), 0)
+    by_task: Obj = {}
+    for (task, phase), count in staying.items():
+        totals[phase.lower() if phase.lower() in totals else "unknown"] += count
+        by_task.setdefault(task, {"phase": {}})["phase"][phase] = count
+    others = {"terminating": len(pods) - staying.total(), "minAvailable": job.spec.min_available}
+    for name, value in {**totals, **others, "taskStatusCount": by_task}.items():
+        _set(status, name, value)
+
+
+def _finish(job: Job, status: Obj, phase: str, now: float, reason: str = "", message: str = "") -> None:
+    _count_up(status, "version")
+    _enter(job, status, phase, now, reason, message)
+
+
+def _enter(job: Job, status: Obj, phase: str, now: float, reason: str = "", message: str = "") -> None:
+    details = without_empty({"reason": reason, "message": message, "lastTransitionTime": timestamp(now)})
+    status["state"] = {"phase": phase, **details}
+    others = [condition for condition in status.get("conditions", ()) if condition["status"] != phase]
+    status["conditions"] = [*others, {"status": phase, **details}]
+    status["runningDuration"] = format_duration(max(0, int(now - created_s(job.obj))))
+
+
+def _count_up(status: Obj, name: str) -> None:
+    status[name] = status.get(name, 0) + 1
+
+
+def _set(status: Obj, name: str, value: object) -> None:
+    """Set a field, leaving out zero values as Volcano does, so that its status and ours compare equal."""
+    if value:
+        status[name] = value
+    else:
+        status.pop(name, None)

@@ -1,0 +1,107 @@
+"""The PodGroup and the pods of a vcjob, as Volcano's controller builds them (spec 08 §5.1, §5.2, 09 §6)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from vcsched.controllers import kinds, quota
+from vcsched.controllers.cluster import decode, encode
+from vcsched.controllers.job.plugins.base import Plugin
+from vcsched.controllers.job.spec import Job, Task
+from vcsched.controllers.objects import Obj, annotations_of, at, labels_of, owned_meta, picked, without_empty
+from vcsched.kube import keys
+
+SYNCED_FIELDS = ("minMember", "minResources", "minTaskMember", "subGroupPolicy", "priorityClassName")
+"""The fields of the PodGroup's spec that follow changes of the job."""
+
+_COPIED_LABELS = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
+_COPIED_ANNOTATIONS = (*_COPIED_LABELS, keys.REVOCABLE_ZONE, keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE)
+
+
+def group_name(job: Job) -> str:
+    return f"{job.name}-{job.uid}"
+
+
+def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
+    """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
+    annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
+    meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
+    spec = {
+        "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},
+        "minResources": quota.quantities(_min_resources(job, priority_of)),
+        "queue": job.spec.queue,
+        "priorityClassName": job.spec.priority_class_name,
+        "networkTopology": job.spec.network_topology,
+        "subGroupPolicy": [policy for task in job.spec.tasks if (policy := _sub_group_policy(task))],
+    }
+    return {"metadata": meta, "spec": {"minMember": job.spec.min_available, **without_empty(spec)}}
+
+
+def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iterable[Plugin]) -> Obj:
+    """Return one pod of a job."""
+    template = decode(encode(task.template))  # a deep copy
+    identity = {
+        keys.TASK_SPEC: task.name,
+        keys.TASK_INDEX: str(index),
+        keys.JOB_NAME: job.name,
+        keys.JOB_QUEUE_NAME: job.spec.queue,
+    }
+    labels = labels_of(template) | identity | picked(labels_of(job.obj), _COPIED_LABELS)
+    labels[keys.JOB_NAMESPACE] = job.namespace
+    if (partition := task.partition_of(index)) is not None:
+        labels[keys.PARTITION_ID] = str(partition)
+    annotations = annotations_of(template) | identity | picked(annotations_of(job.obj), _COPIED_ANNOTATIONS)
+    annotations |= {
+        keys.GROUP_NAME: group,
+        keys.JOB_VERSION: str(status.get("version", 0)),
+        keys.JOB_RETRY_COUNT: str(status.get("retryCount", 0)),
+        keys.TEMPLATE_UID: f"{job.name}-{task.name}",
+    }
+    annotations.pop(keys.OUT_OF_SYNC, None)  # from a template that was copied from a pod; it would be deleted forever
+    if task.topology_policy:
+        annotations[keys.NUMA_TOPOLOGY_POLICY] = task.topology_policy
+    spec = template["spec"]
+    spec["schedulerName"] = spec.get("schedulerName") or job.spec.scheduler_name
+    if job.spec.priority_class_name and not spec.get("priorityClassName"):
+        spec["priorityClassName"] = job.spec.priority_class_name
+    _mount_volumes(job, spec)
+    meta = owned_meta(kinds.JOB, job.obj, job.pod_name(task.name, index))
+    built = {"metadata": meta | {"labels": labels, "annotations": annotations}, "spec": spec}
+    for plugin in plugins:
+        plugin.change_pod(built, task, index)
+    return built
+
+
+def _mount_volumes(job: Job, spec: Obj) -> None:
+    mounted = set()
+    for position, volume in enumerate(job.spec.volumes):
+        claim = job.claim_name(position)
+        if claim in mounted:
+            continue
+        mounted.add(claim)
+        name = f"{job.name.replace('.', '-')[:50]}-{job.suffix(position)}"
+        spec.setdefault("volumes", []).append({"name": name, "persistentVolumeClaim": {"claimName": claim}})
+        for container in spec["containers"]:
+            container.setdefault("volumeMounts", []).append({"name": name, "mountPath": volume.mount_path})
+
+
+def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:
+    tasks = sorted(job.spec.tasks, key=lambda task: -priority_of(at(task.pod_spec, "priorityClassName") or ""))
+    covers_tasks = job.spec.min_available >= sum(task.min_available for task in tasks)
+    counts = [task.min_available if covers_tasks else 0 for task in tasks]
+    for position, task in enumerate(tasks):
+        counts[position] += min(task.replicas - counts[position], job.spec.min_available - sum(counts))
+    return quota.total((count, quota.pod_usage(task.pod_spec)) for count, task in zip(counts, tasks, strict=True))
+
+
+def _sub_group_policy(task: Task) -> Obj | None:
+    if task.partition_policy is None:
+        return None
+    return {
+        "name": task.name,
+        "subGroupSize": task.partition_policy.partition_size,
+        "minSubGroups": task.partition_policy.min_partitions,
+        "labelSelector": {"matchLabels": {keys.TASK_SPEC: task.name}},
+        "matchLabelKeys": [keys.PARTITION_ID],
+        **without_empty({"networkTopology": task.partition_policy.network_topology}),
+    }

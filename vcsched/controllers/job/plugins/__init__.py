@@ -1,0 +1,16 @@
+"""The job plugins (spec 09 §7): what they add to each pod, and the objects that they need beside the pods."""
+
+from __future__ import annotations
+
+from vcsched.controllers.job.plugins.base import Plugin
+from vcsched.controllers.job.plugins.basic import Env, Ssh, Svc
+from vcsched.controllers.job.plugins.frameworks import HcclRank, Mpi, PyTorch, Ray, TensorFlow
+from vcsched.controllers.job.spec import Job
+from vcsched.controllers.settings import JOB_PLUGINS
+
+_PLUGINS = {plugin.name: plugin for plugin in (Env, Svc, Ssh, PyTorch, TensorFlow, Mpi, Ray, HcclRank)}
+
+
+def plugins_of(job: Job) -> list[Plugin]:
+    """Return the known plugins that a job names, in the order in which they change a pod."""
+    return [_PLUGINS[name](job) for name in JOB_PLUGINS if name in job.spec.plugins]

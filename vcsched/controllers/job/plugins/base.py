@@ -1,0 +1,132 @@
+"""What job plugins have in common: flags, host names, and changes to a pod."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar
+
+from vcsched.controllers.job.spec import Job, Task
+from vcsched.controllers.objects import Obj
+from vcsched.kube.objects.kinds import Resource
+from vcsched.model.gotext import parse_bool, parse_int
+
+Value = str | int | bool
+
+
+@dataclass(frozen=True, slots=True)
+class Companion:
+    """An object that a plugin needs. `data` follows the job's replicas; `generate` adds data once, at creation."""
+
+    resource: Resource
+    name: str
+    body: Obj = field(default_factory=dict)
+    data: dict[str, str] = field(default_factory=dict)
+    generate: Callable[[], dict[str, str]] | None = None
+
+
+class Flags:
+    """The arguments of a plugin, in Go's syntax: `--name=value`, `--name value`, or `--name` for true.
+
+    `ignored` describes those that could not be used. It names flags but no values, which may be keys.
+    """
+
+    def __init__(self, defaults: Mapping[str, Value], arguments: Iterable[str]) -> None:
+        self.ignored: list[str] = []
+        self._values = dict(defaults)
+        words = iter(arguments)
+        for word in words:
+            name, has_value, text = word.lstrip("-").partition("=")
+            default = defaults.get(name) if word.startswith("-") else None
+            if default is None:
+                self.ignored.append(f"unknown flag {name[:30]!r} is ignored")
+                continue
+            value: Value | None
+            if isinstance(default, bool):
+                value = parse_bool(text) if has_value else True
+            else:
+                text = text if has_value else next(words, "")
+                value = parse_int(text, 32) if isinstance(default, int) else text
+            if value is None:
+                self.ignored.append(f"flag {name!r} has an invalid value; the default {default} is used")
+            else:
+                self._values[name] = value
+
+    def text(self, name: str) -> str:
+        return str(self._values[name])
+
+    def number(self, name: str) -> int:
+        return int(self._values[name])
+
+    def is_on(self, name: str) -> bool:
+        return bool(self._values[name])
+
+
+class Plugin:
+    """One plugin for one generation of one job."""
+
+    name: ClassVar[str]
+    defaults: ClassVar[Mapping[str, Value]] = {}
+
+    def __init__(self, job: Job) -> None:
+        self.job = job
+        self.flags = Flags(self.defaults, job.spec.plugins[self.name])
+
+    def flaw(self) -> str:
+        """Return why the job cannot run with this plugin, or ""."""
+        return ""
+
+    def companions(self) -> list[Companion]:
+        """Return the objects that must exist before the pods do."""
+        return []
+
+    def change_pod(self, pod: Obj, task: Task, index: int) -> None:
+        """Add to a pod that is about to be created."""
+        raise NotImplementedError
+
+    def role(self, flag: str) -> Task | None:
+        """Return the task that a flag such as `master` names."""
+        return self.job.tasks.get(self.flags.text(flag))
+
+    def replicas(self, flag: str) -> int:
+        task = self.role(flag)
+        return task.replicas if task else 0
+
+    def missing_role(self, flag: str) -> str:
+        name = self.flags.text(flag)
+        return "" if self.role(flag) else f"the {flag} task {name!r} is not found; add it, or name it with --{flag}"
+
+    def host(self, task: Task, index: int) -> str:
+        """Return the DNS name of a pod."""
+        hostname = task.pod_spec.get("hostname") or self.job.pod_name(task.name, index)
+        return f"{hostname}.{task.pod_spec.get('subdomain') or self.job.name}"
+
+    def hosts(self, task: Task | None) -> list[str]:
+        """Return the DNS names of a task's pods. A task that sets `hostname` has one."""
+        if task is None:
+            return []
+        count = min(task.replicas, 1) if task.pod_spec.get("hostname") else task.replicas
+        return [self.host(task, index) for index in range(count)]
+
+
+def all_containers(pod: Obj) -> list[Obj]:
+    return [*pod["spec"]["containers"], *pod["spec"].get("initContainers", ())]
+
+
+def add_env(containers: Iterable[Obj], values: Mapping[str, object]) -> None:
+    for container in containers:
+        container.setdefault("env", []).extend({"name": name, "value": str(value)} for name, value in values.items())
+
+
+def add_volume(pod: Obj, volume: Obj, mount: Obj) -> None:
+    """Mount a volume in all containers and init containers."""
+    pod["spec"].setdefault("volumes", []).append(volume)
+    for container in all_containers(pod):
+        container.setdefault("volumeMounts", []).append({"name": volume["name"], **mount})
+
+
+def open_port(containers: list[Obj], name: str, port: int) -> None:
+    """Declare a port on the first container, unless one has it. Twice would be refused with `hostNetwork`."""
+    declared = [one for container in containers for one in container.get("ports", ())]
+    if not any(one.get("containerPort") == port or one.get("name") == name for one in declared):
+        containers[0].setdefault("ports", []).append({"name": name, "containerPort": port})

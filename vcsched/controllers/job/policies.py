@@ -1,0 +1,174 @@
+"""From the state of a job's pods to the actions that its policies ask for (spec 09 §2).
+
+Events are derived from the state each time instead of being queued, and timeouts count from the pods' timestamps, so a
+restart of the controller loses neither. Every action removes its own cause: it deletes the pod or ends the run.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from vcsched.conf.duration import parse_duration
+from vcsched.controllers.job.spec import Job, Policy
+from vcsched.controllers.objects import Obj, at
+from vcsched.controllers.pods import FAILED, PENDING, RUNNING, SUCCEEDED, UNKNOWN, JobPod
+from vcsched.model.gotext import parse_int
+
+ANY = "*"
+POD_FAILED, POD_EVICTED, POD_PENDING = "PodFailed", "PodEvicted", "PodPending"
+TASK_COMPLETED, TASK_FAILED = "TaskCompleted", "TaskFailed"
+EVENTS = (ANY, POD_FAILED, POD_EVICTED, POD_PENDING, TASK_COMPLETED, TASK_FAILED, UNKNOWN, "JobUpdated")
+
+ABORT, TERMINATE, COMPLETE, RESUME = "AbortJob", "TerminateJob", "CompleteJob", "ResumeJob"
+RESTART_JOB, RESTART_TASK, RESTART_POD = "RestartJob", "RestartTask", "RestartPod"
+RESTART_PARTITION = "RestartPartition"
+JOB_ACTIONS = (ABORT, TERMINATE, COMPLETE, RESUME, RESTART_JOB)
+ACTIONS = (*JOB_ACTIONS, RESTART_TASK, RESTART_POD, RESTART_PARTITION)
+
+_ROUNDING_S = 1.0  # timestamps are cut to seconds, and a timeout must not end early
+
+
+class Cause(NamedTuple):
+    """An event of spec 09 §1.3. `since_s` is 0 if no timestamp tells when it began."""
+
+    event: str
+    pod: JobPod | None = None
+    since_s: float = 0.0
+    exit_code: int = 0
+
+    @property
+    def text(self) -> str:
+        if self.pod is None:
+            return "the PodGroup is in phase Unknown"
+        subject = f"task {self.pod.task}" if self.event in (TASK_COMPLETED, TASK_FAILED) else f"pod {self.pod.name}"
+        return f"{self.event}: {subject}" + (f", exit code {self.exit_code}" if self.exit_code else "")
+
+    @property
+    def annotation(self) -> str:
+        """The value of `keys.REPLACES`, which hands a running timeout to the pod's replacement."""
+        return f"{self.event},{self.exit_code},{int(self.since_s)}"
+
+
+class Trigger(NamedTuple):
+    """An action that a policy asks for, from `due_s` on. `target` names the pods of a partial restart."""
+
+    action: str
+    cause: Cause
+    target: str = ""
+    timeout: str = ""
+    due_s: float = 0.0
+
+
+def triggers(
+    job: Job, pods: Collection[JobPod], group_phase: str, now: float, noticed: dict[tuple[str, str], float]
+) -> list[Trigger]:
+    """Return the actions that the policies ask for, now or later, in the order in which their causes arose.
+
+    `pods` includes departed ones. `noticed` keeps, between calls, the start of causes that have no timestamp.
+    """
+    if not job.spec.policies and not any(task.policies for task in job.spec.tasks):
+        return []
+    found = []
+    earlier = dict(noticed)
+    noticed.clear()
+    for cause in _causes(job, pods, group_phase):
+        policy = _first_match(job, cause)
+        if policy is None or policy.action == RESUME:
+            continue
+        target = target_of(job, policy.action, cause.pod)
+        if policy.action not in JOB_ACTIONS and not target:
+            continue
+        if not cause.since_s:
+            key = cause.event, cause.pod.task if cause.pod and cause.event == TASK_FAILED else _uid(cause.pod)
+            noticed[key] = earlier.get(key, now)
+            cause = cause._replace(since_s=noticed[key])
+        due_s = cause.since_s + parse_duration(policy.timeout) + _ROUNDING_S if policy.timeout else 0.0
+        found.append(Trigger(policy.action, cause, target, policy.timeout, due_s))
+    return sorted(found, key=lambda trigger: (trigger.due_s, trigger.cause.since_s))
+
+
+def target_of(job: Job, action: str, pod: JobPod | None) -> str:
+    """Return the name of the set of pods that a partial restart for this pod replaces; "" if there is none."""
+    if pod is None or pod.task not in job.tasks:
+        return ""
+    if action == RESTART_PARTITION:
+        partition = job.tasks[pod.task].partition_of(pod.index)
+        return "" if partition is None else f"partition/{pod.task}/{partition}"
+    return {RESTART_TASK: f"task/{pod.task}", RESTART_POD: f"pod/{pod.task}/{pod.index}"}.get(action, "")
+
+
+def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
+    return any(target_of(job, action, pod) in targets for action in (RESTART_TASK, RESTART_POD, RESTART_PARTITION))
+
+
+def lost_pods(job: Job, pods: Collection[JobPod], now: float) -> list[JobPod]:
+    """Return the pods that disappeared while no controller ran: the status counts them, and they do not exist."""
+    names = {pod.name for pod in pods}
+    lost = []
+    for task in job.spec.tasks:
+        counted = sum((at(job.obj, "status", "taskStatusCount", task.name, "phase") or {}).values())
+        missing = [index for index in range(task.replicas) if job.pod_name(task.name, index) not in names]
+        count = min(counted, task.replicas) - (task.replicas - len(missing))
+        lost += [
+            JobPod(job.pod_name(task.name, index), task.name, index, job_version=_version(job), departed_s=now)
+            for index in missing[: max(count, 0)]
+        ]
+    return lost
+
+
+def _causes(job: Job, pods: Collection[JobPod], group_phase: str) -> Iterator[Cause]:
+    version = _version(job)
+    by_task: dict[str, list[JobPod]] = defaultdict(list)
+    for pod in pods:
+        if pod.marked or not job.expects(pod.task, pod.index):
+            continue
+        if not pod.deleting and not pod.departed_s:
+            by_task[pod.task].append(pod)
+        if pod.job_version >= version:
+            yield from _pod_causes(pod)
+    for name, members in by_task.items():
+        task = job.tasks[name]
+        current = [pod for pod in members if pod.job_version >= version]
+        if current and sum(pod.phase == SUCCEEDED for pod in members) >= task.replicas:
+            last = max(current, key=lambda pod: pod.finished_s)
+            yield Cause(TASK_COMPLETED, last, last.finished_s)
+        alive = [pod for pod in current if pod.phase in (PENDING, RUNNING)]
+        if task.max_retry > 0 and sum(pod.restarts for pod in alive) >= task.max_retry:
+            yield Cause(TASK_FAILED, max(alive, key=lambda pod: pod.restarts))
+    if group_phase == UNKNOWN:
+        yield Cause(UNKNOWN)
+
+
+def _pod_causes(pod: JobPod) -> Iterator[Cause]:
+    if pod.phase == PENDING and pod.replaces.count(",") == 2:
+        event, exit_code, since = pod.replaces.split(",")
+        if event in (POD_FAILED, POD_EVICTED):
+            yield Cause(event, pod, parse_int(since, 40) or 0, parse_int(exit_code) or 0)
+    if pod.phase == FAILED:
+        yield Cause(POD_FAILED, pod, pod.finished_s, pod.exit_code)
+    if pod.departed_s:
+        yield Cause(POD_EVICTED, pod, pod.departed_s)
+    elif pod.phase == PENDING and not pod.deleting:
+        yield Cause(POD_PENDING, pod, pod.created_s)
+
+
+def _first_match(job: Job, cause: Cause) -> Policy | None:
+    own = job.tasks[cause.pod.task].policies if cause.pod else ()
+    for policy in (*own, *job.spec.policies):
+        named = cause.event in policy.all_events or ANY in policy.all_events
+        if named and (cause.event != POD_PENDING or policy.timeout):
+            return policy
+        if cause.exit_code and policy.exit_code == cause.exit_code:
+            return policy
+    return None
+
+
+def _uid(pod: JobPod | None) -> str:
+    return pod.uid if pod else ""
+
+
+def _version(job: Job) -> int:
+    status: Obj = job.obj.get("status") or {}
+    return int(status.get("version", 0))

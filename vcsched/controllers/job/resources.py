@@ -1,0 +1,103 @@
+"""Creates and deletes what a vcjob needs besides its pods: claims, the objects of its plugins, and its PodGroup.
+
+An object that has the expected name but belongs to something else is used as it is, and never changed or deleted.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+from vcsched.controllers import kinds, quota
+from vcsched.controllers.cluster import Cluster
+from vcsched.controllers.job import lifecycle, manifests
+from vcsched.controllers.job.plugins.base import Companion, Plugin
+from vcsched.controllers.job.spec import Job
+from vcsched.controllers.objects import (
+    Obj,
+    at,
+    is_deleting,
+    is_owned_by,
+    key_of,
+    merge_patch,
+    owned_meta,
+    owner_key,
+    picked,
+)
+
+
+class Waiting(Exception):
+    """An object that the job needs is missing or not yet free. The job waits; this is not a failure."""
+
+
+class Resources:
+    """The requests for the objects of jobs. Methods that take `status` record in it what they have done."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._groups = cluster.stores[kinds.POD_GROUP]
+        self._classes = cluster.stores[kinds.PRIORITY_CLASS]
+
+    def group_of(self, job: Job) -> Obj | None:
+        """Return the job's PodGroup. Old versions of Volcano named it like the job."""
+        legacy = self._groups.get(key_of(job.obj))
+        if legacy is not None and is_owned_by(legacy, job.obj):
+            return legacy
+        return self._groups.get(f"{job.namespace}/{manifests.group_name(job)}")
+
+    async def sync_group(self, job: Job) -> None:
+        """Create the PodGroup, or update the fields that follow the job."""
+        wanted = manifests.pod_group(job, lambda name: at(self._classes.get(name), "value") or 0)
+        group = self.group_of(job) or (await self._cluster.ensure(kinds.POD_GROUP, wanted))[0]
+        old, new = (picked(one.get("spec") or {}, manifests.SYNCED_FIELDS) for one in (group, wanted))
+        old.setdefault("minMember", 0)
+        patch = merge_patch(old, new)
+        if quota.amounts(old.get("minResources")) == quota.amounts(new.get("minResources")):
+            patch.pop("minResources", None)
+        if patch:
+            await self._cluster.patch(kinds.POD_GROUP, group, {"spec": patch})
+
+    async def sync_claims(self, job: Job, status: Obj) -> None:
+        """Create the claims that the job describes, and check that those it names exist. Raises `Waiting`."""
+        for position, volume in enumerate(job.spec.volumes):
+            name = job.claim_name(position)
+            if at(status, "controlledResources", f"volume-pvc-{name}"):
+                continue
+            if volume.volume_claim is not None:
+                claim = {"metadata": owned_meta(kinds.JOB, job.obj, name), "spec": volume.volume_claim}
+                await self._cluster.ensure(kinds.CLAIM, claim)
+            elif await self._cluster.get(kinds.CLAIM, f"{job.namespace}/{name}") is None:
+                raise Waiting(f"pvc {name} is not found, the job will be in the Pending state until the PVC is created")
+            lifecycle.set_resource(status, f"volume-pvc-{name}", name)
+
+    async def sync_plugins(self, job: Job, plugins: list[Plugin], status: Obj) -> None:
+        """Create the objects of the plugins, or update the host lists in them. Raises `Waiting`."""
+        for plugin in plugins:
+            exists = at(status, "controlledResources", lifecycle.PLUGIN + plugin.name)
+            for companion in plugin.companions():
+                if not exists or companion.data:
+                    await self._sync_companion(job, companion, bool(exists))
+            lifecycle.set_resource(status, lifecycle.PLUGIN + plugin.name, plugin.name)
+
+    async def delete_plugin_objects(self, job: Job, plugins: list[Plugin], status: Obj) -> None:
+        for companion in (companion for plugin in plugins for companion in plugin.companions()):
+            found = await self._cluster.get(companion.resource, f"{job.namespace}/{companion.name}")
+            if found is not None and is_owned_by(found, job.obj):
+                await self._cluster.delete(companion.resource, found)
+        for name in list(status.get("controlledResources", ())):
+            if name.startswith(lifecycle.PLUGIN):
+                lifecycle.set_resource(status, name, "")
+
+    async def _sync_companion(self, job: Job, companion: Companion, exists: bool) -> None:
+        resource = companion.resource
+        found = await self._cluster.get(resource, f"{job.namespace}/{companion.name}") if exists else None
+        if found is None:
+            obj = {"metadata": owned_meta(kinds.JOB, job.obj, companion.name), **companion.body}
+            if companion.data:
+                generated = await asyncio.to_thread(companion.generate) if companion.generate else {}
+                obj["data"] = companion.data | generated
+            found, _ = await self._cluster.ensure(resource, obj)
+        if is_owned_by(found, job.obj) and not is_deleting(found):
+            if picked(found.get("data") or {}, companion.data) != companion.data:
+                await self._cluster.patch(resource, found, {"data": companion.data})
+        elif is_deleting(found) or owner_key(found, kinds.JOB) == key_of(job.obj):
+            raise Waiting(f"{resource.kind} {companion.name} of an earlier job of this name is not deleted yet")

@@ -1,0 +1,232 @@
+"""The PodGroup controller: one PodGroup for the plain pods of each owner (spec 08 §1).
+
+The scheduler groups such pods by itself; this controller is for tools that expect the objects. It reads the same pod
+annotations as the scheduler, so that a pod gets the same gang and queue with and without it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from fractions import Fraction
+
+from vcsched.controllers import kinds, quota
+from vcsched.controllers.cluster import Cluster, decode
+from vcsched.controllers.objects import (
+    Note,
+    Obj,
+    annotations_of,
+    at,
+    controller_of,
+    is_name,
+    key_of,
+    labels_of,
+    merge_patch,
+    namespace_of,
+    owned_meta,
+    picked,
+    refers_to,
+    uid_of,
+    without_empty,
+)
+from vcsched.controllers.pods import Pods
+from vcsched.controllers.settings import Settings
+from vcsched.controllers.watches import Outlines, Reflection
+from vcsched.controllers.workqueue import WorkQueue
+from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import ReplicaSet, StatefulSet
+from vcsched.model.gotext import parse_int
+
+_PREFIX = "podgroup-"
+_SCALED = (kinds.REPLICA_SET, kinds.STATEFUL_SET)
+_OWNERS = (*_SCALED, kinds.DAEMON_SET, kinds.BATCH_JOB)
+_LABELS = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
+_GATHER_S = 0.05  # pods of one owner that arrive within this time share the requests for their group
+_BATCH = 16
+
+
+def group_name(pod: Obj) -> str:
+    return _PREFIX + (at(controller_of(pod), "uid") or uid_of(pod))
+
+
+def has_own_group(pod: Obj) -> bool:
+    """Whether a pod names a gang of another API, which a generated PodGroup would override (spec 10 §3)."""
+    return bool(
+        at(pod, "spec", "schedulingGroup") or at(pod, "spec", "workloadRef") or picked(labels_of(pod), keys.GANG_LABELS)
+    )
+
+
+def min_member(*sources: Obj | None) -> int | None:
+    """Return the gang size that the first annotated object asks for: 1 if it is unreadable, None if none asks."""
+    for source in sources:
+        if (text := annotations_of(source).get(keys.GROUP_MIN_MEMBER)) is not None:
+            number = parse_int(text, 32)
+            return 1 if number is None or number < 0 else number
+    return None
+
+
+def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
+    """Return the PodGroup for a pod. `owner` is the object whose annotations it inherits."""
+    given = annotations_of(pod)
+    annotations = {name: text for name, text in annotations_of(owner).items() if name.startswith(keys.VOLCANO_PREFIX)}
+    budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in given else keys.JDB_MAX_UNAVAILABLE
+    annotations |= picked(given, (*_LABELS, keys.REVOCABLE_ZONE, budget))
+    meta = owned_meta(kinds.POD, pod, group_name(pod))
+    if controller_of(pod):
+        meta["ownerReferences"] = pod["metadata"]["ownerReferences"]
+    meta |= without_empty({"annotations": annotations, "labels": picked(labels_of(pod), _LABELS)})
+    least = min_member(owner, pod)
+    least = _clamped(1 if least is None else least, owner)
+    spec = {
+        "minResources": quota.quantities(quota.total([(least, quota.pod_usage(pod["spec"]))])),
+        "priorityClassName": pod["spec"].get("priorityClassName"),
+        "queue": given.get(keys.QUEUE_NAME) or default_queue,
+        "networkTopology": _topology(given),
+    }
+    return {"metadata": meta, "spec": {"minMember": least, **without_empty(spec)}, "status": {"phase": "Pending"}}
+
+
+def changes(group: Obj, wanted: Obj) -> Obj:
+    """Return the merge patch that updates a group. What others have written, and the queue, stay as they are."""
+    fields = ("minMember", "minResources", "priorityClassName", "networkTopology")
+    spec = merge_patch(picked(group["spec"], fields), picked(wanted["spec"], fields))
+    if quota.amounts(group["spec"].get("minResources")) == quota.amounts(wanted["spec"].get("minResources")):
+        spec.pop("minResources", None)
+    meta = {
+        side: dict(read(wanted).items() - read(group).items())
+        for side, read in (("labels", labels_of), ("annotations", annotations_of))
+    }
+    return without_empty({"metadata": without_empty(meta), "spec": spec})
+
+
+def resized(group: Obj, owner: Obj) -> Obj:
+    """Return a group with the size that its owner now asks for, and `minResources` in proportion."""
+    old, asked = group["spec"].get("minMember", 0), min_member(owner)
+    if asked is None:
+        return group
+    new = _clamped(asked, owner)
+    resources = quota.total([(Fraction(new, old or 1), quota.amounts(group["spec"].get("minResources")))])
+    return group | {"spec": group["spec"] | {"minMember": new, "minResources": quota.quantities(resources)}}
+
+
+def _clamped(least: int, owner: Obj | None) -> int:
+    return min(least, at(owner, "spec", "replicas") or least)
+
+
+def _topology(annotations: dict[str, str]) -> Obj | None:
+    if not picked(annotations, (keys.TOPOLOGY_MODE, keys.TOPOLOGY_HIGHEST_TIER)):
+        return None
+    topology: Obj = {"mode": "soft" if annotations.get(keys.TOPOLOGY_MODE, "").lower() == "soft" else "hard"}
+    tier = parse_int(annotations.get(keys.TOPOLOGY_HIGHEST_TIER, ""), 32)
+    return topology if tier is None or tier < 0 else topology | {"highestTierAllowed": tier}
+
+
+class PodGroupController:
+    """Creates PodGroups for pods that have none, and keeps those of ReplicaSets and StatefulSets up to date."""
+
+    def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
+        self._cluster = cluster
+        self._settings = settings
+        self._groups = cluster.stores[kinds.POD_GROUP]
+        self._work = WorkQueue("podgroup", self._reconcile)
+        self._ungrouped: dict[str, dict[str, Obj]] = {}  # key of the group -> pods to annotate, by UID
+        self._needs_owners = asyncio.Event()
+        self._groups.subscribe(self._group_changed)
+        pods.on_ungrouped = self._pod_seen
+
+    async def run(self) -> None:
+        await asyncio.gather(self._work.run(self._settings.workers), self._watch_owners())
+
+    async def _watch_owners(self) -> None:
+        await self._needs_owners.wait()  # clusters that run only batch jobs never pay for these watches
+        outlines = [Outlines(ReplicaSet), Outlines(StatefulSet)]
+        for one in outlines:
+            one.store.subscribe(self._owner_changed)
+        await asyncio.gather(*(Reflection(self._cluster.client, one).run() for one in outlines))
+
+    def _group_changed(self, old: Obj | None, new: Obj | None) -> None:
+        if new is not None and any(refers_to(controller_of(new), resource) for resource in _SCALED):
+            self._needs_owners.set()
+
+    def _owner_changed(self, old: Obj | None, new: Obj | None) -> None:
+        if new is not None and (at(old, "spec"), min_member(old)) != (at(new, "spec"), min_member(new)):
+            key = f"{namespace_of(new)}/{_PREFIX}{uid_of(new)}"
+            if self._groups.get(key) is not None:
+                self._work.add(key)
+
+    def _pod_seen(self, raw: bytes) -> None:
+        pod = decode(raw)
+        if not has_own_group(pod) and is_name(group_name(pod)):
+            key = f"{namespace_of(pod)}/{group_name(pod)}"
+            pod["metadata"].pop("managedFields", None)
+            self._ungrouped.setdefault(key, {})[uid_of(pod)] = pod
+            self._work.add(key, _GATHER_S)
+
+    async def _reconcile(self, key: str) -> None:
+        pods = list(self._ungrouped.get(key, {}).values())
+        if pods:
+            await self._group(key, pods)
+        elif (group := self._groups.get(key)) and (owner := await self._owner_of(group)):
+            if at(owner, "spec", "replicas") == 0:
+                await self._cluster.delete(kinds.POD_GROUP, group)
+            elif self._settings.inherit_owner_annotations:
+                await self._update(group, resized(group, owner), owner)
+
+    async def _group(self, key: str, pods: list[Obj]) -> None:
+        sample = pods[-1]
+        group = self._groups.get(key)
+        follows_pods = any(refers_to(controller_of(sample), resource) for resource in _SCALED)
+        if group is None or follows_pods:
+            owner = await self._owner_of(sample) if self._settings.inherit_owner_annotations else None
+            if group is None:
+                await self._create(key, sample, owner)
+            else:
+                await self._update(group, pod_group(sample, owner), owner)
+        for start in range(0, len(pods), _BATCH):
+            await asyncio.gather(*(self._annotate(key, pod) for pod in pods[start : start + _BATCH]))
+
+    async def _create(self, key: str, pod: Obj, owner: Obj | None) -> None:
+        namespace = await self._cluster.get(kinds.NAMESPACE, namespace_of(pod))
+        wanted = pod_group(pod, owner, annotations_of(namespace).get(keys.QUEUE_NAME, ""))
+        try:
+            group, _ = await self._cluster.ensure(kinds.POD_GROUP, wanted)
+        except ApiError as error:
+            if not error.worth_a_retry:
+                self._cluster.record(kinds.POD, pod, Note("PodGroupError", error.message))
+                if at(await self._cluster.get(kinds.POD, key_of(pod)), "metadata", "uid") != uid_of(pod):
+                    self._done(key, pod)
+            raise
+        self._warn_if_clamped(group, owner)
+
+    async def _update(self, group: Obj, wanted: Obj, owner: Obj | None) -> None:
+        if patch := changes(group, wanted):
+            self._warn_if_clamped(await self._cluster.patch(kinds.POD_GROUP, group, patch), owner)
+
+    def _warn_if_clamped(self, group: Obj, owner: Obj | None) -> None:
+        asked, least = min_member(owner) or 0, group["spec"].get("minMember", 0)
+        if asked > least:
+            text = f"{keys.GROUP_MIN_MEMBER} is {asked}, but the owner has {least} replicas; minMember is {least}"
+            self._cluster.record(kinds.POD_GROUP, group, Note("MinMemberClamped", text))
+
+    async def _annotate(self, key: str, pod: Obj) -> None:
+        try:
+            await self._cluster.patch(kinds.POD, pod, {"metadata": {"annotations": {keys.GROUP_NAME: group_name(pod)}}})
+        except ApiError as error:
+            if error.status not in (404, 409, 422):  # the pod is gone, or another one has its name
+                raise
+        self._done(key, pod)
+
+    def _done(self, key: str, pod: Obj) -> None:
+        waiting = self._ungrouped.get(key, {})
+        waiting.pop(uid_of(pod), None)
+        if not waiting:
+            self._ungrouped.pop(key, None)
+
+    async def _owner_of(self, obj: Obj) -> Obj | None:
+        """Read the live owner: a cached one may be older than its pods, and would give too small a gang."""
+        reference = controller_of(obj)
+        for resource in _OWNERS:
+            if reference is not None and refers_to(reference, resource) and is_name(reference["name"]):
+                owner = await self._cluster.get(resource, f"{namespace_of(obj)}/{reference['name']}")
+                return owner if owner is not None and uid_of(owner) == reference["uid"] else None
+        return None

@@ -78,4 +78,5 @@ def test_every_example_is_in_the_list_and_has_a_test() -> None:
     assert [name for name in files if f"{name})" not in listed] == []
     assert {name for name in files if name.endswith(".yaml")} == {
         "gang.yaml", "job.yaml", "two-queues.yaml", "limited-queue.yaml", "numa.yaml",
+        "vcjob.yaml",  # in tests/e2e/controllers
     }  # fmt: skip

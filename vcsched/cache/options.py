@@ -13,6 +13,7 @@ class CacheOptions:
     default_queue: str = "default"
     node_selector: tuple[tuple[str, str], ...] = ()  # (label, value), any of them; empty: every node
     is_part: bool = False  # other schedulers have the rest of the cluster
+    shard: str = ""  # the name of this part, for reasons: "volcano-1 of 3"
     is_silent: bool = False  # nobody reads why jobs wait, and nothing is spent on saying it
     bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (design-notes §7 row 28)
 

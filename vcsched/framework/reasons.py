@@ -32,10 +32,28 @@ FLAW = " pre-predicates failed "
 
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job that is not ready, or None; between sessions, as of the last session."""
+    return in_shard(cache, _obstacle(cache, compat, job))
+
+
+def in_shard(cache: SchedulerCache, found: Why | None) -> Why | None:
+    """Where schedulers divide the cluster by a hash, say that a sentence about nodes is about this one's only."""
+    shard = cache.options.shard
+    if not shard or found is None or found.stage not in (UNFIT, NO_ROOM):
+        return found
+    sentence = f"in shard {shard}, whose nodes are the only ones that this job can use: {found.sentence}"
+    if found.sentence.endswith(": add nodes"):
+        sentence = f"{sentence.removesuffix('add nodes')}use fewer shards, or add nodes that hash to this one"
+    return Why(found.stage, sentence, found.cause, found.text)
+
+
+def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     refused = cache.refused.get(("PodGroup", job.key)) if cache.refused else None
     if refused is not None:
         return Why("invalid", refused)
     if job.obj is None and not job.bare:
+        if shard := cache.options.shard:
+            where = f"PodGroup {job.key} is not in shard {shard}, which has its pods"
+            return Why("no PodGroup", f"{where}; create it, or give it and its pods the same first owner")
         return Why("no PodGroup", f"PodGroup {job.key} does not exist; create it, or take {GROUP_NAME} off the pods")
     if job.queue is None:
         return Why("no queue", f"queue {job.queue_name} does not exist; create it or change spec.queue")

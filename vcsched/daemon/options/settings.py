@@ -81,6 +81,7 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         default_queue=options.default_queue,
         node_selector=tuple(_pairs(options.node_selector)),
         is_part=member is not None,
+        shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
         scores_capacity=FeatureGates(dict(options.feature_gates), 0).is_on("StorageCapacityScoring"),
     )

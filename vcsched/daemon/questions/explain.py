@@ -40,6 +40,8 @@ def explain(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
         return Failed(f"{kind} {key} cannot be used: {flaw}")
     if kind == "podgroup" and (pod_of_it := _bare_pod(cache, key)):
         return Failed(f"there is no podgroup {key}; its pods do without one: vcsched explain pod {pod_of_it}", 404)
+    if cache.options.shard and kind != "queue":
+        return Failed(f"there is no {kind} {key} in shard {cache.options.shard}; ask the other shards", 404)
     return None
 
 

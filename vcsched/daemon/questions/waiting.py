@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
@@ -64,7 +64,7 @@ def listed(
     compat: Compatibility,
     waits: Collection[Job],
     most: int = MOST,
-    hidden: Collection[str] = (),
+    hidden: Container[str] = (),
 ) -> AllWaiting:
     """How many jobs wait, and the first of them by age that are not in `hidden` namespaces."""
     seen = [job for job in waits if job.namespace not in hidden] if hidden else waits
@@ -99,8 +99,8 @@ def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | No
     """The first obstacle of a job. It is refused once and not again while nothing has helped it, so who has the room is
     looked up again."""
     why = reasons.why(cache, compat, job) or reasons.waits_for_volumes(cache, job)
-    if why is not None and why is job.refusal and why.stage == NO_ROOM:
-        return lack_of_nodes(cache.holdings, job, needs_of(job)) or why
+    if why is not None and why.stage == NO_ROOM and job.refusal is not None and job.refusal.stage == NO_ROOM:
+        return reasons.in_shard(cache, lack_of_nodes(cache.holdings, job, needs_of(job))) or why
     return why
 
 

@@ -162,6 +162,20 @@ def test_what_like_pods_took_counts_as_known_if_asked_for() -> None:
     assert world.bound("alike") == 1
 
 
+def test_a_gang_of_another_namespace_is_not_named() -> None:
+    world = cluster()
+    end(world, "short")
+    world.queue("other")
+    world.gang("same-queue", cpu=1, phase="Inqueue", namespace="sales")
+    world.gang("other-queue", cpu=1, phase="Inqueue", namespace="sales", queue="other")
+
+    world.session()
+
+    assert "keeps room for a gang of another namespace" in world.why("same-queue", "sales")
+    assert world.why("other-queue", "sales").endswith("1 node(s) kept for a gang of another namespace")
+    assert not [event for event in world.events() if event.about.namespace == "sales" and "large" in event.message]
+
+
 def test_other_queues_leave_the_nodes_alone() -> None:
     world = cluster()
     end(world, "short")

@@ -31,9 +31,9 @@ def _keep(raw: Raw, write: KeepVolume) -> str:
     spec = raw.setdefault("spec", {})
     known = spec.get("claimRef")
     if known and known.get("uid") not in (None, "", write.claim_uid):
-        return f"volume {write.name} belongs to claim {known.get('namespace')}/{known.get('name')} by now"
+        return f"volume {write.name} belongs to another claim by now"
     if known and (known.get("namespace"), known.get("name")) != (write.claim_namespace, write.claim_name):
-        return f"volume {write.name} is kept for claim {known.get('namespace')}/{known.get('name')}"
+        return f"volume {write.name} is kept for another claim"
     spec["claimRef"] = {
         "apiVersion": "v1",
         "kind": "PersistentVolumeClaim",

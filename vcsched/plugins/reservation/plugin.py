@@ -25,7 +25,7 @@ from vcsched.model.job import Reserved
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.plugins.reservation.kept import Kept
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.together import Asker, Together
+from vcsched.plugins.reservation.together import Asker, Together, named
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Sequence
@@ -202,7 +202,9 @@ class Reservation(Plugin):
 
     def keep(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse nodes that are kept for others."""
-        self._together.refuse(self._asker(self.standing(ask.task), ask.form), ask.request, nodes, verdict)
+        self._together.refuse(
+            self._asker(self.standing(ask.task), ask.form), ask.request, nodes, verdict, ask.form.namespace
+        )
 
     def version(self, ask: Ask) -> Hashable:
         return self.standing(ask.task), self._together.changes, self._ssn.cluster.room_log.position
@@ -265,9 +267,10 @@ class Reservation(Plugin):
 
         return RetryHint(room, inf, (self.name, gang, queue.row, standing, task.form if self._learns else task.request))
 
-    def why_not(self, queue: Queue, _: Task) -> str:
+    def why_not(self, queue: Queue, task: Task) -> str:
         """Asked when the session has closed, and other nodes may be kept."""
-        return f"queue {queue.name} keeps room for {self._room_for[queue.name]}, which has waited longer"
+        gang = named(self._room_for[queue.name], task.namespace)
+        return f"queue {queue.name} keeps room for {gang}, which has waited longer"
 
 
 def _is_stuck(job: Job) -> bool:

@@ -49,6 +49,11 @@ class Beside(NamedTuple):
     request: Request
 
 
+def named(key: str, namespace: str) -> str:
+    """A gang as a pod of this namespace is told of it. Its events must not name jobs of other namespaces."""
+    return key if key.startswith(f"{namespace}/") else "a gang of another namespace"
+
+
 class Together:
     """`all` has the reservations by job key, in the order in which they were made; `nodes` the names of their nodes.
     `changes` grows whenever they may refuse something else, but for the room of nodes; `outdated` when a reason that
@@ -164,8 +169,8 @@ class Together:
 
     # ------------------------------------------------------------------ nodes
 
-    def refuse(self, asker: Asker, request: Request, nodes: Nodes, verdict: Any) -> None:
-        """Fail the nodes where a gang needs what such a task asks; of many rows or of one."""
+    def refuse(self, asker: Asker, request: Request, nodes: Nodes, verdict: Any, namespace: str) -> None:
+        """Fail the nodes where a gang needs what such a task of this namespace asks; of many rows or of one."""
         rows, terms, idle = nodes.rows, self._terms, nodes.table.idle
         refused: Any = False
         for column, amount in request.items:
@@ -178,7 +183,7 @@ class Together:
             whom = "gangs that have waited longer"
             # Node by node each gang would get a text, and a filter has only so many.
             if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
-                whom = self._keys[int(numbers[0])]
+                whom = named(self._keys[int(numbers[0])], namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 

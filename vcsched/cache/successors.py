@@ -28,7 +28,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Counts, Task
 
 WITHIN_S = 15.0  # the successor of a pod that failed is made after ten, by the controller of Jobs
-MOST_GONE = 1_000  # that are looked for after a restart: a PodGroup may ask for any number
+MOST_GONE = 1_000  # placeholders for one gang after a restart: a PodGroup may ask for any number
+MOST_GONE_IN_ALL = 10_000  # for all gangs together
 
 
 class Lost(NamedTuple):
@@ -66,25 +67,28 @@ class Successors:
         the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
         had been: what has run is not evicted because a part of it is lost."""
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
-        for job in partially_bound:
+        allowed = MOST_GONE_IN_ALL
+        for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without
             job.partially_bound = True
             may_have_run = job.obj is None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
-                self._look_back(job)
+                allowed -= self._look_back(job, min(MOST_GONE, allowed))
         return partially_bound
 
-    def _look_back(self, job: Job) -> None:
+    def _look_back(self, job: Job, most: int) -> int:
         """Find what a gang has lost. What pods asked for that are gone nobody knows: the same as others, of their role
-        if there are any."""
+        if there are any. Makes at most `most` placeholders for those, and returns how many."""
         alike = {task.role: task.pod for task in job.tasks.values() if not task.best_effort}
         for task in job.tasks.values():
             if task.status in (FAILED, RELEASING):
                 self.lost(task)
         until = self._cache.steady() + WITHIN_S
-        for number, role in enumerate(_gone(job) if alike else ()):
+        roles = _gone(job, most) if alike else []
+        for number, role in enumerate(roles):
             pod = _named(alike.get(role) or next(iter(alike.values())), number, role)
             self._lost.setdefault(job, {})[pod.metadata.uid] = Lost(pod, role, until)
+        return len(roles)
 
     def come(self) -> None:
         """A session begins."""
@@ -110,11 +114,17 @@ class Successors:
         self.expected = {}
 
 
-def _gone(job: Job) -> list[str]:
-    """The role of each pod that the gang's minima need beside those that have been on a node and are there."""
-    lacking = {role: least - _there(job.role_counts.get(role)) for role, least in job.enforced_roles.items()}
-    roles = [role for role, missing in lacking.items() for _ in range(min(MOST_GONE, missing))]
-    return roles + [""] * (min(MOST_GONE, job.min_available - _there(job.counts)) - len(roles))
+def _missing(job: Job) -> int:
+    return max(job.min_available, sum(job.enforced_roles.values())) - _there(job.counts)
+
+
+def _gone(job: Job, most: int) -> list[str]:
+    """The role of each pod that the gang's minima need beside those that have been on a node and are there; at most
+    `most` in all."""
+    roles: list[str] = []
+    for role, least in job.enforced_roles.items():
+        roles += [role] * min(most - len(roles), least - _there(job.role_counts.get(role)))
+    return roles + [""] * (min(most, job.min_available - _there(job.counts)) - len(roles))
 
 
 def _there(counts: Counts | None) -> int:

@@ -79,7 +79,7 @@ def compose(text: str) -> yaml.Node | None:
         try:
             node: yaml.Node | None = loader.get_node() if loader.check_node() else None
             if node is not None:
-                _weigh(node, {})
+                weigh(node)
         except (ValueError, OverflowError) as error:
             if isinstance(error, YamlError):
                 raise
@@ -98,6 +98,12 @@ def compose(text: str) -> yaml.Node | None:
     except RecursionError:
         raise YamlError(f"nested more than {_DEEPEST} deep", 1, 1) from None
     return node
+
+
+def weigh(node: yaml.Node) -> int:
+    """Count the values of a document as if every alias were written out, without doing so. Raises `YamlError` if they
+    are too many."""
+    return _weigh(node, {})
 
 
 def _weigh(node: yaml.Node, known: dict[int, int]) -> int:

@@ -26,6 +26,10 @@ from vcsched.conf.findings import NOT_YET, SKIPPED, ConfigurationError, Finding,
 if TYPE_CHECKING:
     from vcsched.conf.configuration import Place
 
+MOST_ACTIONS = 64
+MOST_ITEMS = 256  # of tiers, of the plugins of a tier, of configurations
+MOST_KEYS = 1_024  # of a map
+
 _TOP = ("actions", "tiers", "configurations", "metrics", "compatibility")
 _PLUGIN = ("name", "arguments", *switches.DEFAULTS)
 
@@ -105,6 +109,8 @@ class _Reader:
         if node is not None and not isinstance(node, yaml.ScalarNode):
             return ()
         names = [name.strip() for name in value.split(",")]
+        if node is not None and self._is_too_long(node, "actions", len(names), MOST_ACTIONS):
+            return ()
         at = 0
         for name in list(names):
             found = text.find(name, node.start_mark.index + at) if node is not None else -1
@@ -192,10 +198,11 @@ class _Reader:
         if not isinstance(node, yaml.MappingNode):
             self.refuse(node, f"{what} must be a map, not {_kind(node)}")
             return {}
+        pairs = list(go_yaml.pairs(node))
+        if self._is_too_long(node, what, len(pairs), MOST_KEYS):
+            return {}
         return {
-            go_yaml.text_of(key): (go_yaml.place(key), item)
-            for key, item in go_yaml.pairs(node)
-            if isinstance(key, yaml.ScalarNode)
+            go_yaml.text_of(key): (go_yaml.place(key), item) for key, item in pairs if isinstance(key, yaml.ScalarNode)
         }
 
     def _map(
@@ -215,7 +222,12 @@ class _Reader:
         if not isinstance(node, yaml.SequenceNode):
             self.refuse(node, f"{what} must be a list, not {_kind(node)}")
             return []
-        return list(node.value)
+        return [] if self._is_too_long(node, what, len(node.value), MOST_ITEMS) else list(node.value)
+
+    def _is_too_long(self, node: yaml.Node, what: str, length: int, limit: int) -> bool:
+        if length > limit:
+            self.refuse(node, f"{what}: {length:,} entries, but at most {limit:,} are supported")
+        return length > limit
 
     def _text(self, node: yaml.Node | None, what: str) -> str:
         if node is None:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from vcsched.cache.groups import minimum_of
+from vcsched.model.limits import group_excess
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -14,8 +17,16 @@ if TYPE_CHECKING:
 
 
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
-    """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes."""
+    """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes. A spec with a list
+    beyond its limit is not taken in: the last good one stays in force, and without one the pods wait."""
     known = cache.cluster_state.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
+    if excess := group_excess(obj):
+        if known is not None and known.obj is not None and known.uid == obj.metadata.uid:
+            upsert(cache, replace(obj, spec=known.obj.spec))
+            return f"{excess}; the previous spec stays in force"
+        if known is not None and known.obj is not None:
+            cache.groups.remove(known)
+        return f"{excess}; its pods are not scheduled"
     if known is None or known.obj is None or not is_older(obj, known.obj):
         if known is None or not _says_the_same(known, obj):
             return "; ".join(_flaws(cache, cache.groups.apply(obj), obj))

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from vcsched.cache.forms import UnreadPod
 from vcsched.kube.keys import REASON_UNSCHEDULABLE
-from vcsched.model import podflags
+from vcsched.model import limits, podflags
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import resize_is_infeasible
 from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED, TERMINATED, status_of
@@ -69,7 +69,9 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         status = task.status
     terminating = (pod.metadata.deletion_timestamp is None) != (old.metadata.deletion_timestamp is None)
     same_labels = pod.metadata.labels == old.metadata.labels
-    if not (_same_spec(cache, old, pod) and same_labels and _same_flags(old, pod) and _same_reports(old, pod)):
+    if task.flaw or not (
+        _same_spec(cache, old, pod) and same_labels and _same_flags(old, pod) and _same_reports(old, pod)
+    ):
         fresh = build(cache, pod, ours)
         if not (same_labels and _reads_alike(task, fresh)):
             _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
@@ -177,8 +179,10 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     """A task from a pod. A request that cannot be read is said once, and counts as asking for nothing but a
     place: such a pod is held back while pending, and still occupies its node while running. A pod that a plugin
-    cannot read is held back, too."""
-    flaw = ""
+    cannot read is held back, too, as is one with a list beyond its limit."""
+    flaw, read = "", pod
+    if not pod.spec.node_name and (excess := limits.pod_excess(pod)):
+        flaw, read = f"{excess}; the pod is not scheduled", limits.without_constraints(pod)
     try:
         request = cache.forms.request(pod)
     except QuantityError as error:
@@ -187,7 +191,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     extra: tuple[Hashable, ...] = ()
     if cache.forms.shape_keys:
         try:
-            extra = cache.forms.extra(pod)
+            extra = cache.forms.extra(read)
         except UnreadPod as error:
             if not pod.spec.node_name:  # who has a node needs no plugin to find one
                 flaw = flaw or f"{error}; the pod waits until the plugins are loaded anew"
@@ -195,7 +199,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     if not job_key and ours and cache.options.bare_pods:
         job_key = f"{pod.metadata.namespace}/{podflags.bare_group_name(pod)}"
         flaw = flaw or podflags.bare_group_flaw(pod)
-    task = Task(pod, request, cache.forms.form(pod, request, extra))
+    task = Task(pod, request, cache.forms.form(read, request, extra))
     task.priority = podflags.task_priority(pod)
     task.preemptable = podflags.preemptable(pod)
     task.role = podflags.role(pod)

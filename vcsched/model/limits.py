@@ -1,0 +1,126 @@
+"""Limits on the lists of a pod and of a PodGroup (docs/limits.md).
+
+The API server bounds only the size of a whole object, and a session's cost grows with each constraint, key and role. An
+object beyond a limit is refused with a reason before anything is computed from it.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from vcsched.kube.objects import Pod, PodGroup
+from vcsched.kube.objects.affinity import NodeAffinity, PodAffinityTerm
+from vcsched.kube.objects.base import LabelSelector
+from vcsched.kube.objects.pod import PodSpec
+
+LABELS = 1_024
+OWNERS = 64
+CONTAINERS = 256
+PORTS = 4_096
+VOLUMES = 512
+GATES = 64
+CLAIMS = 256
+TOLERATIONS = 256
+NODE_SELECTOR_KEYS = 128
+SPREAD_CONSTRAINTS = 32
+POD_TERMS = 64
+NODE_TERMS = 1_024
+NODE_REQUIREMENTS = 2_048
+REQUIREMENTS = 512
+VALUES = 20_000
+ROLES = 1_024
+POLICIES = 256
+
+Size = tuple[str, int, int]
+"""A list's name, its length and its limit."""
+
+
+def pod_excess(pod: Pod) -> str:
+    """Return which list of a pod is too long, or ""."""
+    meta, spec = pod.metadata, pod.spec
+    ports = 0
+    for container in spec.containers + spec.init_containers:
+        ports += len(container.ports)
+    return (
+        _excess("metadata.labels", len(meta.labels), LABELS)
+        or _excess("metadata.ownerReferences", len(meta.owner_references), OWNERS)
+        or _excess("spec.containers and initContainers", len(spec.containers) + len(spec.init_containers), CONTAINERS)
+        or _excess("ports of all containers", ports, PORTS)
+        or _excess("spec.volumes", len(spec.volumes), VOLUMES)
+        or _excess("spec.schedulingGates", len(spec.scheduling_gates), GATES)
+        or _excess("spec.resourceClaims", len(spec.resource_claims), CLAIMS)
+        or _excess("spec.tolerations", len(spec.tolerations), TOLERATIONS)
+        or _excess("spec.nodeSelector", len(spec.node_selector), NODE_SELECTOR_KEYS)
+        or (_first(_constraints(spec)) if spec.affinity is not None or spec.topology_spread_constraints else "")
+    )
+
+
+def without_constraints(pod: Pod) -> Pod:
+    """Return the pod without what is evaluated against nodes: all that is needed of one that is never placed."""
+    spec = replace(pod.spec, node_selector={}, affinity=None, tolerations=(), topology_spread_constraints=())
+    return replace(pod, spec=spec)
+
+
+def group_excess(group: PodGroup) -> str:
+    """Return which list of a PodGroup is too long, or ""."""
+    spec = group.spec
+    excess = _excess("spec.minTaskMember", len(spec.min_task_member), ROLES)
+    if excess or not spec.sub_group_policy:
+        return excess
+    selectors = [policy.label_selector for policy in spec.sub_group_policy]
+    keys = sum([len(policy.match_label_keys) for policy in spec.sub_group_policy])
+    sizes = [("spec.subGroupPolicy", len(selectors), POLICIES)]
+    return _first(sizes + _selectors("spec.subGroupPolicy", selectors, keys, 0))
+
+
+def _constraints(spec: PodSpec) -> list[Size]:
+    spread, affinity = spec.topology_spread_constraints, spec.affinity
+    sizes = [("spec.topologySpreadConstraints", len(spread), SPREAD_CONSTRAINTS)]
+    keys = sum([len(constraint.match_label_keys) for constraint in spread])
+    sizes += _selectors("spec.topologySpreadConstraints", [constraint.label_selector for constraint in spread], keys, 0)
+    if affinity is None:
+        return sizes
+    if affinity.node_affinity is not None:
+        sizes += _node_affinity(affinity.node_affinity)
+    terms: list[PodAffinityTerm] = []
+    for rules in (affinity.pod_affinity, affinity.pod_anti_affinity):
+        if rules is not None:
+            terms += rules.required
+            terms += [weighted.pod_affinity_term for weighted in rules.preferred]
+    name = "spec.affinity.podAffinity and podAntiAffinity"
+    selectors = [term.label_selector for term in terms] + [term.namespace_selector for term in terms]
+    keys = sum([len(term.match_label_keys) + len(term.mismatch_label_keys) for term in terms])
+    sizes.append((f"terms of {name}", len(terms), POD_TERMS))
+    return sizes + _selectors(name, selectors, keys, sum([len(term.namespaces) for term in terms]))
+
+
+def _node_affinity(affinity: NodeAffinity) -> list[Size]:
+    terms = [weighted.preference for weighted in affinity.preferred]
+    if affinity.required is not None:
+        terms += affinity.required.node_selector_terms
+    requirements = [each for term in terms for each in term.match_expressions + term.match_fields]
+    return [
+        ("terms of spec.affinity.nodeAffinity", len(terms), NODE_TERMS),
+        ("keys of spec.affinity.nodeAffinity", len(requirements), NODE_REQUIREMENTS),
+        ("values of spec.affinity.nodeAffinity", sum([len(each.values) for each in requirements]), VALUES),
+    ]
+
+
+def _selectors(name: str, selectors: list[LabelSelector | None], keys: int, values: int) -> list[Size]:
+    """Return the sizes of label selectors, in sum, on top of `keys` and `values`."""
+    for selector in selectors:
+        if selector is not None:
+            keys += len(selector.match_labels) + len(selector.match_expressions)
+            values += sum([len(expression.values) for expression in selector.match_expressions])
+    return [(f"keys of {name}", keys, REQUIREMENTS), (f"values of {name}", values, VALUES)]
+
+
+def _first(sizes: list[Size]) -> str:
+    for name, length, limit in sizes:
+        if length > limit:
+            return _excess(name, length, limit)
+    return ""
+
+
+def _excess(name: str, length: int, limit: int) -> str:
+    return f"{name}: {length:,} entries, but at most {limit:,} are supported" if length > limit else ""

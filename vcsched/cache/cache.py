@@ -109,7 +109,7 @@ class SchedulerCache:
         """Take in everything that has arrived. True if the cluster state changed."""
         messages = self.link.drain()
         changed = False
-        if self.on_events is not None and messages:
+        if self.on_events is not None:
             self.on_events(messages)
         for message in messages:
             kind = type(message)

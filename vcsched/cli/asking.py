@@ -71,13 +71,13 @@ def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) 
         click.echo("\n".join(map(printable, lines(answer, output == "wide"))))
 
 
-def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "") -> Any:
+def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
     """What the daemon answers at `path`. ClickException with the next step if there is no answer; it ends with
     status 2 for what cannot be asked."""
     url = _url(daemon)
     try:
         data = body.encode() if body else None
-        request = urllib.request.Request(f"{url}{path}?{urllib.parse.urlencode(query)}", data)
+        request = urllib.request.Request(f"{url}{path}?{urllib.parse.urlencode(query)}", data, method=method)
         if token:
             request.add_unredirected_header("Authorization", f"Bearer {token}")
         with urllib.request.build_opener(_GoProxy()).open(request, timeout=TIMEOUT_S) as reply:

@@ -21,7 +21,7 @@ def record(length: str, daemon: str, token: str, output: str) -> None:
     seconds = parse_duration(length)
     if seconds is None or seconds < 1:
         raise click.BadParameter(f"{length!r} is no length of time; write 90s, 30m or 24h", param_hint="--for")
-    answer = ask(daemon, token, "/record", {"seconds": str(round(seconds))})
+    answer = ask(daemon, token, "/record", {"seconds": str(round(seconds))}, method="POST")
 
     def lines(answer: dict[str, Any], _: bool) -> list[str]:
         return [f"recording for {length} to {answer['file']} on the scheduler's machine"]

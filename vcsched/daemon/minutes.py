@@ -9,11 +9,13 @@ from collections import deque
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.daemon.questions.board import main_resource
+from vcsched.daemon.questions.names import ANOTHER_JOB, shown
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Container, Mapping
 
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.writes.evictions import Evicted
     from vcsched.framework.scheduler import Report, Scheduler
 
 KEPT = 1440
@@ -59,13 +61,17 @@ class Minutes:
             )
         )
 
-    def answer(self, cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> dict[str, Any]:
+    def answer(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
         """Everything that is kept, in columns, and the latest evictions."""
         return {
             "resource": cache.cluster_state.space.names[main_resource(cache.cluster_state)[0]],
             "minutes": {name: [getattr(minute, name) for minute in self._kept] for name in Minute._fields},
-            "evictions": [
-                {"at": round(one.at), "pod": one.pod, "for": one.beneficiary, "reason": one.reason}
-                for one in cache.evictor.ledger.latest
-            ],
+            "evictions": [_eviction(one, args.get("hidden", ())) for one in cache.evictor.ledger.latest],
         }
+
+
+def _eviction(one: Evicted, hidden: Container[str]) -> dict[str, Any]:
+    """One eviction as the caller may see it. Its reason may name either job, so it needs the right to see both."""
+    pod, beneficiary = shown(one.pod, hidden), shown(one.beneficiary, hidden) if one.beneficiary else ""
+    reason = "" if ANOTHER_JOB in (pod, beneficiary) else one.reason
+    return {"at": round(one.at), "pod": pod, "for": beneficiary, "reason": reason}

@@ -1,7 +1,7 @@
 """Records what comes from the API server, for `vcsched replay`.
 
 Each event is a line of JSON with the fields that the scheduler reads, so without environment, arguments or foreign
-annotations. A recording begins with everything that is there.
+annotations. A recording begins with everything that is there, and ends when its time is over or its file is full.
 """
 
 from __future__ import annotations
@@ -11,12 +11,13 @@ import logging
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, BinaryIO
 
 import msgspec
 from msgspec.structs import replace
 
 from vcsched.cache.dumper.values import annotations_of
+from vcsched.daemon.questions.questions import Failed
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, PriorityClass, Queue, key_of
 
@@ -28,6 +29,10 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 LONGEST_S = 7 * 86400.0
+MOST_BYTES = 256 << 20
+"""Of one recording, compressed."""
+MOST_BYTES_IN_ALL = 1 << 30
+"""Of the recordings in the directory; none is started that could exceed this."""
 RECORDED: frozenset[type[Object]] = frozenset((Node, Queue, PriorityClass, PodGroup, Pod))
 """What a replay is made of."""
 
@@ -48,35 +53,47 @@ class Recorder:
     def __init__(self, directory: str) -> None:
         self._directory = Path(directory)
         self._file: gzip.GzipFile | None = None
+        self._raw: BinaryIO | None = None  # the file under `_file`
         self._until = 0.0
 
-    def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str:
+    def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
         """Start a recording of `args["seconds"]`, in the place of one that runs; returns its path."""
-        self._close(cache)
+        used = sum(path.lstat().st_size for path in self._directory.glob("vcsched-*.rec.gz"))
+        if used + MOST_BYTES > MOST_BYTES_IN_ALL:
+            return Failed(f"the recordings in {self._directory} take {used >> 20} MiB; delete some first", 507)
         now = cache.clock()
         path = self._directory / f"vcsched-{int(now)}.rec.gz"
-        made = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
-        self._file = gzip.GzipFile(fileobj=os.fdopen(made, "wb"), mode="wb", compresslevel=1)
-        self._until = now + min(float(args["seconds"]), LONGEST_S)
-        self._write(now, (Upsert(obj) for obj in cache.objects()))
-        self._file.flush()
+        try:
+            made = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
+        except FileExistsError:
+            return Failed(f"{path} was started in this very second; ask again", 409)
+        self._close(cache)
+        self._raw = os.fdopen(made, "wb")
+        self._file = gzip.GzipFile(fileobj=self._raw, mode="wb", compresslevel=1)
+        self._until = cache.steady() + min(float(args["seconds"]), LONGEST_S)
+        try:
+            self._write(now, (Upsert(obj) for obj in cache.objects()))
+            self._file.flush()
+        except OSError as error:
+            self._close(cache)
+            return Failed(f"{path} is incomplete: {error}", 507)
         cache.on_events = lambda events: self._take(cache, events)
         return str(path)
 
     def _take(self, cache: SchedulerCache, events: Iterable[Inbound]) -> None:
-        now = cache.clock()
+        """Called with each drain of the link, also an empty one, so that a quiet cluster's recording ends on time."""
         try:
-            if now < self._until:
-                self._write(now, events)
-            else:
-                self._close(cache)
+            if cache.steady() < self._until:
+                self._write(cache.clock(), events)
+                return
         except Exception as error:  # a full disk, say, costs the recording and not the events
-            log.error("the recording ends here: %r", error)
-            self._file = None
-            cache.on_events = None
+            log.error("the recording ends here: %s", error)
+        self._close(cache)
 
     def _write(self, now: float, events: Iterable[Inbound]) -> None:
+        """Append events. Raises OSError, also when the recording has reached its size."""
         assert self._file is not None
+        assert self._raw is not None
         encode = msgspec.json.encode
         for event in events:
             if type(event) is Upsert and type(event.obj) in RECORDED:
@@ -86,13 +103,19 @@ class Recorder:
                 line = Line(now, KINDS[event.kind].kind, event.key, gone=event.uid)
             else:
                 continue
+            if self._raw.tell() >= MOST_BYTES:
+                raise OSError(f"it has reached its limit of {MOST_BYTES >> 20} MiB")
             self._file.write(encode(line) + b"\n")
 
     def _close(self, cache: SchedulerCache) -> None:
-        cache.on_events = None
-        if self._file is not None:
-            self._file.close()
-            self._file = None
+        file, raw = self._file, self._raw
+        cache.on_events = self._file = self._raw = None
+        if file is not None and raw is not None:
+            try:
+                with raw:
+                    file.close()
+            except OSError as error:
+                log.error("the end of the recording is lost: %s", error)
 
 
 def _without_foreign(obj: Object) -> Object:

@@ -6,6 +6,7 @@ import asyncio
 import json
 from collections.abc import Collection, Mapping
 from functools import partial
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -15,6 +16,7 @@ from vcsched.daemon.http.page.routes import page_routes
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.http.sight import Sights
+from vcsched.daemon.minutes import _eviction
 from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.http.errors import ApiError
@@ -123,3 +125,32 @@ def test_the_api_server_is_asked_once_a_minute(caller: Caller) -> None:
         caller("/queues")
 
     assert caller.reviews == 1
+
+
+@pytest.mark.parametrize("namespace", ["sales", "without-jobs"])
+def test_a_manifest_cannot_name_a_namespace_that_the_token_may_not_list(caller: Caller, namespace: str) -> None:
+    manifest = PLAN.replace("name: p", f"name: p, namespace: {namespace}")
+    assert caller("/plan", body=manifest, namespace="research")[0] == 403
+    assert caller("/plan", "of all", body=manifest, namespace="research")[0] == 200
+
+
+def test_a_node_does_not_name_pods_of_a_namespace_without_jobs(caller: Caller, world: SessionWorld) -> None:
+    world.pod("vault", node="n-0", namespace="secrets", scheduler="default-scheduler", cpu="100m")
+    world.session()
+
+    assert "vault" not in json.dumps(caller("/explain", kind="node", key="n-0"))
+    assert "secrets/vault" in json.dumps(caller("/explain", "of all", kind="node", key="n-0"))
+
+
+def test_text_that_looks_like_a_hidden_name_stays_as_it_is(caller: Caller, world: SessionWorld) -> None:
+    world.gang("licensed", requests={"sales/seats": 1}, namespace="research")
+    world.session()
+
+    assert "sales/seats" in caller("/explain", kind="podgroup", key="research/licensed")[1]["why"]["sentence"]
+
+
+def test_the_log_of_evictions_names_only_what_the_token_may_list() -> None:
+    one: Any = SimpleNamespace(at=1.0, pod="research/a-0", beneficiary="sales/b", reason="reclaim for sales/b")
+
+    assert _eviction(one, ())["reason"] == one.reason
+    assert _eviction(one, {"sales"}) == {"at": 1, "pod": "research/a-0", "for": "another job", "reason": ""}

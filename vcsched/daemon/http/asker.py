@@ -8,6 +8,7 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.http.server import BusyError
 from vcsched.daemon.http.sight import Sights
 from vcsched.daemon.questions.answers import SHOWN, TRIED
 from vcsched.daemon.questions.questions import ask
@@ -25,6 +26,9 @@ fifth of a core at most."""
 TRIAL_S = 60.0
 """How long something may be tried out."""
 
+MOST_TRIALS = 8
+"""How many trials may run or wait; more are refused at once."""
+
 
 class Asker:
     """One for all servers of the daemon."""
@@ -34,6 +38,7 @@ class Asker:
         self._one_look = asyncio.Lock()
         self._shown: dict[Any, tuple[float, Any]] = {}  # by question: until when the answer holds, and what it is
         self._one_trial = asyncio.Lock()  # each is a copy of the process that works hard: never two at a time
+        self._trials = 0
         self.see = Sights(self._listable, partial(self.ask, "namespaces", {})).of
 
     async def ask(self, question: str, args: Mapping[str, Any]) -> Any:
@@ -47,8 +52,14 @@ class Asker:
             return await self._show(question, args)
         if question not in TRIED:
             return await ask(self._scheduling.link, question, args, ANSWER_S)
-        async with self._one_trial:
-            return await ask(self._scheduling.link, question, args, TRIAL_S)
+        if self._trials >= MOST_TRIALS:
+            raise BusyError(f"{MOST_TRIALS} questions are waiting to be tried out; ask again in a moment")
+        self._trials += 1
+        try:
+            async with self._one_trial:
+                return await ask(self._scheduling.link, question, args, TRIAL_S)
+        finally:
+            self._trials -= 1
 
     async def _show(self, question: str, args: Mapping[str, Any]) -> Any:
         """What is shown: made once for all who look within a second."""

@@ -2,7 +2,8 @@
 
 The HTTP library waits for ever for the rest of a request's head. A thousand connections that send half a request would
 take every file descriptor, and the kubelet's probes would find nobody. Here a connection has five seconds for its first
-head, and when there are too many, the one that has been idle for longest makes room.
+head, and when there are too many, the one that has been idle for longest makes room. Requests other
+than probes may occupy only half of the connections, so there always is an idle one to close.
 """
 
 from __future__ import annotations
@@ -46,6 +47,11 @@ class Connections:
 
     def __call__(self) -> asyncio.Protocol:
         return _Connection(self._make(), self)
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether so many requests are being worked on that the remaining connections are kept for probes."""
+        return len(self._busy) >= self._most // 2
 
     def begins(self, transport: asyncio.BaseTransport) -> None:
         """The head of a request has come, and the request is worked on."""

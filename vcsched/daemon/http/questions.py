@@ -14,11 +14,11 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.daemon.http.server import Asked, Reply, Route
+from vcsched.daemon.http.server import RETRY_AFTER, Asked, BusyError, Reply, Route
 from vcsched.daemon.http.sight import See, Sight
 from vcsched.daemon.questions.questions import Failed
 from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Ahead, Helps
-from vcsched.daemon.trials.branch import UnusableError
+from vcsched.daemon.trials.branch import ForbiddenError, UnusableError
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
 
@@ -42,6 +42,8 @@ class Refused(Exception):
     def __init__(self, text: str, status: int) -> None:
         super().__init__(text)
         self.reply = Reply(text if text.endswith("\n") else f"{printable(text)}\n", status)
+        if status == 429:
+            self.reply = self.reply._replace(headers=RETRY_AFTER)
 
 
 def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
@@ -62,8 +64,10 @@ async def told(ask: Ask, question: str, args: Mapping[str, Any], unknown: str = 
         answer = await ask(question, args)
     except TimeoutError as error:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
+    except BusyError as error:
+        raise Refused(str(error), 429) from None
     except UnusableError as error:
-        raise Refused(str(error), 400) from None
+        raise Refused(str(error), 403 if isinstance(error, ForbiddenError) else 400) from None
     except RuntimeError as error:
         raise Refused(str(error), 500) from None
     if isinstance(answer, Failed):
@@ -84,21 +88,21 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         sight = await sight_of(asked, namespace, see)
         hint = ", or another scheduler places it: see its spec.schedulerName" if kind == "pod" else ""
         if kind == "waiting":
-            return sight.shown(await told(ask, kind, {"key": key, "hidden": sight.hidden}))
+            return await told(ask, kind, {"key": key, "hidden": sight.hidden})
         args = {"kind": kind, "key": key, "hidden": sight.hidden}
         answer = await told(ask, "explain", args, f"there is no {kind} {key}{hint}")
         if isinstance(answer, AboutPodGroup):
-            answer = await _tried_out(ask, answer, "helps" in asked.query)
+            answer = await _tried_out(ask, answer, sight, "helps" in asked.query)
         elif isinstance(answer, AboutPod) and answer.group is not None:
-            answer = replace(answer, group=await _tried_out(ask, answer.group, "helps" in asked.query))
-        return sight.shown(answer)
+            answer = replace(answer, group=await _tried_out(ask, answer.group, sight, "helps" in asked.query))
+        return answer
 
     async def plan(asked: Asked) -> Any:
         args = _planned(asked)
         if args is None:
             raise Refused(_PLAN, 400)
         sight = await sight_of(asked, args.get("namespace", ""), see)
-        return sight.shown(await told(ask, "plan", args))
+        return await told(ask, "plan", {**args, "hidden": sight.hidden})
 
     async def queues(asked: Asked) -> Any:
         await sight_of(asked, "", see)
@@ -110,14 +114,16 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         namespace = _namespace("podgroup", key)
         if namespace is None:
             raise Refused("give key=NAMESPACE/NAME of a PodGroup or job", 400)
-        sight = await sight_of(asked, namespace, see)
+        await sight_of(asked, namespace, see)
         answer = await told(ask, "when", {"key": key}, f"there is no podgroup or job {key}")
         await told(ask, "estimated", answer)
-        return sight.shown(answer)
+        return answer
 
     async def record(asked: Asked) -> Any:
         if (await sight_of(asked, "", see)).hidden:
             raise Refused("this token may not list the PodGroups of all namespaces, which a recording has", 403)
+        if asked.is_browser_get:  # a link or a prefetch must not start one
+            raise Refused("a recording is started with POST, or with `vcsched record`", 405)
         seconds = asked.query.get("seconds", "")
         if not seconds.isdecimal():
             raise Refused("give seconds=NUMBER", 400)
@@ -126,14 +132,14 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
     return {f"/{work.__name__}": in_json(work) for work in (explain, plan, queues, when, record)}
 
 
-async def _tried_out(ask: Ask, group: AboutPodGroup, helps: bool) -> AboutPodGroup:
+async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, helps: bool) -> AboutPodGroup:
     """A group that waits, with who is ahead and perhaps with what helps, or with what of it could be found out."""
     if group.why is not None:
         with suppress(Refused):
             found = await told(ask, "ahead", {"key": group.pod_group})
             group = replace(group, ahead=msgspec.convert(found, Ahead | None))
             if helps:
-                found = await told(ask, "helps", {"key": group.pod_group})
+                found = await told(ask, "helps", {"key": group.pod_group, "hidden": sight.hidden})
                 group = replace(group, helps=msgspec.convert(found, Helps))
     return group
 
@@ -167,6 +173,8 @@ def _namespace(kind: str, key: str) -> str | None:
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     """What whoever asks may see. Somebody on another machine is refused who may not list the PodGroups of the namespace
     that they ask about, or of any at all."""
+    if asked.is_cross_origin:
+        raise Refused("requests from pages of another origin are refused", 403)
     if asked.is_local:
         return Sight()
     if not asked.token:
@@ -177,7 +185,7 @@ async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
         raise Refused(f"the API server does not tell whose token this is: {error}", 503) from None
     except TimeoutError as error:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
-    if sight is None or namespace in sight.hidden:
+    if sight is None or (namespace and namespace in sight.hidden):
         where = f"namespace {namespace}" if namespace else "any namespace that has some"
         raise Refused(f"this token may not list the PodGroups of {where}", 403)
     return sight

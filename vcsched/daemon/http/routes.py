@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import sys
 import threading
 import time
@@ -14,8 +15,6 @@ import traceback
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from types import FrameType
-
-from prometheus_client.exposition import CONTENT_TYPE_LATEST
 
 from vcsched.daemon.http.server import Asked, Reply, Route
 from vcsched.kube.printable import printable
@@ -37,8 +36,8 @@ def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str
     routes: dict[str, Route] = {}
     if exposition is not None:
 
-        async def metrics(_: Asked) -> Reply:
-            return Reply(await asyncio.to_thread(exposition), content_type=CONTENT_TYPE_LATEST)
+        async def metrics(asked: Asked) -> Reply:
+            return Reply(await asyncio.to_thread(exposition), content_type=_metrics_type(asked.accept))
 
         routes["/metrics"] = metrics
     if command is not None:
@@ -56,6 +55,13 @@ def metrics_routes(exposition: Callable[[], bytes] | None, command: Sequence[str
             "/debug/pprof/trace": _not_here,
         }
     return routes
+
+
+def _metrics_type(accept: str) -> str:
+    """The exposition is valid in both versions of the text format. 0.0.4 is the one that every scraper reads, so 1.0.0
+    is named only to a scraper that accepts nothing else."""
+    version = "1.0.0" if re.search(r"text/plain; *version=1\.0\.0", accept) and "0.0.4" not in accept else "0.0.4"
+    return f"text/plain; version={version}; charset=utf-8"
 
 
 def health_routes(lacking: Callable[[], Sequence[str]]) -> Mapping[str, Route]:

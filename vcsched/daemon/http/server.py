@@ -24,8 +24,16 @@ KEEP_ALIVE_S = 180.0
 GRACE_S = 3.0
 LOOPBACK = ("", "localhost", "127.0.0.1", "[::1]")
 
+PROBES = ("/healthz", "/healthz/ping", "/readyz")
+RETRY_AFTER: Mapping[str, str] = MappingProxyType({"Retry-After": "1"})
+MAX_BODY_BYTES = 1 << 20
+
 LONG = 16 << 10
 """Answers of more bytes are compressed for whoever takes that, in a thread beside the loop."""
+
+
+class BusyError(Exception):
+    """Too many requests wait already; the answer is 429."""
 
 
 class Reply(NamedTuple):
@@ -39,12 +47,16 @@ class Reply(NamedTuple):
 
 class Asked(NamedTuple):
     """What a route is asked; `is_local`: from this machine or pod, `token`: the client's bearer token, "" without;
-    `body`: what was posted."""
+    `body`: what was posted; `accept`: the Accept header; `is_cross_origin`: sent by a page of another origin;
+    `is_browser_get`: a browser's request with a safe method, which must change nothing."""
 
     query: Mapping[str, str]
     is_local: bool = True
     token: str = ""
     body: str = ""
+    accept: str = ""
+    is_cross_origin: bool = False
+    is_browser_get: bool = False
 
 
 Route = Callable[[Asked], Awaitable[Reply]]
@@ -125,7 +137,7 @@ def server_tls(ca: str, certificate: str, key: str) -> ssl.SSLContext:
 
 async def _prepare(routes: Mapping[str, Route]) -> tuple[web.AppRunner, Connections]:
     """An HTTP server that does not listen yet, and what makes its protocols."""
-    app = web.Application()
+    app = web.Application(client_max_size=MAX_BODY_BYTES)
     errors = logging.getLogger(f"{__name__}.errors")
     errors.filters = [Seldom()]
     runner = web.AppRunner(
@@ -147,6 +159,10 @@ def _handler(route: Route, connections: Connections) -> Callable[[web.Request], 
             posted = await request.text() if request.can_read_body else ""  # until then it counts as idle
         except ConnectionError:
             return web.Response(status=499)
+        except (UnicodeError, LookupError):
+            return web.Response(status=400, text="the body is not text in UTF-8\n")
+        if connections.is_busy and request.path not in PROBES:
+            return web.Response(status=429, text="too many requests; ask again in a moment\n", headers=RETRY_AFTER)
         connections.begins(transport)
         try:
             reply = await route(_asked(request, transport, posted))
@@ -171,7 +187,25 @@ def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Ask
     kind, _, token = request.headers.get("Authorization", "").partition(" ")
     is_near = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
     is_local = is_near and not _is_from_a_website(request)
-    return Asked(request.query, is_local, token.strip() if kind.lower() == "bearer" else "", body)
+    is_browser = any(name in request.headers for name in ("Origin", "Referer", "Sec-Fetch-Site"))
+    return Asked(
+        request.query,
+        is_local,
+        token.strip() if kind.lower() == "bearer" else "",
+        body,
+        request.headers.get("Accept", ""),
+        _is_cross_origin(request),
+        is_browser and request.method in ("GET", "HEAD", "OPTIONS"),
+    )
+
+
+def _is_cross_origin(request: web.Request) -> bool:
+    """Whether `Origin` names another host or port than the one asked. A proxy may have rewritten `Host`, so the
+    browser's own verdict comes first."""
+    origin = request.headers.get("Origin")
+    if origin is None or request.headers.get("Sec-Fetch-Site") == "same-origin":
+        return False
+    return origin.partition("://")[2].lower() != request.host.lower()
 
 
 def _is_from_a_website(request: web.Request) -> bool:

@@ -1,38 +1,33 @@
-"""What somebody may see: the jobs whose PodGroups they may list. Others count in sums, and have no name."""
+"""What somebody may see: the jobs whose PodGroups they may list. Others count in sums, and have no name.
+
+The permission is passed to whoever makes the answer (`questions.names.shown`); no finished text is rewritten.
+"""
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Awaitable, Callable, Collection
-from typing import Any, NamedTuple
-
-import msgspec
+from dataclasses import dataclass
+from typing import NamedTuple
 
 KEPT_S = 60.0
 """So long the API server is not asked again what somebody may."""
-_KEY = re.compile(r"(?<![\w.-])([a-z0-9-]+)/[a-z0-9.-]*[a-z0-9]")
+
+
+@dataclass(frozen=True)
+class AllBut:
+    """Every namespace but those that are allowed, so that one which was not reviewed is hidden, too."""
+
+    allowed: frozenset[str]
+
+    def __contains__(self, namespace: object) -> bool:
+        return namespace not in self.allowed
 
 
 class Sight(NamedTuple):
-    """`hidden`: namespaces whose jobs are not named."""
+    """`hidden`: namespaces whose jobs are not named; empty for a caller who may list all."""
 
-    hidden: frozenset[str] = frozenset()
-
-    def shown(self, answer: Any) -> Any:
-        """An answer that says "another job" for the key of each job that is hidden. Sentences name jobs of other
-        namespaces by their whole key, if at all."""
-        return self._renamed(msgspec.to_builtins(answer)) if self.hidden else answer
-
-    def _renamed(self, value: Any) -> Any:
-        match value:
-            case str():
-                return _KEY.sub(lambda key: "another job" if key[1] in self.hidden else key[0], value)
-            case list() | tuple():
-                return [self._renamed(each) for each in value]
-            case dict():
-                return {key: self._renamed(each) for key, each in value.items()}
-        return value
+    hidden: AllBut | tuple[()] = ()
 
 
 See = Callable[[str, str], Awaitable[Sight | None]]
@@ -58,10 +53,10 @@ class Sights:
         since, may = self._kept.get(token, (now, {}))
         if may is not None and (not may or known - may.keys()):
             unknown = known - may.keys()
-            allowed = await self._listable(token, unknown)
-            may = None if allowed is None else {**may, "": False, **{name: name in allowed for name in unknown}}
+            listable = await self._listable(token, unknown)
+            may = None if listable is None else {**may, "": False, **{name: name in listable for name in unknown}}
             self._kept[token] = since, may
         if may is None:
             return Sight()
-        hidden = frozenset(name for name in known if not may[name])
-        return Sight(hidden) if known - hidden else None
+        allowed = frozenset(name for name in known if may[name])
+        return Sight(AllBut(allowed)) if allowed else None

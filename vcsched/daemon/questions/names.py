@@ -3,11 +3,21 @@ given: it is known by what owns them."""
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
+
+
+ANOTHER_JOB = "another job"
+
+
+def shown(key: str, hidden: Container[str]) -> str:
+    """Return "namespace/name" of a job or pod, or `ANOTHER_JOB` if the caller may not see its namespace. Every name
+    in an answer that is not about the caller's own object goes through here."""
+    return ANOTHER_JOB if key.partition("/")[0] in hidden else key
 
 
 def called(job: Job) -> str:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.names import called
+from vcsched.daemon.questions.names import called, shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder
 from vcsched.model.amounts import resources
 
@@ -26,8 +26,9 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
     table, spec = cache.cluster_state.nodes, found.obj.spec
     total, free = table.amounts_of("alloc", found.row), table.amounts_of("idle", found.row)
     jobs = Counter(called(task.job) if task.job is not None else task.key for task in found.tasks.values())
+    hidden = args.get("hidden", ())
     kept = [
-        called(job)
+        shown(called(job), hidden)
         for job in cache.cluster_state.attached.values()
         if job.reserved and found.name in job.reserved.nodes
     ]
@@ -42,5 +43,5 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
             for name, amount in total.items()
         ],
         pods=len(found.tasks),
-        jobs=[Holder(key, count) for key, count in jobs.most_common(SHOWN)],
+        jobs=[Holder(shown(key, hidden), count) for key, count in jobs.most_common(SHOWN)],
     )

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import called
+from vcsched.daemon.questions.names import called, shown
 from vcsched.daemon.trials.life import upserts
 from vcsched.kube.keys import HOSTNAME
 from vcsched.kube.link import Deleted
@@ -55,8 +55,8 @@ class Idea(NamedTuple):
         return Idea(f"{self.text}, and {other.text}", [*self.news, *other.news])
 
 
-def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Idea]:
-    """Everything worth trying for this job."""
+def ideas(cluster_state: ClusterState, job: Job, hidden: Container[str] = ()) -> Iterator[Idea]:
+    """Everything worth trying for this job; jobs of `hidden` namespaces are not named."""
     needed = _needed(job)
     if not needed:
         return
@@ -64,7 +64,7 @@ def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Idea]:
     yield from _more_share(cluster_state, job, needed)
     without_room = [task for task in needed if task.attempt is None] or needed
     yield from _more_nodes(cluster_state, without_room)
-    yield from _others_gone(cluster_state, job, without_room)
+    yield from _others_gone(cluster_state, job, without_room, hidden)
 
 
 def _needed(job: Job) -> list[Task]:
@@ -207,7 +207,7 @@ def _copy(node: Node, number: int) -> NodeObject:
     return replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels))
 
 
-def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task]) -> Iterator[Idea]:
+def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
     """End another job of the queue: the smallest that holds what is missing."""
     assert job.queue is not None
     wanted = {name: amount for name, amount in _sum(needed).items() if amount > 0}
@@ -222,4 +222,4 @@ def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task]) -> I
         gone: list[Inbound] = [Deleted(Pod, task.key, task.uid) for task in smallest.tasks.values()]
         if smallest.obj is not None:
             gone.append(Deleted(PodGroup, key, smallest.uid))
-        yield Idea(f"{called(smallest)} gone", gone, "room")
+        yield Idea(f"{shown(called(smallest), hidden)} gone", gone, "room")

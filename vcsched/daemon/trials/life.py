@@ -7,12 +7,12 @@ make new ones that wait.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import called
+from vcsched.daemon.questions.names import called, shown
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod
@@ -32,8 +32,9 @@ if TYPE_CHECKING:
 class Life:
     """To be used in a branch only: the cache is cut off from the API server for good."""
 
-    def __init__(self, cache: SchedulerCache, scheduler: Scheduler) -> None:
+    def __init__(self, cache: SchedulerCache, scheduler: Scheduler, hidden: Container[str] = ()) -> None:
         self.cache = cache
+        self.hidden = hidden  # namespaces whose jobs the caller may not see
         self.scheduler = scheduler
         self.evicted: Counter[str] = Counter()  # pods by job
         self.placed: list[str] = []  # uids of pods
@@ -96,7 +97,7 @@ class Life:
 
     def _successor(self, evicted: Evict) -> list[Inbound]:
         task = self.cache.cluster_state.tasks[evicted.uid]
-        self.evicted[called(task.job) if task.job is not None else task.key] += 1
+        self.evicted[shown(called(task.job) if task.job is not None else task.key, self.hidden)] += 1
         key, pod = task.key, task.pod
         news: list[Inbound] = [Deleted(Pod, key, evicted.uid)]
         if pod.metadata.owner_references:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
+from itertools import accumulate, islice
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 import yaml
 
+from vcsched.conf import go_yaml
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TASK_SPEC
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, decode
 
@@ -30,6 +32,10 @@ _TEMPLATES = {
 """Kinds with one template, and the field that says how many pods there are of it at a time."""
 _GANG = ("batch.volcano.sh/v1alpha1", "Job")
 MOST_PODS = 10_000
+MOST_VALUES = 200_000
+"""In all documents, with every alias written out."""
+MOST_BYTES = 64 << 20
+"""Of all pods that the templates would give, as JSON."""
 
 
 class ManifestError(Exception):
@@ -41,15 +47,34 @@ def read_manifest(
 ) -> list[Object]:
     """PodGroups and pods of a manifest. ManifestError if the API server or we would not take them."""
     try:
-        documents = [each for each in yaml.safe_load_all(text) if each is not None]
+        every = (made for document in _documents(text) for one in _items(document) for made in _pods_of(one, namespace))
+        made = list(islice(every, MOST_PODS + 1))
+        if not made:
+            raise ManifestError("no pods, PodGroups or jobs are in it")
+        if len(made) > MOST_PODS:
+            raise ManifestError(f"more than {MOST_PODS:,} objects come of it; at most {MOST_PODS:,} can be tried")
+        if any(size > MOST_BYTES for size in accumulate(len(msgspec.json.encode(obj)) for obj in made)):
+            raise ManifestError(f"its pods come to more than {MOST_BYTES >> 20} MiB; try fewer or smaller ones")
+        return [_read(number, obj, schedulers, classes) for number, obj in enumerate(made)]
+    except go_yaml.YamlError as error:
+        raise ManifestError(f"line {error.line}: {error}") from None
     except yaml.YAMLError as error:
         raise ManifestError(" ".join(str(error).split())) from None
-    made = [made for document in documents for one in _items(document) for made in _pods_of(one, namespace)]
-    if not made:
-        raise ManifestError("no pods, PodGroups or jobs are in it")
-    if len(made) > MOST_PODS:
-        raise ManifestError(f"{len(made):,} objects come of it; at most {MOST_PODS:,} can be tried")
-    return [_read(number, obj, schedulers, classes) for number, obj in enumerate(made)]
+    except RecursionError:
+        raise ManifestError("it is nested too deeply") from None
+    except (AttributeError, TypeError, ValueError) as error:
+        raise ManifestError(f"a field has the wrong type: {error}") from None
+
+
+def _documents(text: str) -> Iterator[Any]:
+    """The YAML documents of a text, each counted before it is built."""
+    loader, values = yaml.SafeLoader(text), 0
+    while loader.check_node() and (node := loader.get_node()) is not None:
+        values += go_yaml.weigh(node)
+        if values > MOST_VALUES:
+            raise ManifestError(f"it comes to more than {MOST_VALUES:,} values, each alias written out")
+        if (document := loader.construct_document(node)) is not None:
+            yield document
 
 
 def _items(document: Any) -> Iterator[Obj]:

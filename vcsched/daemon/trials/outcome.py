@@ -67,13 +67,13 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     """The ideas that let the job `args["key"]` start when it is its turn, each with its outcome. To be asked in a
     branch; each idea gets its own."""
     key: str = args["key"]
-    life = Life(cache, scheduler)
+    life = Life(cache, scheduler, args.get("hidden", ()))
     job = cache.cluster_state.jobs[key]
     life.turn_of(job)
     tries = _Tries(life, key)
     if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
         tries.found.append(Help(**seen, change=f"minMember {fits:,} instead of {job.min_available:,}"))
-    singles = list(ideas(cache.cluster_state, job))
+    singles = list(ideas(cache.cluster_state, job, life.hidden))
     tries.go_through(singles)
     if not tries.found:
         shares, rooms = ([idea for idea in singles if idea.gives == what] for what in ("share", "room"))

@@ -13,9 +13,9 @@ from msgspec.structs import replace
 
 from vcsched.conf.findings import ConfigurationError
 from vcsched.conf.reader import parse
-from vcsched.daemon.questions.names import called
+from vcsched.daemon.questions.names import called, shown
 from vcsched.daemon.questions.schema import Compared, Outcome, Planned
-from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError, stop_after
+from vcsched.daemon.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.outcome import TRIAL_S, outcome, unfinished
@@ -37,7 +37,7 @@ SHARES = ("deserved", "capability", "guarantee", "weight")
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
     """What would happen with a manifest, another configuration, or other shares. To be asked in a branch."""
-    life = Life(cache, scheduler)
+    life = Life(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
         return _of_manifest(life, args["manifest"], args.get("namespace", "default"))
     return _compared(life, _other_rules(cache, scheduler, args))
@@ -53,6 +53,9 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
         objects = read_manifest(text, namespace, schedulers, cluster_state.priority_classes)
     except ManifestError as error:
         raise UnusableError(str(error)) from None
+    for obj in objects:
+        if (own := obj.metadata.namespace) in life.hidden:
+            raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
     life.happen(upserts(objects))
     keys = list(dict.fromkeys(cluster_state.tasks[obj.metadata.uid].job_key for obj in objects if type(obj) is Pod))
     planned: list[Planned] = []
@@ -122,8 +125,8 @@ def _compared(life: Life, change: Callable[[Life], None]) -> Compared:
             for name, held in then["queues"].items()
             if today["queues"].get(name) != held
         },
-        starts=sorted(set(then["started"]) - set(today["started"])),
-        waits=sorted(set(today["started"]) - set(then["started"])),
+        starts=sorted(shown(key, life.hidden) for key in set(then["started"]) - set(today["started"])),
+        waits=sorted(shown(key, life.hidden) for key in set(today["started"]) - set(then["started"])),
     )
 
 

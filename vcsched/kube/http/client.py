@@ -12,7 +12,7 @@ import socket
 import time
 from collections.abc import AsyncGenerator, Callable, Mapping
 from typing import Final
-from urllib.parse import urlencode
+from urllib.parse import urlencode, urlsplit
 
 import aiohttp
 import msgspec
@@ -252,7 +252,7 @@ class Client:
             made = [f"Content-Type: {content_type}", f"Accept: {JSON}", "Expect:"]
             made += [f"{name}: {value}" for name, value in self.login.headers]
             if self.login.server_name:
-                made.append(f"Host: {URL(self.login.server).host_port_subcomponent}")
+                made.append(f"Host: {urlsplit(self.login.server).netloc.rpartition('@')[2]}")
             self._headers[key] = made
         return made
 

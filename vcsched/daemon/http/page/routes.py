@@ -52,7 +52,7 @@ def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
 def _answer(ask: Ask, see: See, question: str) -> Route:
     async def answer(asked: Asked) -> Any:
         sight = await sight_of(asked, "", see)
-        return sight.shown(await told(ask, question, {**asked.query, "hidden": sight.hidden}))
+        return await told(ask, question, {**asked.query, "hidden": sight.hidden})
 
     return in_json(answer)
 

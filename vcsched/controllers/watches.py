@@ -99,7 +99,7 @@ class Watches:
         login = self._cluster.client.login
         if self._logged_in:  # kopf asks again after a 401
             await asyncio.sleep(1)
-            await login.renew(login.header)
+            await login.renew(login.credential)
         self._logged_in = True
         return kopf.AiohttpSession(server=login.server, aiohttp_session=_session(login))
 
@@ -118,14 +118,13 @@ class _NoDiffBase(kopf.DiffBaseStorage):
 
 
 def _session(login: Login) -> aiohttp.ClientSession:
-    """Return a session whose requests carry the login's current token, proxy and TLS server name."""
+    """Return a session whose requests carry the login's current identity, proxy and TLS server name."""
 
     class Request(aiohttp.ClientRequest):
         def __init__(self, *args: Any, **options: Any) -> None:
             options |= {"server_hostname": login.server_name, "proxy": URL(login.proxy) if login.proxy else None}
             super().__init__(*args, **options)
-            if login.header:
-                self.headers["Authorization"] = login.header
+            self.headers.extend(login.headers)
 
     connector = aiohttp.TCPConnector(limit=0, ssl=login.tls or True)
     return aiohttp.ClientSession(connector=connector, request_class=Request, headers={"User-Agent": "vcsched"})

@@ -13,7 +13,7 @@ from vcsched.kube.objects.affinity import NodeAffinity, PodAffinityTerm
 from vcsched.kube.objects.base import LabelSelector
 from vcsched.kube.objects.pod import PodSpec
 
-LABELS = 1_024
+LABELS = 16_384
 OWNERS = 64
 CONTAINERS = 256
 PORTS = 4_096

@@ -51,9 +51,7 @@ def group_name(pod: Obj) -> str:
 
 def has_own_group(pod: Obj) -> bool:
     """Whether a pod names a gang of another API, which a generated PodGroup would override (spec 10 §3)."""
-    return bool(
-        at(pod, "spec", "schedulingGroup") or at(pod, "spec", "workloadRef") or picked(labels_of(pod), keys.GANG_LABELS)
-    )
+    return bool(at(pod, "spec", "schedulingGroup") or at(pod, "spec", "workloadRef"))
 
 
 def min_member(*sources: Obj | None) -> int | None:

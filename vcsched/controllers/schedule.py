@@ -13,7 +13,7 @@ from vcsched.conf.duration import parse_duration
 MOST_MISSED = 100
 
 _WORDS = ("@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly")
-_FIELD = re.compile(r"([\d*?/,-]|[a-zA-Z]{3})+")  # leaves out croniter's own additions, such as random values
+_FIELD = re.compile(r"([0-9*?/,-]|[a-zA-Z]{3})+")  # leaves out croniter's own additions, such as random values
 
 
 class InvalidSchedule(ValueError):

@@ -94,7 +94,6 @@ TOPOLOGY_MODE = "volcano.sh/network-topology-mode"  # pod annotation
 TOPOLOGY_HIGHEST_TIER = "volcano.sh/network-topology-highest-tier"  # pod annotation
 TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"  # HyperNode label: which discovery made it
 RESOURCE_GROUP = "volcano.sh/resource-group"  # pod annotation, read by the webhook
-GANG_LABELS = ("scheduling.x-k8s.io/pod-group", "pod-group.scheduling.sigs.k8s.io")  # pod labels of coscheduling
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 # ---------------------------------------------------------------- resource names

@@ -73,9 +73,9 @@ def workload(user, resource, annotations):
     return user.create(obj(resource, "owner", spec, annotations=annotations))
 
 
-def plain_pod(user, name, owner=None, resource=None, annotations=None, scheduler="volcano", labels=None):
+def plain_pod(user, name, owner=None, resource=None, annotations=None, scheduler="volcano"):
     meta = owned_meta(resource, owner, name) if owner else {"name": name}
-    meta |= {"annotations": annotations or {}, "labels": labels or {}}
+    meta |= {"annotations": annotations or {}}
     spec = pod_spec({"cpu": "1"}, GPU, schedulerName=scheduler)
     return user.create(obj(kinds.POD, name, spec) | {"metadata": meta})
 
@@ -89,7 +89,6 @@ def group_of(user, pod):
 def test_p2_p4_p9_a_bare_pod_of_ours_gets_a_group_and_others_do_not(user):
     plain_pod(user, "other-scheduler", scheduler="default-scheduler")
     plain_pod(user, "annotated", annotations={keys.GROUP_NAME: "mine"})
-    plain_pod(user, "coscheduled", labels={keys.GANG_LABELS[0]: "gang"})
     pod = plain_pod(user, "p", annotations={keys.TOPOLOGY_HIGHEST_TIER: "2"})
 
     group = group_of(user, "p")

@@ -1,0 +1,118 @@
+"""What all controllers stand on: stores whose sources overtake each other, the work queue, and the flags."""
+
+import asyncio
+import json
+
+import pytest
+from click.testing import CliRunner
+
+from vcsched.cli.controllers import controllers
+from vcsched.controllers.pods import Pods
+from vcsched.controllers.settings import CONTROLLERS, enabled_controllers
+from vcsched.controllers.store import Index, Store
+from vcsched.controllers.workqueue import WorkQueue
+
+
+def version(number, uid="u", **fields):
+    return {"metadata": {"name": "x", "namespace": "n", "uid": uid, "resourceVersion": str(number)}, **fields}
+
+
+def test_a_store_never_goes_back_in_time():
+    store = Store()
+    by_color = Index(store, lambda obj: obj.get("color", ""))
+    for obj in (version(1, color="red"), version(3, color="blue"), version(2, color="red")):
+        store.put(obj)
+    assert (by_color.get("red"), len(by_color.get("blue"))) == ([], 1)
+
+    store.remove(version(3))
+    store.put(version(4))
+    assert store.objects == {}
+    store.put(version(6, "new"))
+    store.remove(version(5))
+    assert store.get("n/x") == version(6, "new")
+
+
+def raw_pod(number, **status):
+    owner = {"apiVersion": "batch.volcano.sh/v1alpha1", "kind": "Job", "name": "j", "uid": "ju", "controller": True}
+    pod = version(number, spec={"containers": [{"name": "z"}, {"name": "a"}]}, status=status)
+    pod["metadata"] |= {"name": "j-w-0", "ownerReferences": [owner], "annotations": {"volcano.sh/task-spec": "w"}}
+    return json.dumps(pod).encode()
+
+
+@pytest.fixture
+def watch():
+    pods, departed = Pods(), []
+    pods.on_change = lambda _, pod: departed.extend([pod] if pod else [])
+    return pods, departed
+
+
+def test_a_late_reply_does_not_bring_back_a_deleted_pod_whose_last_state_counts(watch):
+    pods, departed = watch
+    ends = [{"name": name, "state": {"terminated": {"exitCode": code}}} for name, code in (("a", 1), ("z", 137))]
+    pods.upsert(raw_pod(1))
+    pods.remove(raw_pod(2, phase="Failed", containerStatuses=ends))
+    pods.created(raw_pod(1))
+
+    assert (pods.of("n/j"), [(pod.phase, pod.exit_code) for pod in departed]) == ({}, [("Failed", 137)])
+
+
+@pytest.mark.parametrize(("watched", "evictions"), [(True, 1), (False, 0)])
+def test_a_pod_that_may_be_newer_than_a_list_is_not_evicted_by_it(watch, watched, evictions):
+    pods, departed = watch
+    pods.created(raw_pod(1))
+    if watched:
+        pods.upsert(raw_pod(1))
+    pods.only([])
+
+    assert len(departed) == evictions
+
+
+def test_a_broken_key_is_retried_and_stops_no_other():
+    calls = []
+
+    async def scenario():
+        done = asyncio.Event()
+
+        async def reconcile(key):
+            calls.append(key)
+            if key == "broken" and calls.count(key) < 3:
+                raise KeyError(key)
+            if key == "broken":
+                done.set()
+
+        work = WorkQueue("test", reconcile)
+        for key in ("broken", "good", "good"):
+            work.add(key)
+        running = asyncio.create_task(work.run(1))
+        await done.wait()
+        running.cancel()
+
+    asyncio.run(scenario())
+    assert calls == ["broken", "good", "broken", "broken"]
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("*,-sharding-controller", set(CONTROLLERS)),
+        ("-pg-controller", set(CONTROLLERS) - {"podgroup"}),
+        ("+job-controller, queue", {"job", "queue"}),
+    ],
+)
+def test_controllers_are_switched_by_name(text, expected):
+    assert enabled_controllers(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("flag", "said"),
+    [
+        ("--controllers=jobs", "Did you mean job?"),
+        ("--controllers=", "enables no controller"),
+        ("--disable-job-plugins=shh", "no job plugin 'shh'"),
+        ("--healthz-address=11251", "HOST:PORT"),
+        ("--webhook-address=127.0.0.1:8443", "needs --tls-cert-file"),
+    ],
+)
+def test_a_wrong_flag_is_explained(flag, said):
+    result = CliRunner().invoke(controllers, [flag])
+    assert (result.exit_code, said in result.output) == (2, True)

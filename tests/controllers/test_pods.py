@@ -1,0 +1,108 @@
+"""The pods of a vcjob, and what each plugin adds to them (spec 08 §5.2, 09 §7)."""
+
+import base64
+import json
+
+from cryptography.hazmat.primitives import serialization
+
+from tests.controllers.objects import PARTS, job, pod_spec, task
+from vcsched.controllers.job import manifests, validation
+from vcsched.controllers.job.plugins import plugins_of
+from vcsched.controllers.job.spec import read_job
+
+
+def read(*tasks, **spec):
+    meta = {"name": "j", "namespace": "n", "uid": "u", "annotations": {"volcano.sh/preemptable": "true", "x": "y"}}
+    return read_job(job(*tasks, **spec) | {"metadata": meta}, "volcano")
+
+
+def build(one, name, index=0):
+    return manifests.pod(one, one.tasks[name], index, "j-u", {"version": 2, "retryCount": 1}, plugins_of(one))
+
+
+def env(pod):
+    return {one["name"]: one.get("value") for one in pod["spec"]["containers"][0].get("env", ())}
+
+
+def test_a_pod_has_the_labels_and_annotations_of_volcano():
+    pod = build(
+        read(task(replicas=4, partitionPolicy=PARTS, topologyPolicy="restricted"), priorityClassName="p"), "w", 3
+    )
+    labels, annotations = (
+        {name.removeprefix("volcano.sh/"): value for name, value in pod["metadata"][side].items()}
+        for side in ("labels", "annotations")
+    )
+
+    both = {"task-spec": "w", "task-index": "3", "job-name": "j", "queue-name": "default"}
+    assert labels == both | {"job-namespace": "n", "partition-id": "1"}
+    assert annotations == both | {
+        "scheduling.k8s.io/group-name": "j-u",
+        "job-version": "2",
+        "job-retry-count": "1",
+        "template-uid": "j-w",
+        "numa-topology-policy": "restricted",
+        "preemptable": "true",
+    }
+    assert (pod["metadata"]["name"], pod["spec"]["schedulerName"], pod["spec"]["priorityClassName"]) == (
+        "j-w-3",
+        "volcano",
+        "p",
+    )
+
+
+def test_pytorch_ranks_follow_the_master_and_hcclrank_sees_them():
+    one = read(
+        task("master"), task("w", 2), plugins={"hcclrank": [], "pytorch": ["--worker", "w", "-port=5"], "env": []}
+    )
+    pod = build(one, "w", 1)
+
+    expected = {"MASTER_ADDR": "j-master-0.j", "MASTER_PORT": "5", "WORLD_SIZE": "3", "RANK": "2", "VC_TASK_INDEX": "1"}
+    assert env(pod).items() >= expected.items()
+    assert (pod["spec"]["hostname"], pod["spec"]["subdomain"]) == ("j-w-1", "j")
+    assert pod["metadata"]["annotations"]["hccl/rankIndex"] == "2"
+    assert env(build(one, "master"))["RANK"] == "0"
+    assert "RANK" not in env(build(read(plugins={"pytorch": []}), "w"))
+
+
+def test_tensorflow_describes_the_cluster_unless_there_is_one_pod():
+    pod = build(read(task("ps"), task("w", 2), plugins={"tensorflow": ["--worker=w"]}), "w", 1)
+
+    assert json.loads(env(pod)["TF_CONFIG"]) == {
+        "cluster": {"ps": ["j-ps-0.j:2222"], "worker": ["j-w-0.j:2222", "j-w-1.j:2222"]},
+        "task": {"type": "worker", "index": 1},
+    }
+    assert "TF_CONFIG" not in env(build(read(plugins={"tensorflow": []}), "w"))
+
+
+def test_mpi_gives_the_master_the_workers_and_a_key_that_they_accept():
+    one = read(task("master"), task("worker", 2), plugins={"mpi": [], "ssh": ["--ssh-port=2200"]})
+    [secret] = next(plugin for plugin in plugins_of(one) if plugin.name == "ssh").companions()
+    files = {name: base64.b64decode(text) for name, text in (secret.data | secret.generate()).items()}
+
+    assert env(build(one, "master"))["MPI_HOST"] == "j-worker-0.j,j-worker-1.j"
+    private = serialization.load_pem_private_key(files["id_rsa"], None)
+    assert private.public_key() == serialization.load_ssh_public_key(files["authorized_keys"])
+    assert b"HostName j-worker-1.j\n  Port 2200" in files["config"]
+
+
+def test_ray_workers_join_the_head():
+    one = read(*(task(name, 1, pod_spec(container=name)) for name in ("head", "worker")), plugins={"ray": []})
+    head, worker = (build(one, name)["spec"]["containers"][0] for name in ("head", "worker"))
+
+    assert worker["command"][-1] == "ray start --block --address=j-head-0.j:6379"
+    assert [port["containerPort"] for port in head["ports"]] == [6379, 8265, 10001]
+
+
+def test_svc_counts_a_task_with_a_hostname_as_one_host():
+    one = read(task("a-b", 2, pod_spec(hostname="h")), plugins={"svc": ["--disable-network-policy"]})
+    _, hosts = plugins_of(one)[0].companions()
+
+    assert hosts.data == {"a_b.host": "h.j", "VC_A_B_HOSTS": "h.j", "VC_A_B_NUM": "1"}
+
+
+def test_a_wrong_flag_is_a_warning_that_does_not_show_its_value():
+    one = read(task("master"), plugins={"pytorch": ["--key=secret", "--port=x"]})
+
+    assert (validation.flaws(one), len(validation.warnings(one))) == ([], 2)
+    assert "secret" not in str(validation.warnings(one))
+    assert env(build(one, "master"))["MASTER_PORT"] == "23456"

@@ -1,0 +1,126 @@
+"""The decisions of the CronJob and JobFlow controllers (spec 09 §10, §11)."""
+
+import pytest
+
+from tests.controllers.objects import cron, flow, job, task
+from vcsched.controllers import cronjob, jobflow
+from vcsched.controllers.objects import name_of, seconds, timestamp
+from vcsched.controllers.schedule import InvalidSchedule, Schedule
+
+START = seconds("2026-03-28T00:00:00Z")
+
+
+def stored(made, created_s=START, phase=None):
+    meta = made["metadata"] | {"namespace": "n", "uid": name_of(made), "creationTimestamp": timestamp(created_s)}
+    return made | {"metadata": meta} | ({"status": {"state": {"phase": phase}}} if phase else {})
+
+
+def test_c12_forbid_skips_every_second_minute_for_a_job_of_90_seconds():
+    one, jobs = stored(cron(concurrencyPolicy="Forbid")), {}
+    for now in range(int(START), int(START) + 400, 5):
+        current = [stored(made, at, "Running" if now < at + 90 else "Completed") for at, made in jobs.items()]
+        step = cronjob.plan(one, current, now)
+        one["status"] = step.status
+        jobs |= {now: step.create} if step.create else {}
+
+    assert [(at - START, name_of(made)) for at, made in jobs.items()] == [
+        (at, f"c-{int(START + at) // 60}") for at in (60, 180, 300)
+    ]
+
+
+def test_of_many_missed_points_only_the_latest_runs():
+    step = cronjob.plan(stored(cron(timeZone="Asia/Tokyo")), [], START + 7230)
+
+    assert step.create["metadata"]["annotations"] == {
+        "volcano.sh/cronjob-scheduled-timestamp": "2026-03-28T11:00:00+09:00"
+    }
+    assert ([note.reason for note in step.notes], step.wake_s) == (["TooManyMissedTimes"], START + 7260.1)
+
+
+@pytest.mark.parametrize(
+    ("spec", "runs"),
+    [({"startingDeadlineSeconds": 30}, True), ({"startingDeadlineSeconds": 29}, False), ({"suspend": True}, False)],
+)
+def test_a_late_or_suspended_run_is_left_out(spec, runs):
+    assert bool(cronjob.plan(stored(cron(**spec)), [], START + 90).create) == runs
+
+
+def test_a_job_that_was_created_before_a_crash_is_not_replaced_by_itself():
+    one = stored(cron(concurrencyPolicy="Replace"))
+    step = cronjob.plan(one, [stored(cronjob.plan(one, [], START + 60).create)], START + 61)
+
+    assert (step.create, step.delete, len(step.status["active"])) == (None, [], 1)
+
+
+def test_the_oldest_jobs_beyond_the_history_limits_are_deleted():
+    phases = ["Terminated", "Failed", "Completed", "Completed", "Failed", "Aborted"]
+    jobs = [stored(job(name=f"j{at}"), at, phase) for at, phase in enumerate(phases)]
+    step = cronjob.plan(stored(cron(successfulJobsHistoryLimit=1)), jobs, START)
+
+    assert list(map(name_of, step.delete)) == ["j2", "j1"]
+
+
+@pytest.mark.parametrize(
+    ("text", "zone", "expected"),
+    [
+        ("0 12 29 * ?", "Europe/Berlin", "2026-03-29T10:00:00Z"),  # summer time begins that night
+        ("0 0 1 * MON", None, "2026-03-30T00:00:00Z"),  # either day field
+        ("@weekly", None, "2026-03-29T00:00:00Z"),
+        ("@midnight", None, "2026-03-29T00:00:00Z"),
+        ("@every 90m", None, "2026-03-28T01:30:00Z"),
+    ],
+)
+def test_the_next_point_of_a_schedule(text, zone, expected):
+    schedule = Schedule(text, zone)
+    assert timestamp(schedule.next_after(START, START)) == expected
+    assert schedule.missed(seconds(expected), START, 0) == [seconds(expected)]
+
+
+@pytest.mark.parametrize(
+    ("text", "zone", "reason"),
+    [
+        *(
+            (text, None, "InvalidSchedule")
+            for text in ("", "* * * * * *", "0 0 30 2 *", "R * * * *", "*/0 * * * *", "@every 1s")
+        ),
+        ("CRON_TZ=UTC * * * * *", None, "UnsupportedSchedule"),
+        *(("@daily", zone, "InvalidTimeZone") for zone in ("Local", "", "Europe", "../x", "Mars/Olympus")),
+    ],
+)
+def test_a_wrong_schedule_has_its_reason(text, zone, reason):
+    with pytest.raises(InvalidSchedule) as caught:
+        Schedule(text, zone)
+    assert caught.value.reason == reason
+
+
+def advance(one, **phases):
+    one["status"] = jobflow.next_status(one, [stored(job(name=f"f-{name}"), phase=at) for name, at in phases.items()])
+    return one["status"]["state"]["phase"], [step["name"] for step in jobflow.startable(one, one["status"])]
+
+
+def test_a_step_starts_after_all_its_targets_and_a_deleted_finished_one_is_not_repeated():
+    one = stored(flow(a=[], b=[], c=["a", "b"]))
+
+    assert advance(one) == ("Pending", ["a", "b"])
+    assert advance(one, a="Completed", b="Running") == ("Running", [])
+    assert advance(one, b="Completed") == ("Running", ["c"])
+    assert advance(one, c="Completed") == ("Succeed", [])
+    assert [entry["state"] for entry in one["status"]["jobStatusList"][1]["runningHistories"]] == [
+        "Running",
+        "Completed",
+    ]
+
+
+def test_a_terminated_job_fails_the_flow_and_a_cycle_starts_nothing():
+    assert advance(stored(flow(a=[], b=[])), a="Terminated") == ("Failed", [])
+    assert advance(stored(flow(a=[], b=["c"], c=["b"]))) == ("Pending", [])
+
+
+def test_the_patch_of_a_step_is_merged_by_task_name():
+    patch = {"queue": "q", "tasks": [{"name": "b", "replicas": 5, "template": {"spec": {"containers": None}}}]}
+    made = jobflow.job_of(
+        stored(flow()), {"name": "t", "patch": {"jobSpec": patch}}, job(task("a"), task("b"), name="t")
+    )
+
+    assert made["spec"] == job(task("a"), task("b", 5), queue="q")["spec"]
+    assert made["metadata"]["labels"]["volcano.sh/createdByJobTemplate"] == "n.t"

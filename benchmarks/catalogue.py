@@ -21,6 +21,7 @@ from benchmarks.measures import (
     quiet,
     session,
     start,
+    vcjobs,
     victims,
     volumes,
 )
@@ -73,6 +74,6 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     },
     "trace": {"waiting": waiting.waiting},
     "replay": {"openb": replay.openb, "month": replay.month},
-    "e2e": {"at-once": atonce.at_once, **endtoend.SCENARIOS},
+    "e2e": {"at-once": atonce.at_once, "vcjobs": vcjobs.vcjobs, **endtoend.SCENARIOS},
 }
-LONG = {"packing-all"}  # run only if asked for
+LONG = {"packing-all", "vcjobs"}  # run only if asked for

@@ -31,18 +31,20 @@ def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str,
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
-    from kubernetes import client, config  # slow to import
+    from kubernetes import client  # slow to import
     from kubernetes.client.exceptions import ApiException
     from kubernetes.config.config_exception import ConfigException
     from kubernetes.stream import portforward
     from urllib3.exceptions import HTTPError
 
+    from vcsched.kube.http.errors import LoginError
+    from vcsched.kube.http.official import api_client
+
     try:
-        path = str(kubeconfig) if kubeconfig is not None else None
-        api = config.new_client_from_config(path, context)  # type: ignore[no-untyped-call]
+        api = api_client(str(kubeconfig or ""), context or "")
         leases = client.CoordinationV1Api(api)
         pod = leader(leases, namespace, lease)
-    except (ApiException, ConfigException, HTTPError) as error:
+    except (ApiException, ConfigException, HTTPError, LoginError) as error:
         raise click.ClickException(f"the leader cannot be found: {getattr(error, 'reason', '') or error}") from None
 
     def connect() -> socket.socket:

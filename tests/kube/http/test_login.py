@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import json
 from pathlib import Path
 from typing import Any
 
 import pytest
+from kubernetes.client import VersionApi
 
 from tests.kube.http.secure import (
     ALICE,
@@ -25,6 +27,7 @@ from tests.kube.stage import until
 from vcsched.kube.http import login as login_module
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.login import Login
+from vcsched.kube.http.official import api_client
 
 SERVER = {"server": "https://api.test"}
 
@@ -142,3 +145,26 @@ async def test_a_changed_kubeconfig_never_leads_to_another_cluster(tmp_path: Pat
 
         assert refused.value.status == 401
         assert (client.login.server, client.login.header) == (echo.cluster["server"], "Bearer ours")
+
+
+@pytest.mark.filterwarnings("ignore:Unverified HTTPS")
+@pytest.mark.parametrize("through_proxy", [False, True])
+async def test_the_official_client_gets_our_context_and_proxy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, through_proxy: bool
+) -> None:
+    async with echoing(tmp_path) as echo:
+        proxy = f"http://a:b@127.0.0.1:{echo.ports['proxy']}"
+        cluster = {"server": echo.cluster["server"], "insecure-skip-tls-verify": True}
+        cluster |= {"proxy-url": proxy} if through_proxy else {}
+        first = kubeconfig(tmp_path / "first", cluster, plugin("dict(token='first')"))
+        second = kubeconfig(tmp_path / "second", cluster, {"token": "second", "as": "bob"}, "second")
+        for name, value in {"KUBECONFIG": f"{first}:{second}", "https_proxy": proxy, "no_proxy": ""}.items():
+            monkeypatch.setenv(name, value)
+
+        version = VersionApi(api_client())
+        reply = await asyncio.to_thread(lambda: version.get_code(_preload_content=False).data)
+
+        tunnel = f"127.0.0.1:{echo.ports['tls']} YTpi" if through_proxy else None
+        assert [json.loads(reply)[key] for key in ("token", "proxy")] == ["Bearer first", tunnel]
+        with pytest.raises(LoginError, match="uses `as`"):
+            api_client(context="second")

@@ -13,7 +13,7 @@ import resource
 import ssl
 import sys
 from collections.abc import Callable
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -59,7 +59,8 @@ def main(options: Options, verbosity: Verbosity) -> int:
     """Run until told to end; the exit code."""
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))  # many start with 1,024, which clients can use up
+    with suppress(ValueError, OSError):  # macOS reports no hard limit, and refuses that as the soft one
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))  # many start with 1,024, which clients can use up
     signals.before_start()
     logging.getLogger().addHandler(TerminationMessage())
     for doubt in doubts(options, os.environ):

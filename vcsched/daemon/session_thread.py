@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import sys
 import threading
 import time
 from collections.abc import Sequence
@@ -255,6 +256,8 @@ class SchedulingThread:
 def step_back() -> None:
     """Lower the priority of the calling thread permanently, below the other threads and the I/O process, if
     permitted."""
+    if sys.platform != "linux":  # elsewhere a thread's id is no process id
+        return
     thread = threading.get_native_id()
     with contextlib.suppress(OSError):
         os.setpriority(os.PRIO_PROCESS, thread, os.getpriority(os.PRIO_PROCESS, thread) + NICENESS)

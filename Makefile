@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-e2e docs format clean
+.PHONY: help venv demo test lowest lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-e2e docs format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -27,6 +27,12 @@ demo: $(READY) ## Show the scheduler at work on an embedded cluster, in under a 
 
 test: $(READY) ## Run every test that needs no other program
 	$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser"
+
+lowest: ## Run tests with each dependency at its lower bound, in build/lowest (TESTS=tests/kube for a part)
+	$(PYTHON) -m venv --clear build/lowest
+	$(PYTHON) tests/lowest.py > build/lowest/constraints.txt
+	build/lowest/bin/pip install --quiet --disable-pip-version-check -c build/lowest/constraints.txt --editable '.[test]'
+	build/lowest/bin/pytest -m "not controlplane and not fuzz and not browser" $(or $(TESTS),-n 2)
 
 lint: $(READY) ## Check style, types and the layers of imports
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports; do \

@@ -12,13 +12,14 @@ from vcsched.metrics.histograms import go_bound
 _REQUESTS = "rest_client_requests_total"
 _DURATION = "rest_client_request_duration_seconds"
 _FAILED = "vcsched_failed_writes_total"
+_FAILED_HEAD = (f"# HELP {_FAILED} Writes that were given up, by type and last status", f"# TYPE {_FAILED} counter")
 
 
 class RequestMetrics:
     """Holds the latest figures, and writes the text of a scrape."""
 
     def __init__(self) -> None:
-        self._lines: tuple[str, ...] = ()
+        self._lines: tuple[str, ...] = _FAILED_HEAD
 
     def show(
         self,
@@ -43,8 +44,7 @@ class RequestMetrics:
             f"# HELP {_DURATION} How long a request took, without our own waiting time",
             f"# TYPE {_DURATION} histogram",
             *(line for verb in took for line in _histogram(host, verb, bounds_s, took[verb], seconds[verb])),
-            f"# HELP {_FAILED} Writes that were given up, by type and last status",
-            f"# TYPE {_FAILED} counter",
+            *_FAILED_HEAD,
             *[f'{_FAILED}{{code="{code}",write="{write}"}} {count}' for (write, code), count in failed],
         )
 

@@ -9,7 +9,7 @@ filters and scores are updated only when they are read.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, TypeVar
 
 import numpy as np
 
@@ -29,6 +29,7 @@ T = TypeVar("T")
 
 UNKNOWN = -1
 _OF_THE_NODE = ("alloc", "view_alloc")  # change with the node object only
+_FREE_MISSES: Final = 4  # scoring this many rows one by one takes about as long as one numpy pass
 _LIMIT = 8_000  # cached values per shape, which bounds the memory in clusters whose nodes all differ
 
 
@@ -57,6 +58,7 @@ class TopRows:
     """`values` (float64[n]) is the total where the task fits what is idle, else NEVER."""
 
     __slots__ = (
+        "_credit",
         "_fixed",
         "_kind_of",
         "_kinds",
@@ -79,6 +81,7 @@ class TopRows:
         self._totals: dict[tuple[float, ...], float] = {}
         self._kind_of: dict[tuple[Any, ...], int] = {}
         self._seen: Cells | None = None
+        self._credit = 0  # further misses that `move` may score
         self.set(np.zeros(0))
 
     @property
@@ -111,14 +114,19 @@ class TopRows:
         judge: Judge,
         ask: Ask,
         refused: memoryview[bool] | None = None,  # by row: never any use, whatever room there is
-    ) -> None:
-        """Update rows whose room changed. The judge is only called for rows without a cached value."""
+    ) -> bool:
+        """Update the rows whose free resources changed, calling the judge only for values that are not cached.
+
+        Returns False, with only some rows updated, if so many values are missing that a numpy pass is cheaper. Each
+        such return allows one more miss later, so a shape that is placed often still fills its cache.
+        """
         if refused is not None:
             rows = [row for row in rows if not refused[row]]
         if self._seen is not cluster.nodes.cells.idle:
             self._look(cluster)
         needs, kinds, read, weighed = self._needs, self._kinds, self._read_by_filters, self._read_by_scores
         verdicts, totals = self._verdicts, self._totals
+        missed: dict[tuple[float, ...], list[int]] = {}
         for row in rows:
             now = NEVER
             for column, least in needs:
@@ -135,9 +143,22 @@ class TopRows:
                 if not refused_here:
                     key = (kind, *[column[row] for column in weighed])
                     total = totals.get(key)
-                    now = _keep(totals, key, judge.value(ask, row)) if total is None else total
+                    if total is None:
+                        missed.setdefault(key, []).append(row)
+                        if len(missed) > _FREE_MISSES + self._credit:
+                            self._credit += 1
+                            return False
+                        continue
+                    now = total
             if now != self.cells[row]:
                 self.put(row, now)
+        if missed:
+            self._credit -= max(0, len(missed) - _FREE_MISSES)
+            for key, equal in missed.items():
+                now = _keep(totals, key, judge.value(ask, equal[0]))
+                for row in equal:
+                    self.put(row, now)
+        return True
 
     def _look(self, cluster: Cluster) -> None:
         """Get the columns. Tables are replaced when they grow, and kinds are valid until all values are set."""

@@ -32,6 +32,10 @@ class DistinctNodes(Nodes):
         self.living = distinct.in_use & distinct.samples.alive[: self.k]
 
     @property
+    def cluster(self) -> NoReturn:
+        raise NeedsRows
+
+    @property
     def world(self) -> NoReturn:
         raise NeedsRows
 

@@ -69,7 +69,7 @@ class Openings:
         "rows",
     )  # fmt: skip
 
-    def __init__(self, owner: FailedSearches, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
+    def __init__(self, owner: UnfitShapes, state: ShapeState, states: Mapping[Shape, ShapeState]) -> None:
         cluster_state = self._cluster_state = state.cluster_state
         self._owner = owner  # lives as long as one of its bounds does
         self._nodes = owner.nodes
@@ -226,7 +226,7 @@ class _Failure(NamedTuple):
 
 
 @mypyc_attr(weakrefs=True)
-class FailedSearches:
+class UnfitShapes:
     """Cache of the searches that found no node in one node set, so that equal pods do not repeat them.
 
     Key: the shape, plus the name of the job's hint where job filters apply. Value: the reasons of the nodes. An entry

@@ -22,7 +22,7 @@ from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
 from vcsched.search.node_set import ALL_NODES, NodeSet
-from vcsched.search.openings import FailedSearches, Openings, can_be_counted
+from vcsched.search.openings import UnfitShapes, Openings, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
@@ -65,9 +65,9 @@ class NodeSearch:
         self._bytes = self._round = 0
         self._plain = False  # no plugin takes part in the choice between the best rows
         self._signature: object = None
-        self.full = FailedSearches(ALL_NODES)
-        self._failed_in: WeakValueDictionary[NodeSet, FailedSearches] = WeakValueDictionary()  # other node sets
-        self._failed_now: dict[NodeSet, FailedSearches] = {}  # those of them that this session has used
+        self.full = UnfitShapes(ALL_NODES)
+        self._failed_in: WeakValueDictionary[NodeSet, UnfitShapes] = WeakValueDictionary()  # other node sets
+        self._failed_now: dict[NodeSet, UnfitShapes] = {}  # those of them that this session has used
         self.filtered_s: list[float] = []
         self.scored_s: list[float] = []
 
@@ -142,13 +142,13 @@ class NodeSearch:
             for failed in self._failed_now.values():
                 failed.forget(shape)
 
-    def _failed(self, nodes: NodeSet) -> FailedSearches:
+    def _failed(self, nodes: NodeSet) -> UnfitShapes:
         """Return the cache of failed searches in a node set. Sets that a session does not use cost it nothing."""
         if nodes.rows is None:
             return self.full
         failed = self._failed_now.get(nodes)
         if failed is None:
-            failed = self._failed_now[nodes] = self._failed_in.setdefault(nodes, FailedSearches(nodes))
+            failed = self._failed_now[nodes] = self._failed_in.setdefault(nodes, UnfitShapes(nodes))
             failed.begin(self._rules.predicate.filters)
         return failed
 

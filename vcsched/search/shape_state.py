@@ -121,7 +121,8 @@ class ShapeState:
             tops = self.tops
             if tops.sources is None and not self._note(ask, changed[0]):
                 return -1
-            tops.move(cluster_state, changed, self, ask, node.refused_cells if node.refuses else None)
+            if not tops.move(cluster_state, changed, self, ask, node.refused_cells if node.refuses else None):
+                return -1
             self._top_at = end
         best = self.tops.pick(chance)
         return -1 if best >= 0 and self.live.filters and self.live.judge(ask, cluster_state, best) else best

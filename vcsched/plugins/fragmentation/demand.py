@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.framework.plugin import shared_by
+from vcsched.framework.plugin import Nodes, shared_by
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.rules.node_affinity import evaluate, rule_of
 from vcsched.model.rules.taints import tolerations_of, untolerated
@@ -19,7 +19,8 @@ from vcsched.plugins.fragmentation.mix import ONE
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
-    from vcsched.framework.plugin import Ask, Form, Node, Nodes
+    from vcsched.framework.plugin import Ask, Form, Node
+    from vcsched.framework.session import Session
     from vcsched.kube.objects import Taint
     from vcsched.model.rules.selectors import Requirement
     from vcsched.plugins.fragmentation.mix import Asked
@@ -33,10 +34,14 @@ def devices_of(form: Form) -> tuple[tuple[str, float], ...]:
 class Demand:
     """What falls on a device of each node, 1 on average, in points."""
 
-    def __init__(self, device: str, asked: Asked, nodes: Nodes, points: float) -> None:
+    def __init__(self, device: str, asked: Asked, ssn: Session, points: float) -> None:
+        cluster = self._cluster = ssn.cluster
+        nodes = Nodes(cluster, slice(0, cluster.nodes.n), cluster.nodes.n)
         self._device = device
         self._points = points
         devices = nodes.alloc[device]
+        self._demand: FloatArray = np.zeros(0)
+        self._epoch = self._position = -1
         self._prices: dict[Form, float] = {}
         for form, part in asked.forms.items():
             usable = devices[self._suits(form, nodes)].sum()
@@ -46,10 +51,25 @@ class Demand:
     @shared_by(devices_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """The price of the devices that the pod takes, below 0."""
-        return self._falls_on(nodes) * (ask.request.get(self._device) / ONE * -self._points)
+        return self._by_row()[nodes.rows] * (ask.request.get(self._device) / ONE * -self._points)
 
     def applies(self, ask: Ask) -> bool:
         return ask.request.get(self._device) > 0
+
+    def _by_row(self) -> FloatArray:
+        """Return the demand on a device of each node. It is cached for all shapes; a row is recomputed when its node
+        object changes, and all rows when the node table is rebuilt."""
+        cluster = self._cluster
+        n, log = cluster.nodes.n, cluster.node_log
+        if self._position != log.position or self._epoch != cluster.epoch or len(self._demand) != n:
+            is_same_table = self._epoch == cluster.epoch and len(self._demand) == n
+            rows = log.all_since(self._position) if is_same_table else None
+            if rows is None:
+                self._demand = self._falls_on(Nodes(cluster, slice(0, n), n))
+            else:
+                self._demand[rows] = self._falls_on(Nodes(cluster, rows, len(rows)))
+            self._epoch, self._position = cluster.epoch, log.position
+        return self._demand
 
     def _falls_on(self, nodes: Nodes) -> FloatArray:
         total = np.zeros(nodes.k)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from vcsched.framework.plugin import Nodes, Plugin
+from vcsched.framework.plugin import Plugin
 from vcsched.plugins.fragmentation.demand import Demand
 from vcsched.plugins.fragmentation.mix import Asked, Mix
 from vcsched.plugins.fragmentation.worth import Worth
@@ -58,9 +58,7 @@ class Fragmentation(Plugin):
         if mix.learn(reversed(ssn.touched.values())) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
-                n = ssn.node_table.n
-                nodes = Nodes(ssn.cluster, slice(0, n), n)
                 values = self._values[device] = Values(
-                    asked, Worth(device, asked, self._points), Demand(device, asked, nodes, self._points)
+                    asked, Worth(device, asked, self._points), Demand(device, asked, ssn, self._points)
                 )
         return values

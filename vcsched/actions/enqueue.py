@@ -1,16 +1,17 @@
-"""enqueue: PodGroups in phase Pending are admitted, one job per queue turn (spec 04 §3).
+"""enqueue: admit PodGroups that are in phase Pending, one job per turn of a queue (spec 04 §3).
 
-A job without `minResources` is admitted without a vote. So is a gang that was only partly bound when an earlier
-scheduler stopped: that scheduler had admitted it, but had not written the phase yet. Plugins vote on all other jobs.
-A refused job is not tried again until something has changed.
+A job without `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had admitted
+it, and stopped before it wrote the phase. Plugins vote on all other jobs.
+
+A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
+in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
-from vcsched.columns.live import LiveQueue
-from vcsched.framework import orders
+from vcsched.placement.turns import Turns
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -18,26 +19,22 @@ if TYPE_CHECKING:
 
 
 class Enqueue:
+    """The enqueue action."""
+
     name: ClassVar = "enqueue"
 
     def execute(self, ssn: Session) -> None:
-        # voters of an earlier tier who abstain now could permit later what is refused by one of the next
-        self._others_may_permit = len({voter.tier for voter in ssn.job_enqueueable.registered}) > 1
-        queues, jobs_of = orders.by_queue(
-            ssn, [j for j in ssn.blocked_jobs.retry_candidates(self.name).jobs() if j.pending_phase]
-        )
-        stands_still = not isinstance(queues, LiveQueue)  # admission changes no shares
-        while queues:
-            queue = queues.pop()
-            jobs = jobs_of[queue.name]
-            if not jobs:
-                continue
-            while jobs:
-                job = jobs.pop()
-                with ssn.guard(job, self.name):
-                    self._decide(ssn, job)
-                if not stands_still:  # else the queue would come next again
-                    queues.push(queue)
+        """Vote on the jobs that are new, have changed, or whose retry condition is met."""
+        self._may_be_overruled = ssn.job_enqueueable.may_be_overruled
+        candidates = ssn.blocked_jobs.retry_candidates(self.name)
+        turns = Turns(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
+        while (queue := turns.next_queue()) is not None:
+            while (job := turns.next_job(queue)) is not None:
+                if job.pending_phase:
+                    with ssn.guard(job, self.name):
+                        self._decide(ssn, job)
+                if turns.compares_queues:  # otherwise the queue would be first again: admission changes no share
+                    turns.again(queue)
                     break
 
     def _decide(self, ssn: Session, job: Job) -> None:
@@ -45,6 +42,6 @@ class Enqueue:
         if job.partially_bound or job.min_resources is None or ssn.job_enqueueable(job):
             ssn.admit(job)
         else:
-            if self._others_may_permit:
+            if self._may_be_overruled:
                 ssn.retry_on(job, None)
             ssn.block(job, self.name)

@@ -163,6 +163,10 @@ class BlockedJobs:
         job.blocked = None
         self._cluster_state.untried[job] = None
 
+    def lines(self) -> list[tuple[Queue, Line[Job]]]:
+        """Return the lines of all actions and conditions, each with its queue. Together they have every blocked job."""
+        return [each for known in self._waiting.values() for lines in known.values() for each in lines.of.items()]
+
     def sorted_by(self, basis: object) -> None:
         """All places in lines rest on this now; on something else they would be others."""
         if self._sorted_by not in (None, basis):

@@ -191,6 +191,24 @@ class AnyOf(Explained):
 
 
 class Vote(Point[Callable[[T], int]], Generic[T]):
+    """A vote by tiers: any REJECT means no, a tier with a PERMIT means yes, and so does the end of the list."""
+
+    def __init__(self, turn: Turn, *switches: str) -> None:
+        super().__init__(turn, *switches)
+        self._unblocking: set[str] = set()  # names of plugins
+
+    def add(self, plugin: Named, function: Callable[[T], int], *, unblocks: bool = False) -> None:
+        """Register a vote. With `unblocks`, the plugin unblocks a job itself when it starts to permit it."""
+        super().add(plugin, function)
+        if unblocks:
+            self._unblocking.add(plugin.name)
+
+    @property
+    def may_be_overruled(self) -> bool:
+        """Whether a rejection can end without notice, because a plugin of an earlier tier starts to permit."""
+        registered = self.registered
+        return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)
+
     def __call__(self, subject: T) -> bool:
         permitted = False
         tier = -1

@@ -159,11 +159,7 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
     if key is None:
         waiting = LiveQueue(partial(job_less, ssn))
     else:
-
-        def place(job: Job) -> tuple[Any, ...]:
-            last: tuple[Any, ...] = job.created, job.key
-            return key(job) + last
-
+        place = _with_defaults(key)
         if refused and ssn.job_order.lasts:
             return JoinedQueue(
                 place, [_while_open(condition, line.in_order(place).copy()) for condition, line in refused]
@@ -172,6 +168,58 @@ def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] 
     for job in dict.fromkeys(chain(*[line for _, line in refused])) if refused else ():
         waiting.push(job)
     return waiting
+
+
+def _with_defaults(key: Callable[[Job], tuple[Any, ...]]) -> Callable[[Job], tuple[Any, ...]]:
+    """Return the plugins' sort key of jobs, followed by the default order."""
+
+    def place(job: Job) -> tuple[Any, ...]:
+        last: tuple[Any, ...] = job.created, job.key
+        return key(job) + last
+
+    return place
+
+
+def revalidate_lines(ssn: Session) -> None:
+    """Drop the cached sort keys of blocked jobs that may be stale. Call it before reading their lines in order."""
+    plugins = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
+    ssn.blocked_jobs.sorted_by((plugins, ssn.total.tobytes()))  # shares are fractions of the cluster's total
+    ssn.blocked_jobs.changed(ssn.touched.values())
+
+
+def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Queue], bool]) -> dict[Queue, Job]:
+    """Return for each queue that `of` accepts its first pending job in job order that `accepts` accepts.
+
+    Where the job order is cached, a line of blocked jobs is read only up to its first accepted job.
+    """
+    cluster, key = ssn.cluster_state, ssn.job_order.sort_key()
+    first: dict[Queue, Job] = {}
+
+    def offer(job: Job) -> bool:
+        queue = job.queue
+        is_pending = job.key in cluster.placeable or job.key in cluster.waiting_admission
+        if queue is None or not is_pending or not accepts(job):
+            return False
+        if queue not in first or job_less(ssn, job, first[queue]):
+            first[queue] = job
+        return True
+
+    for job in cluster.untried:
+        if job.queue is not None and of(job.queue):
+            offer(job)
+    place = _with_defaults(key) if key is not None and ssn.job_order.lasts else None
+    revalidate_lines(ssn)
+    for queue, line in ssn.blocked_jobs.lines():
+        if not of(queue):
+            continue
+        if place is None:
+            for job in line:
+                offer(job)
+        else:
+            for _, job in line.in_order(place):
+                if offer(job):
+                    break
+    return first
 
 
 def _while_open(condition: RetryCondition, places: Iterable[T]) -> Iterator[T]:

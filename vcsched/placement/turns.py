@@ -46,10 +46,13 @@ class Turns:
             self._listed.setdefault(job.queue, []).append(job)
         self._open = list(retry_candidates.met)
         if self._open:
-            voters = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
-            ssn.blocked_jobs.sorted_by((voters, ssn.total.tobytes()))  # shares are parts of what nodes offer
-            ssn.blocked_jobs.changed(ssn.touched.values())
+            orders.revalidate_lines(ssn)
         self._queues = orders.queue_of_queues(ssn, retry_candidates.queues(self._listed))
+
+    @property
+    def compares_queues(self) -> bool:
+        """Whether queues are ordered by pairwise comparison, where the result can depend on the order of pushes."""
+        return isinstance(self._queues, LiveQueue)
 
     def next_queue(self) -> Queue | None:
         """The queue with jobs whose turn it is; None when nobody is left who could be given something."""
@@ -82,7 +85,7 @@ class Turns:
         if job is not None:
             self._fresh[job] = None
             waiting.push(job)
-        if waiting or isinstance(self._queues, LiveQueue):
+        if waiting or self.compares_queues:
             self._queues.push(queue)
 
     def _is_some_condition_met(self) -> bool:

@@ -15,12 +15,11 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.reporting.shortages import dearest, needs_of
+from vcsched.framework.reporting.shortages import dearest, needs_of, promised_away
 from vcsched.model import readiness
 from vcsched.model.amounts.limits import Excess, excesses, listed
-from vcsched.model.amounts.resources import human
 from vcsched.model.waiting.blocked import RetryHint
-from vcsched.model.waiting.notes import ANY, NO_ROOM, Why
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -132,5 +131,4 @@ class Overcommit(Plugin):
         excess = dearest(found)
         name, column = excess.name, self._column[excess.name]
         taken, total = excess.taken + self._used[column], self._ssn.total[column]
-        text = f"{name} {human(name, taken)} of {human(name, total)} used or promised to jobs admitted before"
-        return Why(NO_ROOM, f"{text}; {needs_of(job).who} needs {human(name, excess.asked)}", ANY)
+        return promised_away(Excess(name, taken, float(total), excess.asked), needs_of(job))

@@ -90,6 +90,13 @@ def guaranteed_away(queue: str, excess: Excess, needs: Needs, guarantees: Mappin
     return Why(SHARE, f"{text}; {needs.who} needs {human(name, asked)}", "guarantee")
 
 
+def promised_away(excess: Excess, needs: Needs) -> Why:
+    """Explain that the cluster's resources are in use or reserved for admitted jobs; `excess.limit` is its total."""
+    name, taken, total, asked = excess
+    text = f"{name} {human(name, taken)} of {human(name, total)} used or promised to jobs admitted before"
+    return Why(NO_ROOM, f"{text}; {needs.who} needs {human(name, asked)}", ANY)
+
+
 def dearest(found: Iterable[Excess]) -> Excess:
     """The one that is spoken of: devices before memory and cpu."""
     return max(found, key=lambda excess: rank(excess.name))

@@ -20,10 +20,10 @@ from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
-from vcsched.framework.reporting.shortages import needs_of
+from vcsched.framework.reporting.shortages import Needs, dearest, needs_of, promised_away
 from vcsched.framework.rule_points import Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
-from vcsched.model.amounts.limits import listed
+from vcsched.model.amounts.limits import Excess, listed
 from vcsched.model.queue import ROOT
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
@@ -275,9 +275,16 @@ class Capacity(Plugin):
             return PERMIT
         row, found = self._whys.first_excess(queue, job.min_resources, claimed=True)
         self._ssn.retry_on_hint(job, self._hints.of_job(row, found[0]) if found else None)
-        why = partial(self._whys.no_more, queue, row, found, needs_of(job)) if found else None
+        why = partial(self._why_not_admitted, queue, row, found, needs_of(job)) if found else None
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
         return REJECT
+
+    def _why_not_admitted(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
+        """Explain a refused admission: by a capability, by others' guarantees, or by the size of the cluster."""
+        why, excess = self._whys.no_more(queue, row, found, needs), dearest(found)
+        if why is None and excess.name in self._column and excess.limit >= self._ssn.total[self._column[excess.name]]:
+            return promised_away(excess, needs)
+        return why
 
     def admitted(self, job: Job) -> None:
         """From now on the job's minimum is reserved in its queue and the queues above it."""

@@ -19,7 +19,15 @@ from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.queues.requests import Requests
 from vcsched.framework.queues.surplus import Surplus
-from vcsched.framework.reporting.shortages import Needs, dearest, guaranteed_away, needs_of, over_limit, over_share
+from vcsched.framework.reporting.shortages import (
+    Needs,
+    dearest,
+    guaranteed_away,
+    needs_of,
+    over_limit,
+    over_share,
+    promised_away,
+)
 from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
@@ -243,11 +251,15 @@ class Proportion(Plugin):
         found = excesses(job.min_resources, taken, most)
         if not found:
             return PERMIT
-        why = partial(self._why_no_more, queue, found, needs_of(job))
+        why = partial(self._why_not_admitted, queue, found, needs_of(job))
         self._ssn.refusals.of_amounts(job, why, listed(_TEXT, "insufficient", found))
         name, _, _, asked = found[0]
         self._ssn.retry_on_hint(job, RetryHint(lambda: most(name) - taken(name), asked, ("limit", queue.row, name)))
         return REJECT
+
+    def _why_not_admitted(self, queue: Queue, found: list[Excess], needs: Needs) -> Why:
+        """Explain a refused admission. Without a capability or others' guarantees, the limit is the whole cluster."""
+        return self._why_no_more(queue, found, needs) or promised_away(dearest(found), needs)
 
     def admitted(self, job: Job) -> None:
         """From now on the job's minimum is reserved in its queue."""

@@ -18,6 +18,7 @@ from itertools import chain, count
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.framework.orders import first_pending
 from vcsched.framework.plugin import ABSTAIN, PERMIT, Plugin
 from vcsched.kube.objects import VolcanoJob
 from vcsched.model import readiness
@@ -87,7 +88,7 @@ class Reservation(Plugin):
         for key in self._together.begin(ssn):
             self._end(key)
         if self._let_in:
-            ssn.job_enqueueable.add(self, self.vote)
+            ssn.job_enqueueable.add(self, self.vote, unblocks=True)
         if self._kept:
             ssn.predicate.add(self, vector=self.keep, reads="job", version=self.version, hint=self.nodes_hint)
             ssn.allocatable.add(
@@ -107,7 +108,7 @@ class Reservation(Plugin):
             for job in self._next_of_queues():
                 if not job.pending_phase:
                     self._reserve(job)
-                elif self._may_keep(job, 1):
+                elif self._may_keep(job.queue, 1):
                     self._let_in.add(job.key)
                     ssn.blocked_jobs.lift(job)
 
@@ -118,21 +119,24 @@ class Reservation(Plugin):
     # ------------------------------------------------------------------ who
 
     def _next_of_queues(self) -> list[Job]:
-        """The first gang of each queue that has waited too long and for which nothing is kept."""
+        """Return each queue's first overdue gang without a reservation, in the order in which overdue gangs arrived."""
         ssn, before = self._ssn, self._ssn.now - self._after_s
-        first: dict[str, Job] = {}
+
+        def is_overdue(job: Job) -> bool:
+            if job.queue is None or not (job.partially_bound or job.created <= before):
+                return False
+            if job.key in self._kept or job.uid in self._in_vain:
+                return False
+            return self._may_enter(job, job.queue) if job.pending_phase else _is_stuck(job)
+
+        first = first_pending(ssn, is_overdue, lambda queue: self._may_keep(queue, 1))
+        found = []
         for job in chain(ssn.cluster.waiting_admission.values(), ssn.cluster.placeable.values()):
-            queue = job.queue
-            if queue is None or not (job.partially_bound or job.created <= before):
-                continue
-            if not self._may_keep(job, 1) or job.key in self._kept or job.uid in self._in_vain:
-                continue
-            if not (self._may_enter(job, queue) if job.pending_phase else _is_stuck(job)):
-                continue
-            other = first.get(queue.name)
-            if other is None or ssn.job_less(job, other):
-                first[queue.name] = job
-        return list(first.values())
+            if len(first) <= 1:
+                break
+            if job.queue is not None and job.queue in first and is_overdue(job):
+                found.append(first.pop(job.queue))
+        return [*found, *first.values()]
 
     def _may_enter(self, job: Job, queue: Queue) -> bool:
         """Whether the queue is open and may ever hold the job's minimum."""
@@ -142,9 +146,9 @@ class Reservation(Plugin):
             for name, amount in (job.min_resources or {}).items()
         )
 
-    def _may_keep(self, job: Job, more: int) -> bool:
-        """Whether a job may keep so many further nodes."""
-        kept, is_first = len(self._together.nodes), not self._together.has_some_in(job.queue)
+    def _may_keep(self, queue: Queue | None, more: int) -> bool:
+        """Whether a job of the queue may keep so many further nodes."""
+        kept, is_first = len(self._together.nodes), not self._together.has_some_in(queue)
         return not kept or kept + more <= (MOST if is_first else FEW) * len(self._ssn.nodes)
 
     def _reserve(self, job: Job, *, share_only: bool = False) -> None:
@@ -152,12 +156,12 @@ class Reservation(Plugin):
         if share_only and tasks:
             self._begin(job, tasks, Plan(ssn.now + AGAIN_S, {}))
             return
-        if not self._may_keep(job, 1):
+        if not self._may_keep(job.queue, 1):
             return  # whatever the plan would be
         plan = make_plan(ssn, tasks, self._together.nodes, self._expected_ends) if tasks else None
         if plan is None:
             self._in_vain[job.uid] = ssn.steady + AGAIN_S
-        elif self._may_keep(job, len(plan.parts)):
+        elif self._may_keep(job.queue, len(plan.parts)):
             self._begin(job, tasks, plan)
             job.reserved = Reserved(tuple(plan.parts), plan.at)
 

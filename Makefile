@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-e2e docs format clean
+.PHONY: help venv demo test lowest lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -72,6 +72,9 @@ bench-full: $(READY) ## Measure at full size
 
 bench-campus: native ## Measure a realistic cluster on the compiled wheel (ONLY=capacity)
 	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
+
+bench-worlds: $(READY) ## Measure seven other workloads (ONLY=backlog BASELINE=a5bf563)
+	$(BIN)/python -m benchmarks worlds $(addprefix --only ,$(ONLY)) $(addprefix --baseline ,$(BASELINE))
 
 bench-e2e: $(READY) ## Measure the daemon on a real kube-apiserver and etcd
 	$(BIN)/python -m benchmarks e2e

@@ -1,4 +1,4 @@
-"""`python -m benchmarks quick|full|packing|trace|replay|e2e [--only NAME ...] [--all] [--json DIR] [--profile]`."""
+"""`python -m benchmarks SUITE [--only NAME ...] [--baseline COMMIT [--rounds N]] [--all] [--json DIR] [--profile]`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 from rich.console import Console
 
-from benchmarks import profiles, report, runner
+from benchmarks import baseline, profiles, report, runner
 from benchmarks.catalogue import LONG, SUITES
 
 OUT = Path(__file__).with_name("out")
@@ -20,15 +20,22 @@ OUT = Path(__file__).with_name("out")
 @click.option("--all", "everything", is_flag=True, help="Also what takes long.")
 @click.option("--json", "folder", type=click.Path(path_type=Path), default=OUT, help="Where the JSON files go.")
 @click.option("--profile", is_flag=True, help="Also write flame graphs and the cost of a placement by stage.")
-def main(suite: str, names: tuple[str, ...], everything: bool, folder: Path, profile: bool) -> None:
+@click.option(
+    "--baseline", "commit", metavar="COMMIT", help="Also run this commit (or checkout); show CPU time ratios."
+)
+@click.option("--rounds", type=click.IntRange(1), default=5, show_default=True, help="How often the two take turns.")
+def main(
+    suite: str, names: tuple[str, ...], everything: bool, folder: Path, profile: bool, commit: str | None, rounds: int
+) -> None:
     """Measure how fast the scheduler is. Exit code 1 if a benchmark failed; a missed gate is no failure."""
     unknown = set(names) - set(SUITES[suite])
     if unknown:
         raise click.BadParameter(f"{suite} has {', '.join(SUITES[suite])}", param_hint=f"--only {min(unknown)}")
+    tree = baseline.checkout(commit, OUT / "baselines") if commit else None
     console = Console(width=None if sys.stdout.isatty() else 160)
     results: list[runner.Result] = []
     for name in names or [name for name in SUITES[suite] if everything or name not in LONG]:
-        result = runner.run(suite, name)
+        result = runner.run(suite, name) if tree is None else baseline.compare(suite, name, tree, rounds)
         if not results:
             report.heading(console, result)
         report.show(console, result)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from benchmarks.campus import measure as campus
-from benchmarks.campus import memory, questions
+from benchmarks.campus import memory, questions, restricted
 from benchmarks.figures import Figure
 from benchmarks.measures import (
     atonce,
@@ -27,6 +27,7 @@ from benchmarks.measures import (
 )
 from benchmarks.replay import command as replay
 from benchmarks.replay import waiting
+from benchmarks.worlds import measure as worlds
 
 Benchmark = Callable[[], list[Figure]]
 
@@ -46,6 +47,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "binds": binds.binds,
         "campus": campus.small,
         "shipped": campus.small_shipped,
+        "restricted": restricted.restricted,
         "questions": questions.small,
         "replay": replay.some_hours,
     },
@@ -59,6 +61,17 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "shipped": campus.shipped,
         "memory": memory.memory,
         "questions": questions.large,
+    },
+    "worlds": {
+        "serving": worlds.serving,
+        "spark": worlds.spark,
+        "ci": worlds.ci,
+        "giants": worlds.giants,
+        "backlog": worlds.backlog,
+        "backlog-growth": worlds.backlog_growth,
+        "sized": worlds.sized,
+        "sized-evict": worlds.sized_evict,
+        "churn": worlds.churn,
     },
     "full": {
         "idle-large": idle.large,
@@ -77,3 +90,15 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     "e2e": {"at-once": atonce.at_once, "vcjobs": vcjobs.vcjobs, **endtoend.SCENARIOS},
 }
 LONG = {"packing-all", "vcjobs"}  # run only if asked for
+
+TARGET_COMMIT = "a5bf563"
+TARGETS: dict[tuple[str, str], dict[str, float]] = {
+    **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
+    ("quick", "campus"): {"*": 1.25},
+    ("quick", "shipped"): {"*": 1.25},
+    ("worlds", "backlog"): {"steady session": 1 / 20},
+    ("worlds", "spark"): {"fill": 1 / 3},
+    ("worlds", "churn"): {"steady session": 1 / 2},
+    ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
+}
+"""The most CPU time that a figure may take, as a ratio to `TARGET_COMMIT`, by benchmark and figure ("*": all)."""

@@ -122,7 +122,6 @@ def rate(
     count: int,
     laps: Sequence[Spent],
     *,
-    at_least: float | None = None,
     reference: float | None = None,
     note: str = "",
 ) -> Figure:
@@ -133,7 +132,6 @@ def rate(
         [count / lap.wall_s for lap in laps],
         more_is_better=True,
         cpu=[count / max(lap.cpu_s, 1e-9) for lap in laps],
-        gate=Gate(at_least=at_least) if at_least is not None else None,
         reference=reference,
         note=note,
     )
@@ -143,7 +141,6 @@ def duration(
     name: str,
     laps: Sequence[Spent],
     *,
-    at_most_ms: float | None = None,
     reference_ms: float | None = None,
     note: str = "",
 ) -> Figure:
@@ -153,7 +150,6 @@ def duration(
         "ms",
         [lap.wall_s * 1e3 for lap in laps],
         cpu=[lap.cpu_s * 1e3 for lap in laps],
-        gate=Gate(at_most=at_most_ms) if at_most_ms is not None else None,
         reference=reference_ms,
         note=note,
     )
@@ -169,7 +165,7 @@ def amount(
     reference: float | None = None,
     note: str = "",
 ) -> Figure:
-    """A plain number."""
+    """A plain number. Only what does not depend on the machine's speed, such as a count, may have a gate."""
     return Figure(
         name,
         unit,
@@ -195,7 +191,7 @@ def ratio(
         "ratio",
         list(values),
         more_is_better=at_least is not None,
-        gate=Gate(at_least=at_least, at_most=at_most),
+        gate=None if at_least is None and at_most is None else Gate(at_least=at_least, at_most=at_most),
         by_median=True,
         note=note,
     )

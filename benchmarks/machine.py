@@ -23,7 +23,7 @@ def describe() -> dict[str, Any]:
         "cpu": _cpu_model(),
         "cores": len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count(),
         "python": platform.python_version() + ("" if _has_gil() else " free-threaded"),
-        "code": "plain Python" if Path(session.__file__).suffix == ".py" else "machine code",
+        "code": "plain Python" if Path(session.__file__).suffix == ".py" else "compiled extension",
         "numpy": np.__version__,
         "system": f"{platform.system()} {platform.release()}",
     }

@@ -20,7 +20,7 @@ COMING = 20  # pods that end, and as many that come, between two sessions
 STARVING, OTHERS = 14, 120  # jobs that come at once where reclaim and preempt are on
 LATER = 5  # sessions after the one in which they came
 EVICTING = ("reclaim", "preempt")
-EVICTIONS_MS, EVICTION_MS = 100.0, 0.3  # what a session with evictions may take, and more for each of them
+SESSION_IN_EVICTIONS = 1000 / 3  # the fixed cost of a session, counted in evictions, to compare sessions
 TREE = "{name: capacity, enableHierarchy: true}"
 CONF = """\
 actions: "enqueue, allocate, backfill"
@@ -48,13 +48,12 @@ def evicting(conf: str) -> str:
 
 def small() -> list[Figure]:
     """250 nodes, 900 teams and 4,700 jobs, more than there is room for; a queue of each level at its limit."""
-    # Of the far gate of 5 ms it would only say that it is missed.
-    return _figures(0.05, configuration(), at_most_ms=30.0)
+    return _figures(0.05, configuration())
 
 
 def capacity() -> list[Figure]:
     """5,000 nodes, 900 teams in a tree of queues, 87,000 jobs with 140,000 pods."""
-    return _figures(1.0, configuration(), fill_at_least=15_000, at_most_ms=5.0)
+    return _figures(1.0, configuration())
 
 
 def short_backlog() -> list[Figure]:
@@ -63,27 +62,27 @@ def short_backlog() -> list[Figure]:
     life.settle()
     life.withdraw(but=1_000)
     life.settle()
-    return [replace(_coming_and_going(life, at_most_ms=5.0), by_median=True)]
+    return [replace(_coming_and_going(life), by_median=True)]
 
 
 def proportion() -> list[Figure]:
     """The same with proportion."""
-    return _figures(1.0, configuration("{name: proportion}"), at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration("{name: proportion}"))
 
 
 def hierarchical_drf() -> list[Figure]:
     """The same with hierarchical drf."""
-    return _figures(1.0, configuration("{name: drf, enableHierarchy: true}"), at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration("{name: drf, enableHierarchy: true}"))
 
 
 def reference() -> list[Figure]:
     """The same with the decisions of the reference."""
-    return _figures(1.0, configuration(profile="reference"), at_most_ms=15.0, times=3)
+    return _figures(1.0, configuration(profile="reference"))
 
 
 def large() -> list[Figure]:
     """20,000 nodes and 350,000 jobs."""
-    return _figures(4.0, configuration(), at_most_ms=15.0, times=3)
+    return _figures(4.0, configuration())
 
 
 def shipped() -> list[Figure]:
@@ -94,32 +93,24 @@ def shipped() -> list[Figure]:
 
 def small_shipped() -> list[Figure]:
     """250 nodes, 900 teams and 4,700 jobs with the configuration in deploy/."""
-    return _shipped(0.05, at_most_ms=50.0, evicting_ms=300.0)  # only to notice when all are tried again
+    return _shipped(0.05)
 
 
-def _shipped(scale: float, *, at_most_ms: float | None = None, evicting_ms: float | None = None) -> list[Figure]:
+def _shipped(scale: float) -> list[Figure]:
     life, filling = Life(scale, SHIPPED.read_text()), Watch()
     bound, _ = life.session(filling)
     life.settle()
     figures = [
         rate("fill", "placements/s", bound, filling.laps, note=f"{bound:,} pods"),
-        replace(_coming_and_going(life, at_most_ms=at_most_ms), by_median=True),
+        replace(_coming_and_going(life), by_median=True),
     ]
     life.evict_too()
-    busy = _coming_and_going(life, at_most_ms=evicting_ms)
+    busy = _coming_and_going(life)
     return [*figures, replace(busy, name=f"{busy.name}, who may evict", by_median=True)]
 
 
-def _figures(
-    scale: float,
-    conf: str,
-    *,
-    at_most_ms: float,
-    fill_at_least: float | None = None,
-    times: int = 1,
-) -> list[Figure]:
-    """Fill the cluster; then sessions in which nothing has come, in which a few pods come and go, and in which many
-    evict. With evictions a session may take so many `times` what it may with capacity."""
+def _figures(scale: float, conf: str) -> list[Figure]:
+    """Fill the cluster; then measure sessions without events, with a few pods coming and going, and with evictions."""
     life = Life(scale, conf)
     filling, quiet = Watch(), Watch()
     bound, _ = life.session(filling)
@@ -128,14 +119,14 @@ def _figures(
         life.session(quiet)
         life.stage.pause()
     return [
-        rate("fill", "placements/s", bound, filling.laps, at_least=fill_at_least, note=f"{bound:,} pods"),
-        duration("nothing has come", quiet.laps, at_most_ms=at_most_ms),
-        _coming_and_going(life, at_most_ms=at_most_ms),
-        *_evicting(life, times),
+        rate("fill", "placements/s", bound, filling.laps, note=f"{bound:,} pods"),
+        duration("nothing has come", quiet.laps),
+        _coming_and_going(life),
+        *_evicting(life),
     ]
 
 
-def _coming_and_going(life: Life, *, at_most_ms: float | None) -> Figure:
+def _coming_and_going(life: Life) -> Figure:
     """Sessions before each of which a few pods end and as many come."""
     busy, started = Watch(), 0
     for _ in range(SESSIONS):
@@ -144,10 +135,10 @@ def _coming_and_going(life: Life, *, at_most_ms: float | None) -> Figure:
         started += life.session(busy)[0]
         life.stage.pause()
     note = f"{started} started, {len(life.stage.cache.cluster_state.pending_jobs()):,} jobs wait"
-    return duration(f"{COMING} pods come and go", busy.laps, at_most_ms=at_most_ms, note=note)
+    return duration(f"{COMING} pods come and go", busy.laps, note=note)
 
 
-def _evicting(life: Life, times: int) -> list[Figure]:
+def _evicting(life: Life) -> list[Figure]:
     """Jobs come while reclaim and preempt are on: that session, and of those after it the one that takes longest for
     what it evicts."""
     life.evict_too()
@@ -157,11 +148,9 @@ def _evicting(life: Life, times: int) -> list[Figure]:
         watch = Watch()
         started, gone = life.session(watch)
         life.stage.pause()
-        at_most_ms = times * (EVICTIONS_MS + EVICTION_MS * gone)
         name = f"{STARVING + OTHERS} jobs come, " + ("who may evict" if number == 0 else "the longest session after")
-        note = f"{gone:,} evicted, {started:,} started"
-        figure = duration(name, watch.laps, at_most_ms=at_most_ms, note=note)
-        found.append((watch.laps[0].cpu_s * 1e3 / at_most_ms, figure))
+        figure = duration(name, watch.laps, note=f"{gone:,} evicted, {started:,} started")
+        found.append((watch.laps[0].cpu_s / (SESSION_IN_EVICTIONS + gone), figure))
     return [found[0][1], max(found[1:], key=lambda each: each[0])[1]]
 
 

@@ -18,7 +18,6 @@ from vcsched.daemon.questions.answers import answers
 from vcsched.daemon.trials.branch import Branch
 
 TIMES = 5
-KEPT_MS, ANSWER_MS = 20.0, 100.0
 JOB = """\
 apiVersion: batch/v1
 kind: Job
@@ -62,8 +61,8 @@ def _figures(scale: float) -> list[Figure]:
             life.session(watch)
             life.stage.pause()
     return [
-        *(duration(f"{name}: a session waits", watch.laps, at_most_ms=KEPT_MS) for name, watch in asker.kept.items()),
-        *(duration(f"{name}: until the answer", laps, at_most_ms=ANSWER_MS) for name, laps in asker.told.items()),
+        *(duration(f"{name}: a session waits", watch.laps) for name, watch in asker.kept.items()),
+        *(duration(f"{name}: until the answer", laps) for name, laps in asker.told.items()),
         duration("the session after these questions", after.laps),
         duration("the one after that", alone.laps),
     ]

@@ -10,7 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from benchmarks.figures import Figure, Gate
+from benchmarks.figures import Figure
 from benchmarks.measures.endtoend import ACCOUNT, NAMESPACE
 from benchmarks.measures.start import MeasuredDaemon
 from benchmarks.observer import Observer
@@ -50,7 +50,6 @@ def at_once() -> list[Figure]:
             "last pod made to last bind",
             "ms",
             took,
-            gate=Gate(at_most=200.0),
             reference=1_900.0,
             by_median=True,
             note=f"the slowest {max(took):.0f}",

@@ -25,7 +25,7 @@ def decode() -> list[Figure]:
             decode_object(Pod, text)
         values.append((time.thread_time() - start) / PODS * 1e6)
     size = sum(map(len, raw)) / PODS
-    return [amount("a pod of 6 kB", "µs", values, at_most=25, note=f"{size:,.0f} bytes, CPU time")]
+    return [amount("a pod of 6 kB", "µs", values, note=f"{size:,.0f} bytes, CPU time")]
 
 
 def _pod(number: int) -> bytes:

@@ -109,10 +109,8 @@ def _run(scenario: Scenario) -> list[Figure]:
         amount("answers 504", "requests", [ours.codes[504]], at_most=0, note=f"refused: {codes}" if codes else ""),
         amount("API writes a pod beyond two a job", "writes", [extra], at_most=2.05),
         amount("API writes a pod, all", "writes", [ours.writes / PODS]),
-        amount(
-            "CPU a thousand pods, to the last bind", "s", [ours.bound_cpu_s / PODS * 1e3], at_most=0.8, reference=5.4
-        ),
-        amount("… with the statuses and events behind", "s", [ours.cpu_s / PODS * 1e3], at_most=0.8, reference=5.4),
+        amount("CPU a thousand pods, to the last bind", "s", [ours.bound_cpu_s / PODS * 1e3], reference=5.4),
+        amount("… with the statuses and events behind", "s", [ours.cpu_s / PODS * 1e3], reference=5.4),
     ]
 
 

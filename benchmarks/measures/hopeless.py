@@ -16,8 +16,8 @@ def hopeless() -> list[Figure]:
     first, later, writes = _sessions(SHAPES)
     different, _, _ = _sessions(JOBS)
     return [
-        duration(f"{SHAPES} shapes: first session", first.laps, at_most_ms=1_000, reference_ms=REFERENCE_MS),
-        duration("… later sessions", later.laps, at_most_ms=20, reference_ms=REFERENCE_MS),
+        duration(f"{SHAPES} shapes: first session", first.laps, reference_ms=REFERENCE_MS),
+        duration("… later sessions", later.laps, reference_ms=REFERENCE_MS),
         amount("… writes and events", "in 20 sessions", [writes], at_most=0),
         duration("all different: first session", different.laps, note="no gate; the reference has no cache for it"),
     ]

@@ -22,7 +22,7 @@ def middle() -> list[Figure]:
     first = _first_writes(stage)
     [(laps, writes)] = _idle(stage)
     return [
-        duration("1,000 nodes, 20,000 pods, 3,000 groups", laps, at_most_ms=10.0),
+        duration("1,000 nodes, 20,000 pods, 3,000 groups", laps),
         amount("… writes and events", f"in {SESSIONS} sessions", [writes], at_most=0),
         amount("… after a restart", "in the first session", [first], at_most=0, note="all statuses are right already"),
     ]
@@ -36,10 +36,10 @@ def large() -> list[Figure]:
     growth = statistics.median(lap.cpu_s for lap in laps) / statistics.median(lap.cpu_s for lap in small)
     return [
         duration("500 nodes, 14,000 pods, 8,700 groups", small),
-        duration("5,000 nodes, 140,000 pods, 87,000 groups", laps, at_most_ms=10.0, reference_ms=16_500),
+        duration("5,000 nodes, 140,000 pods, 87,000 groups", laps, reference_ms=16_500),
         amount("… writes and events", f"in {SESSIONS} sessions", [writes], at_most=0),
         ratio("large to small, CPU time", [growth], at_most=1.5),
-        duration("500 pods ended, 500 came", _coming_and_going(stage, world), at_most_ms=100.0),
+        duration("500 pods ended, 500 came", _coming_and_going(stage, world)),
     ]
 
 

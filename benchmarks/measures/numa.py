@@ -25,7 +25,7 @@ def numa() -> list[Figure]:
     for _ in range(3):
         _place(ours, WITH_PLUGIN, watch)
     return [
-        rate("policy single-numa-node", PER_S, GANGS * PODS, watch.laps, at_least=3_000),
+        rate("policy single-numa-node", PER_S, GANGS * PODS, watch.laps),
         _beside_none("no policy, CPUs shared", shared, at_least=0.95),
         # the kubelet holds these to its own policy, so the plugin chooses CPUs for each and writes them to it
         _beside_none("no policy, CPUs pinned by the kubelet", pinned, at_least=0.9),

@@ -89,9 +89,6 @@ def _speeds(tasks: int, watches: dict[str, Watch]) -> list[Figure]:
     """Those that found no node count, too."""
     laps = zip(watches[OURS].laps, watches[BINPACK].laps, strict=True)
     return [
-        *[
-            rate(policy, "tasks/s", tasks, watch.laps, at_least=2_000 if policy == OURS else None)
-            for policy, watch in watches.items()
-        ],
+        *[rate(policy, "tasks/s", tasks, watch.laps) for policy, watch in watches.items()],
         ratio("fragmentation to binpack", [binpack.cpu_s / ours.cpu_s for ours, binpack in laps], at_least=0.6),
     ]

@@ -36,7 +36,7 @@ def tree() -> list[Figure]:
         stage.writes()
         stage.settle()
     return [
-        duration("1,000 queues, 20,000 jobs: open a session", watches["open"].laps, at_most_ms=20.0),
+        duration("1,000 queues, 20,000 jobs: open a session", watches["open"].laps),
         duration("… a whole session with one new job", whole.laps),
     ]
 

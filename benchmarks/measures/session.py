@@ -17,11 +17,11 @@ PER_S = "placements/s"
 def placements() -> list[Figure]:
     """10,000 equal pods: 5,000 nodes with 100 gangs of 100, and 1,000 nodes with gangs of every size."""
     return [
-        _placed("5,000 nodes, 100 × 100", clusters.waiting(5_000, 100, 100), at_least=20_000, reference=193),
-        _placed("1,000 nodes, 20 × 500", clusters.waiting(1_000, 20, 500), at_least=25_000, reference=323),
-        _placed("1,000 nodes, 500 × 20", clusters.waiting(1_000, 500, 20), at_least=25_000, reference=291),
-        _placed("1,000 nodes, 1 × 10,000", clusters.waiting(1_000, 1, 10_000), at_least=25_000, reference=209),
-        _placed("1,000 nodes, 10,000 × 1", clusters.waiting(1_000, 10_000, 1), at_least=10_000, reference=246),
+        _placed("5,000 nodes, 100 × 100", clusters.waiting(5_000, 100, 100), reference=193),
+        _placed("1,000 nodes, 20 × 500", clusters.waiting(1_000, 20, 500), reference=323),
+        _placed("1,000 nodes, 500 × 20", clusters.waiting(1_000, 500, 20), reference=291),
+        _placed("1,000 nodes, 1 × 10,000", clusters.waiting(1_000, 1, 10_000), reference=209),
+        _placed("1,000 nodes, 10,000 × 1", clusters.waiting(1_000, 10_000, 1), reference=246),
     ]
 
 
@@ -30,12 +30,12 @@ def different() -> list[Figure]:
     world = clusters.empty(5_000)
     for number in range(2_000):
         world.gang(f"d{number}", pods=1, cpu=f"{100 + number}m", memory=f"{256 + number}Mi")
-    return [_placed("5,000 nodes, 2,000 different", world, at_least=1_000, reference=164)]
+    return [_placed("5,000 nodes, 2,000 different", world, reference=164)]
 
 
 def mixed() -> list[Figure]:
     """3,000 pods with spread, anti-affinity or node affinity on 5,000 nodes with zones, racks and taints."""
-    return [_placed("5,000 nodes, 3,000 mixed rules", clusters.mixed(5_000, 30, 100), at_least=3_000)]
+    return [_placed("5,000 nodes, 3,000 mixed rules", clusters.mixed(5_000, 30, 100))]
 
 
 def fresh_gang() -> list[Figure]:
@@ -50,10 +50,10 @@ def fresh_gang() -> list[Figure]:
         _expect(stage.session(watch).bound, 1_000)
         _expect(len(binds(stage.writes())), 1_000)
         stage.settle()
-    return [duration("gang of 1,000 on 5,000 nodes", watch.laps, at_most_ms=100.0)]
+    return [duration("gang of 1,000 on 5,000 nodes", watch.laps)]
 
 
-def _placed(name: str, world: World, *, at_least: float, reference: float | None = None, times: int = 3) -> Figure:
+def _placed(name: str, world: World, *, reference: float | None = None, times: int = 3) -> Figure:
     pods = sum(1 for _ in world.of("Pod"))
     watch = Watch()
     for _ in range(times):
@@ -61,7 +61,7 @@ def _placed(name: str, world: World, *, at_least: float, reference: float | None
         with watch.measure():
             report = stage.scheduler.run_once()
         _expect(report.bound, pods)
-    return rate(name, PER_S, pods, watch.laps, at_least=at_least, reference=reference)
+    return rate(name, PER_S, pods, watch.laps, reference=reference)
 
 
 def _expect(got: int, wanted: int) -> None:

@@ -81,7 +81,7 @@ def start() -> list[Figure]:
         finally:
             daemon.close()
     return [
-        amount("start to first bind", "s", [first_bind_s], at_most=30, note=f"{cpu_s:.1f} s of CPU time"),
+        amount("start to first bind", "s", [first_bind_s], note=f"{cpu_s:.1f} s of CPU time"),
         amount("resident memory at the first bind", "MB", [at_first], at_most=2_000, reference=2_200),
         amount("growth meanwhile", "MB", [later - settled], at_most=10, reference=3_300, note=_sessions(page)),
         amount("a page of /metrics", "s", [page_s], note=f"{len(page):,} bytes, {page_cpu_s:.1f} s of CPU time"),

@@ -21,8 +21,8 @@ RECLAIM = PREEMPT.replace("preempt", "reclaim")
 def preempt() -> list[Figure]:
     """200 pods of high priority in 20 jobs on nodes full of 32 low ones each."""
     return [
-        _evicting(1_000, "preempt", _preempting(1_000), at_most_ms=500, reference_ms=1_100),
-        _evicting(5_000, "preempt", _preempting(5_000), at_most_ms=1_500),
+        _evicting(1_000, "preempt", _preempting(1_000), reference_ms=1_100),
+        _evicting(5_000, "preempt", _preempting(5_000)),
     ]
 
 
@@ -30,7 +30,7 @@ def reclaim() -> list[Figure]:
     """200 pods of a queue that has nothing, on nodes full of another queue's pods."""
     return [
         _evicting(1_000, "reclaim", _reclaiming(1_000), reference_ms=500),
-        _evicting(5_000, "reclaim", _reclaiming(5_000), at_most_ms=1_000),
+        _evicting(5_000, "reclaim", _reclaiming(5_000)),
     ]
 
 
@@ -54,7 +54,6 @@ def _evicting(
     action: str,
     world: World,
     *,
-    at_most_ms: float | None = None,
     reference_ms: float | None = None,
 ) -> Figure:
     watches: dict[str, Watch] = {}
@@ -69,7 +68,6 @@ def _evicting(
     return duration(
         f"{action} 200 of {nodes * 32:,} pods, {nodes:,} nodes",
         watches[action].laps,
-        at_most_ms=at_most_ms,
         reference_ms=reference_ms,
         note=f"the action alone; the rest of the session took {rest * 1e3:.0f} ms",
     )

@@ -111,7 +111,7 @@ def claims() -> list[Figure]:
     more = _resident_mb(world) - without
     return [
         amount("memory for 140,000 claims and volumes", "MB", [more], at_most=300, note=f"{without:,.0f} without"),
-        duration("… a session in which nothing happened", at_rest(Stage(world)), at_most_ms=2.0),
+        duration("… a session in which nothing happened", at_rest(Stage(world))),
     ]
 
 

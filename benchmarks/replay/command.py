@@ -27,7 +27,7 @@ PERIOD_S = "52"  # from session to session: what the command itself chooses for 
 def month() -> list[Figure]:
     """600,000 jobs in 30 days on 1,200 nodes, who ask for all GPUs there are, under the built-in configuration; and a
     tenth of that with the one in deploy/, which plans ahead for large jobs."""
-    return [_month(1.0, at_most_s=600.0), _month(0.1, *AHEAD)]
+    return [_month(1.0), _month(0.1, *AHEAD)]
 
 
 def some_hours() -> list[Figure]:
@@ -40,10 +40,10 @@ def openb() -> list[Figure]:
     with TemporaryDirectory() as folder:
         nodes = FOLDER / "node_list_gpu_node.csv.xz"
         jobs = FOLDER / "pod_list_default.csv.xz"
-        return [_replayed("the public trace", jobs, nodes, Path(folder), *AHEAD, at_most_s=60.0)]
+        return [_replayed("the public trace", jobs, nodes, Path(folder), *AHEAD)]
 
 
-def _month(part: float, *more: str, at_most_s: float | None = None) -> Figure:
+def _month(part: float, *more: str) -> Figure:
     with TemporaryDirectory() as name:
         folder = Path(name)
         jobs, nodes = folder / "jobs.csv", folder / "nodes.csv"
@@ -51,7 +51,7 @@ def _month(part: float, *more: str, at_most_s: float | None = None) -> Figure:
         offered = CPUS, f"{MEMORY_GIB}Gi", GPUS
         _write(nodes, ("name", "cpu", "memory", "gpu"), ((f"n{number}", *offered) for number in range(NODES)))
         name = f"{part * JOBS:,.0f} jobs at full load" + (", planning ahead" if more else "")
-        return _replayed(name, jobs, nodes, folder, "--period", PERIOD_S, *more, at_most_s=at_most_s)
+        return _replayed(name, jobs, nodes, folder, "--period", PERIOD_S, *more)
 
 
 def _jobs(part: float) -> Iterable[Sequence[object]]:
@@ -73,10 +73,10 @@ def _write(file: Path, head: Sequence[str], rows: Iterable[Sequence[object]]) ->
         csv.writer(opened).writerows([head, *rows])
 
 
-def _replayed(name: str, source: Path, nodes: Path, folder: Path, *more: str, at_most_s: float | None) -> Figure:
+def _replayed(name: str, source: Path, nodes: Path, folder: Path, *more: str) -> Figure:
     """The whole command, once."""
     watch, output = Watch(), folder / "report.html"
     with watch.measure():
         files = [str(source), "--nodes", str(nodes), "-o", str(output)]
         replay.main([*files, *more], standalone_mode=False)
-    return duration(name, watch.laps, at_most_ms=at_most_s * 1e3 if at_most_s is not None else None)
+    return duration(name, watch.laps)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from benchmarks.baseline import time_ratio
+from benchmarks.catalogue import SUITES, TARGETS
 from benchmarks.figures import Figure, Gate
 
 
@@ -17,3 +19,14 @@ from benchmarks.figures import Figure, Gate
 )
 def test_both_clocks_are_judged_alike(wall: list[float], cpu: list[float], by_median: bool, verdict: str) -> None:
     assert Figure("session", "ms", wall, cpu=cpu, gate=Gate(at_most=5), by_median=by_median).verdict == verdict
+
+
+@pytest.mark.parametrize(("more_is_better", "expected"), [(False, 0.5), (True, 2.0)], ids=["duration", "rate"])
+def test_a_ratio_to_the_baseline_compares_median_cpu_times(more_is_better: bool, expected: float) -> None:
+    figure = Figure("session", "", [99.0], more_is_better, cpu=[1.0, 2.0, 9.0])
+
+    assert time_ratio(figure, [4.0, 4.0, 1.0]) == expected
+
+
+def test_every_target_belongs_to_a_benchmark() -> None:
+    assert [(suite, name) for suite, name in TARGETS if name not in SUITES[suite]] == []

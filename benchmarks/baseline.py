@@ -1,0 +1,104 @@
+"""Runs a benchmark alternately on this checkout and on a baseline commit, and reports ratios of CPU time.
+
+Absolute times mean little on a shared machine, so all speed targets are such ratios. The baseline runs its own version
+of a benchmark, because benchmarks use internals that change. One that it lacks is taken from this checkout.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import statistics
+import subprocess
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+from benchmarks import runner
+from benchmarks.catalogue import SUITES, TARGET_COMMIT, TARGETS
+from benchmarks.figures import Figure, ratio
+
+HERE = Path(__file__).resolve().parent
+
+_IN_BASELINE = """
+import importlib, json, pathlib, sys
+ours, suite, name, module, function, result = sys.argv[1:]
+import benchmarks, vcsched
+assert pathlib.Path(vcsched.__file__).parents[1].samefile("."), f"vcsched is imported from {vcsched.__file__}"
+from benchmarks.catalogue import SUITES
+from benchmarks.runner import SWITCH_INTERVAL_S
+benchmarks.__path__.append(ours)
+sys.setswitchinterval(SWITCH_INTERVAL_S)
+benchmark = SUITES.get(suite, {}).get(name) or getattr(importlib.import_module(module), function)
+pathlib.Path(result).write_text(json.dumps({figure.name: figure.cpu for figure in benchmark()}))
+"""
+
+
+def checkout(commit: str, folder: Path) -> Path:
+    """Return a directory with the files of a commit, unpacked into `folder` once. A directory is used as it is."""
+    if (Path(commit) / "vcsched").is_dir():
+        return Path(commit).resolve()
+    git = ["git", "-C", str(HERE.parent)]
+    found = subprocess.run(
+        [*git, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{commit}^{{commit}}"],
+        capture_output=True,
+        text=True,
+    )
+    if found.returncode:
+        raise click.BadParameter(f"{commit} is neither a commit nor a checkout of vcsched", param_hint="--baseline")
+    tree = folder.resolve() / found.stdout.strip()
+    if not tree.exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        with TemporaryDirectory(dir=folder) as temporary:  # an interrupted run leaves no partial tree
+            unpacked = Path(temporary, "tree")
+            unpacked.mkdir()
+            archive = subprocess.check_output([*git, "archive", tree.name])
+            subprocess.run(["tar", "-x", "-C", unpacked], input=archive, check=True)
+            unpacked.rename(tree)
+    return tree
+
+
+def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
+    """Return the result of the last round, with a ratio to the baseline for each figure that has CPU times."""
+    ratios: dict[str, list[float]] = {}
+    for _ in range(rounds):
+        result = runner.run(suite, name)
+        if result.failure or not any(figure.cpu for figure in result.figures):
+            return result
+        try:
+            theirs = _cpu_times(suite, name, tree)
+        except subprocess.CalledProcessError as error:
+            result.failure = f"the baseline cannot run this benchmark:\n{error.stderr}"
+            return result
+        for figure in result.figures:
+            if figure.cpu and theirs.get(figure.name):
+                ratios.setdefault(figure.name, []).append(time_ratio(figure, theirs[figure.name]))
+    targets = TARGETS.get((suite, name), {}) if tree.name.startswith(TARGET_COMMIT) else {}
+    for of, values in ratios.items():
+        result.figures.append(ratio(f"{of}, to {tree.name[:7]}", values, at_most=targets.get(of, targets.get("*"))))
+    return result
+
+
+def time_ratio(figure: Figure, baseline: list[float]) -> float:
+    """Return the figure's median CPU time as a ratio to the baseline's. Less is better, also for a rate."""
+    ours, theirs = statistics.median(figure.cpu), statistics.median(baseline)
+    return theirs / ours if figure.more_is_better else ours / theirs
+
+
+def _cpu_times(suite: str, name: str, tree: Path) -> dict[str, list[float]]:
+    """Run a benchmark in the baseline's tree, and return `Figure.cpu` by the name of each figure."""
+    benchmark = SUITES[suite][name]
+    with TemporaryDirectory() as folder:
+        result = Path(folder, "figures.json")
+        arguments = [HERE, suite, name, benchmark.__module__, benchmark.__name__, result]
+        subprocess.run(
+            [sys.executable, "-c", _IN_BASELINE, *arguments],
+            cwd=tree,
+            env={**os.environ, "PYTHONPATH": str(tree)},
+            capture_output=True,
+            text=True,
+            check=True,
+        )
+        return json.loads(result.read_text())

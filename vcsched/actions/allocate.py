@@ -1,8 +1,9 @@
-"""allocate: pending tasks get nodes, all tasks a gang needs or none (spec 04 §4).
+"""allocate: give pending tasks nodes, either all that a gang needs or none (spec 04 §4).
 
-Queues take turns, one job a turn; a job whose minimum is reached is committed, and comes back for its
-further tasks one turn each. A gang that can only be promised room is left open: its promise holds until
-the session ends, and its tasks are bound when the room is free.
+Jobs with nominated nodes go first, and partially bound gangs before jobs of equal or lower priority. Then queues take
+turns, one job a turn. A job that reaches its minimum is committed, and gets another turn for each further task. A gang
+that fits only on resources that are being released stays pipelined until the session ends. A job that does not fit is
+blocked until one of its retry conditions is met.
 """
 
 from __future__ import annotations
@@ -29,9 +30,12 @@ if TYPE_CHECKING:
 
 
 class Allocate:
+    """The allocate action."""
+
     name: ClassVar = "allocate"
 
     def execute(self, ssn: Session) -> None:
+        """Try the admitted jobs that are new, have changed, or whose retry condition is met."""
         show_leaving(ssn)
         if "enqueue" not in ssn.configuration.actions:
             for job in list(ssn.cluster_state.waiting_admission.values()):
@@ -57,13 +61,13 @@ class Allocate:
             self._take_turns(ssn, Turns(ssn, left, retry_candidates, done), work)
 
     def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
-        """Partially bound gangs have their turn before all jobs that are no more important, whatever their queue
-        holds."""
+        """Try `jobs`, giving each partially bound gang its turn before all jobs of equal or lower priority, whatever
+        its queue's share is."""
         left = dict.fromkeys(jobs)
         for gang in partially_bound:
             ahead = [job for job in left if job.priority > gang.priority]
             if ahead and not self._could_be_whole(ssn, gang, work):
-                continue  # nobody's turn changes for it
+                continue  # a gang that cannot be completed does not change the order
             self._take_turns(ssn, Turns(ssn, ahead), work)
             for job in ahead:
                 del left[job]
@@ -75,6 +79,7 @@ class Allocate:
         self._take_turns(ssn, Turns(ssn, list(left)), work)
 
     def _take_turns(self, ssn: Session, turns: Turns, work: dict[Job, Work]) -> None:
+        """Place the jobs that `turns` yields, and block those of overused queues."""
         while (queue := turns.next_queue()) is not None:
             chosen = turns.next_job(queue)
             if chosen is None:
@@ -91,7 +96,8 @@ class Allocate:
                 turns.again(queue, chosen if more else None)
 
     def _place(self, ssn: Session, job: Job, tasks: Work) -> bool:
-        """Place what a job needs to be ready, or one part more of one that is. True if there is more to do."""
+        """Place a job's minimum, or one more task or sub-job of a ready job. Returns True if the job should get another
+        turn."""
         statement = self._run(job, tasks)
         if statement is None:
             ssn.block(job, self.name)
@@ -103,7 +109,7 @@ class Allocate:
             statement.commit()
             self._trials.keep(job)
             return bool(tasks)
-        # else promised only: the statement is left open until the session ends
+        # Otherwise the job is only pipelined: its statement stays open until the session ends
         return False
 
     def _run(self, job: Job, tasks: Work) -> Statement | None:
@@ -115,7 +121,7 @@ class Allocate:
         return statement
 
     def _could_be_whole(self, ssn: Session, gang: Job, work: dict[Job, Work]) -> bool:
-        """Whether there is room for all that a gang lacks, if its turn was now."""
+        """Return whether a partially bound gang could be completed if its turn were now. Nothing stays placed."""
         is_whole = False
         with ssn.guard(gang, self.name):
             statement = self._run(gang, work[gang])
@@ -126,8 +132,8 @@ class Allocate:
         return is_whole and bool(work[gang])
 
     def _begin(self, ssn: Session, job: Job) -> Work:
-        """The pending tasks of a job that request resources and that no gate holds back; none if it may not be
-        placed."""
+        """Clear a job's old reasons and return its tasks to place. A job that may not be placed is blocked and has
+        none."""
         job.forget_reasons()
         with ssn.guard(job, self.name):
             if may_be_placed(ssn, job):
@@ -136,7 +142,7 @@ class Allocate:
         return {}
 
     def _tasks(self, ssn: Session, job: Job) -> Work:
-        """The work of a job by sub-job, each in task order; sub-jobs without work are left out."""
+        """Return the job's pending tasks that request resources and have no gate, by sub-job and in task order."""
         waiting = [task for task in job.pending.values() if not (task.best_effort or task.is_held)]
         if not waiting:
             return {}
@@ -149,7 +155,7 @@ class Allocate:
         return {key: deque(orders.tasks_in_order(ssn, tasks)) for key, tasks in by_sub_job.items()}
 
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
-        """Record on the waiting jobs of an overused queue that it has its share."""
+        """Block `job` and the remaining jobs of an overused queue, and record the reason."""
         hint = ssn.overused.hint(queue)
         while job is not None:
             ssn.retry_on_hint(job, hint)
@@ -159,8 +165,8 @@ class Allocate:
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:
-    """Partially bound gangs, in their order. What they hold is of no use until they are whole, so they come before the
-    jobs of all queues that are no more important."""
+    """Return the partially bound gangs in `work`, by priority and then job order. The resources they hold are wasted
+    until they are complete."""
     partially_bound = [job for job in work if job.partially_bound and not ssn.compat.loss_starts_anew]
 
     def compare(a: Job, b: Job) -> int:

@@ -1,7 +1,7 @@
-"""backfill: pending tasks that ask for nothing get nodes (spec 04 §5).
+"""backfill: give nodes to pending best-effort tasks, which request no resources (spec 04 §5).
 
-They request no resources, so queue limits do not apply, but a closed queue admits none of them (design-notes §7 row
-17). A task whose job is not ready yet keeps its node until the end of the session only.
+Queue limits do not apply to them, but a closed queue places none (design-notes §7 row 17). A task whose job is not
+ready keeps its node only until the session ends.
 """
 
 from __future__ import annotations
@@ -22,9 +22,12 @@ if TYPE_CHECKING:
 
 
 class Backfill:
+    """The backfill action."""
+
     name: ClassVar = "backfill"
 
     def execute(self, ssn: Session) -> None:
+        """Place every best-effort task that passes the filters, and bind those whose job is ready."""
         show_leaving(ssn)
         open_statements: dict[str, Statement] = {}
         for task in self._tasks(ssn):
@@ -33,7 +36,7 @@ class Backfill:
                 self._place(ssn, task, open_statements)
 
     def _tasks(self, ssn: Session) -> list[Task]:
-        """All tasks at once, in order of queues, jobs and tasks, fixed before anything is placed."""
+        """Return all tasks to place, in queue, job and task order. The order is fixed before any is placed."""
         waiting: dict[Job, list[Task]] = {}
         promised = reopen_best_effort(ssn)
         for job in {**ssn.cluster_state.best_effort, **promised}.values():
@@ -60,6 +63,7 @@ class Backfill:
         return ordered
 
     def _place(self, ssn: Session, task: Task, open_statements: dict[str, Statement]) -> None:
+        """Allocate one task on its best node, and commit its job's statement if the job is then ready."""
         job = task.job
         assert job is not None
         refused = ssn.pre_predicate(task)

@@ -1,6 +1,6 @@
-"""shuffle: plugins name running tasks that should go elsewhere, and they are evicted (spec 04 §8).
+"""shuffle: evict the running tasks that plugins select for rescheduling (spec 04 §8).
 
-Critical pods are never evicted, even if a plugin names them (design-notes §7 row 7).
+Critical pods are not evicted, even if a plugin selects them (design-notes §7 row 7).
 """
 
 from __future__ import annotations
@@ -15,9 +15,12 @@ if TYPE_CHECKING:
 
 
 class Shuffle:
+    """The shuffle action."""
+
     name: ClassVar = "shuffle"
 
     def execute(self, ssn: Session) -> None:
+        """Offer all running tasks to the `victim_tasks` plugins, and evict those that they return."""
         if not ssn.victim_tasks:
             return
         on_nodes = [task for node in ssn.nodes.values() for task in node.tasks.values()]

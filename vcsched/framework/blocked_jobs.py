@@ -1,7 +1,7 @@
-"""Grounds: who waits for what, so that a session looks at a few numbers and not at all jobs that wait.
+"""The table of blocked jobs, by retry condition. A session checks each condition instead of each pending job.
 
-Jobs that ask the same share a ground: once it has given way, one of them tries, and if it fails again, so would the
-others. What a ground is: `model.waiting.blocked`.
+Jobs with the same need share a condition. When it is met they are tried in order, until placements have used up what
+was freed. `model.waiting.blocked` defines conditions and hints.
 """
 
 from __future__ import annotations
@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 
 
 class Lines:
-    """The jobs that wait on one ground, `of` the queue in which they were refused; `rows` as those of `Queues`."""
+    """The jobs that are blocked on one condition: `of` has a line for each queue, and `rows` is the bit set of those
+    queues' rows."""
 
     def __init__(self) -> None:
         self.of: dict[Queue, Line[Job]] = {}
@@ -45,25 +46,23 @@ class Lines:
 
 
 class RetryCandidates:
-    """Jobs that an action may have something for: those about which nothing is known, and those that were refused and
-    wait on a ground that has given way. There may be thousands of these, so they are looked at queue by queue."""
+    """The jobs that an action should try. `untried` are not blocked. `met` has the blocked ones by condition, for the
+    conditions that are met; these can be thousands, so they are read queue by queue. `partial_gangs` are the partially
+    bound gangs among them."""
 
     def __init__(self, untried: list[Job], partial_gangs: list[Job], met: dict[RetryCondition, Lines]) -> None:
         self.untried = untried
-        self.partial_gangs = (
-            partial_gangs  # gangs that were refused, and hold room that is of no use until they are whole
-        )
+        self.partial_gangs = partial_gangs
         self.met = met
         self._of_several: list[tuple[RetryCondition, Lines]] = []
-        self._of_one: dict[
-            Queue, list[tuple[RetryCondition, Lines]]
-        ] = {}  # each of hundreds of queues may have its own
+        # Conditions with jobs of one queue are indexed by it, because each of hundreds of queues may have its own.
+        self._of_one: dict[Queue, list[tuple[RetryCondition, Lines]]] = {}
         for condition, lines in met.items():
             listed = self._of_one.setdefault(next(iter(lines.of)), []) if len(lines.of) == 1 else self._of_several
             listed.append((condition, lines))
 
     def queues(self, others: dict[Queue, Any]) -> Queues:
-        """These, and those in which jobs were refused."""
+        """Return the queues in `others` together with those that have a job on a met condition."""
         parts: list[Collection[Queue]] = [others]
         rows = rows_of(others)
         for lines in self.met.values():
@@ -72,8 +71,7 @@ class RetryCandidates:
         return Queues(parts, rows)
 
     def refused(self, queue: Queue) -> list[tuple[RetryCondition, Line[Job]]]:
-        """The jobs of a queue that were refused, by ground, if that has not closed since; one may stand in several
-        lines."""
+        """Return a queue's lines of blocked jobs whose condition is still met. A job can be in several lines."""
         own = self._of_one.get(queue)
         return [
             (condition, line)
@@ -82,7 +80,7 @@ class RetryCandidates:
         ]
 
     def jobs(self) -> list[Job]:
-        """All of them."""
+        """Return all candidates, each once. This takes time linear in their number."""
         found = dict.fromkeys(self.untried)
         for lines in self.met.values():
             for jobs in lines.of.values():
@@ -91,8 +89,13 @@ class RetryCandidates:
 
 
 class BlockedJobs:
-    """Who waits on which ground, over the sessions of one scheduler. `cluster_state.untried` has the others who
-    wait."""
+    """Cache of refusals across the sessions of one scheduler. Key: the job. Value: the action that refused it, and its
+    retry conditions.
+
+    An action skips the job while none of the conditions is met. An entry is dropped when its job changes, and all are
+    dropped when the configuration or `ClusterState.global_version` changes. Pending jobs without an entry are in
+    `ClusterState.untried`.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
@@ -104,8 +107,8 @@ class BlockedJobs:
         self._sorted_by: object = None  # None: no line has been put in order yet
 
     def begin(self, configuration: object, now: float) -> None:
-        """A session opens: nothing is known any more about jobs that have changed, nor about any if queues or the
-        configuration have."""
+        """Start a session: unblock the jobs that have changed, or all jobs if the configuration or the global version
+        has."""
         self._now = now
         untried = self._cluster_state.untried
         for job in untried:
@@ -127,14 +130,14 @@ class BlockedJobs:
         untried.update(dict.fromkeys(waiting))
 
     def retry_candidates(self, action: str) -> RetryCandidates:
-        """Who is worth trying now."""
+        """Return the jobs that an action should try now. Evaluates each of the action's conditions once."""
         conditions = self._waiting.get(action, {})
         met = {condition: lines for condition, lines in conditions.items() if condition.measure() >= condition.needed}
         partial_gangs = [job for job in self._partial_gangs if job.blocked is not None and not job.blocked.stands()]
         return RetryCandidates(list(self._cluster_state.untried), partial_gangs, met)
 
     def block(self, job: Job, action: str, conditions: list[RetryCondition], *, may_be_bad_luck: bool = False) -> None:
-        """The action has nothing for the job while all these grounds stand."""
+        """Make an action skip a job until one of the conditions is met. Replaces an earlier entry of the job."""
         self.lift(job)
         queue = job.queue
         assert queue is not None, "only attached jobs are tried"
@@ -150,7 +153,7 @@ class BlockedJobs:
         self._cluster_state.untried.pop(job, None)
 
     def lift(self, job: Job) -> None:
-        """Nothing is known about the job any more."""
+        """Unblock a job, so that it is tried again. Does nothing if it is not blocked."""
         if job.blocked is None:
             return
         self._partial_gangs.pop(job, None)
@@ -168,7 +171,7 @@ class BlockedJobs:
         return [each for known in self._waiting.values() for lines in known.values() for each in lines.of.items()]
 
     def sorted_by(self, basis: object) -> None:
-        """All places in lines rest on this now; on something else they would be others."""
+        """Declare what the sort keys of jobs depend on. If that has changed, drop the cached order of all lines."""
         if self._sorted_by not in (None, basis):
             for conditions in self._waiting.values():
                 for lines in conditions.values():
@@ -177,7 +180,7 @@ class BlockedJobs:
         self._sorted_by = basis
 
     def changed(self, jobs: Iterable[Job]) -> None:
-        """Among these are refused ones that something was tried with: their place in the line may be another now."""
+        """Invalidate the cached sort keys of those of these jobs that are blocked."""
         if self._sorted_by is None:
             return
         for job in jobs:
@@ -187,10 +190,11 @@ class BlockedJobs:
                     if condition in known and (line := known[condition].of.get(job.blocked.queue)) is not None:
                         line.renew(job)
 
-    # ------------------------------------------------------------------ grounds
+    # ------------------------------------------------------------- conditions
 
     def shared(self, hint: RetryHint, times: int = 1) -> RetryCondition:
-        """The ground of all who lack the same and need so many times as much."""
+        """Return the condition that a hint's measure reaches `times` its `needed`. Callers with the same hint name and
+        amount get the same instance."""
         needed = hint.needed * times
         condition = self._shared.get((hint.name, needed))
         if condition is None:
@@ -198,7 +202,7 @@ class BlockedJobs:
         return condition
 
     def anything(self) -> RetryCondition:
-        """Whatever comes in from outside or is committed may change the answer."""
+        """Return a condition that is met after the next event or committed decision."""
         return self.shared(RetryHint(self._changes, self._cluster_state.changes + 1, "changes"))
 
     def after_change(self, hint: RetryHint) -> RetryHint:
@@ -211,11 +215,11 @@ class BlockedJobs:
         return RetryHint(measure, hint.needed, (hint.name, "after", changes))
 
     def other_nodes(self) -> RetryCondition:
-        """A node that is new or has changed may."""
+        """Return a condition that is met when any node is added or changed."""
         return self.shared(RetryHint(self._node_changes, self._cluster_state.node_log.position + 1, "nodes"))
 
     def later(self) -> RetryCondition:
-        """Time may."""
+        """Return a condition that is met after `RETRY_S` seconds."""
         return self.shared(RetryHint(self._time, math.ceil(self._now + RETRY_S), "time"))
 
     def _changes(self) -> float:

@@ -1,1 +1,2 @@
-"""How a gang gets its nodes: the tasks of a sub-job on a set of nodes, and promises of room that is being freed."""
+"""Gang placement: giving the tasks of a job nodes from a node set, either bound now or pipelined on resources that are
+being released."""

@@ -1,4 +1,4 @@
-"""What the log says at level 5 about a placement: which node was chosen, among how many, by what score."""
+"""The log line at verbosity 5 for a placement: the chosen node, its score, and the number of candidates."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _V5 = logging.INFO - 5
 
 
 def log_choice(ssn: Session, task: Task, choice: Choice) -> None:
-    """Before the task is placed, so that the numbers are those it was chosen by."""
+    """Log why a node was chosen. Call it before the task is placed, because placing changes the scores."""
     if not log.isEnabledFor(_V5):
         return
     ask = ssn.search.ask(task)

@@ -1,4 +1,4 @@
-"""Whether a task fits a node now: room, queue share and all filters."""
+"""Checks whether a task fits one node: free resources, the queue's limits and all filters."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ Test = Callable[[], bool]
 
 
 def has_room(ssn: Session, task: Task, node: Node, more: Sequence[Task] = ()) -> bool:
-    """Whether the task's request fits the node's future room plus what these tasks would free."""
+    """Return whether the task's request fits the node's future idle resources plus those that the tasks in `more` would
+    free."""
     future = ssn.node_table.cells.future
     for column, amount in task.request.items:
         room = future[column][node.row]
@@ -36,17 +37,17 @@ def has_room(ssn: Session, task: Task, node: Node, more: Sequence[Task] = ()) ->
 
 
 def may_hold(ssn: Session, queue: Queue, task: Task) -> bool:
-    """Whether the queue may hold the task, now and when those have gone who must go for it."""
+    """Return whether the queue's limits allow the task, both now and after the victims evicted for it are gone."""
     return ssn.allocatable(queue, task) and (
         not ssn.eviction_policy.keeps_nominations or ssn.simulate_allocatable(queue, task)
     )
 
 
 def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
-    """A test whether the task could be promised room on a node now: queue share, room, all filters.
+    """Return a function that checks whether the task could be pipelined on a node as the cluster is at that call.
 
-    Volcano ignores what evictions change for pod affinity and spread. With its rules, the answers of these
-    filters from before the first eviction are used.
+    Volcano ignores what evictions change for pod affinity and spread constraints. Under its rules, those filters keep
+    the answer that they gave when this function was called.
     """
     search, task, row = ssn.search, ask.task, node.row
     frozen = not ssn.eviction_policy.asks_filters

@@ -1,8 +1,8 @@
-"""Placement by domain: a job with sub-groups is tried in one hypernode after the other (spec 04 §4.5).
+"""Placement by topology domain: a job with sub-groups is tried in one HyperNode after another (spec 04 §4.5).
 
-Each trial places the tasks in the cluster state, saves this as a plan and undoes it; then the best plan is replayed.
-Placed sub-jobs remain until the job is ready or promised room; if it fails, all of them are undone. Plugins give the
-domains to try (gradients); without such a plugin the root is the only one.
+Each trial places the tasks in the cluster state, saves the result as a plan and undoes it; then the best plan is
+replayed. Placed sub-jobs stay until the job is ready or pipelined, and all are undone if it fails. Plugins list the
+domains to try (gradients). Without such a plugin the root is the only one.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ Work = dict[str, "deque[Task]"]
 
 
 class Solution(NamedTuple):
-    """A domain in which a trial succeeded."""
+    """A successful trial of a job in one domain: its score, the plan to replay, and the tasks that are left."""
 
     hypernode: str
     score: float
@@ -37,7 +37,7 @@ class Solution(NamedTuple):
 
 
 class DomainTrials:
-    """Places jobs with sub-groups; `sub_job` places the tasks of one sub-job on the nodes of one domain."""
+    """Places jobs that have sub-groups. It chooses the domains, and `PlacementRun` places each sub-job inside one."""
 
     def __init__(self, ssn: Session, placement: PlacementRun) -> None:
         self._ssn = ssn
@@ -45,7 +45,8 @@ class DomainTrials:
         self._required_of: dict[str, dict[str, int]] = {}  # job -> sub-jobs that are placed first
 
     def run(self, job: Job, work: Work) -> Statement | None:
-        """Place a job. Tasks that were placed, or whose sub-job failed, are taken out of `work`."""
+        """Place a job in its best domain and return the open statement, or None if it fits none. Tasks that were
+        placed, or whose sub-job failed, are removed from `work`."""
         ssn = self._ssn
         required = self._required_of.get(job.key)
         if required is None:  # computed once per session, even if turns have changed it (spec 04 §4.1 rule 8)
@@ -68,6 +69,7 @@ class DomainTrials:
     # ------------------------------------------------------------------ one domain for the job
 
     def _try(self, job: Job, hypernode: str, work: Work, required: dict[str, int]) -> Solution | None:
+        """Try a job in one domain and undo the trial. Returns None if the job gets neither ready nor pipelined."""
         ssn = self._ssn
         job.fit_errors = {}
         held = {key: sub.allocated_hypernode for key, sub in job.subjobs.items()}
@@ -127,7 +129,8 @@ class DomainTrials:
     def _try_sub_job(
         self, job: Job, sub: SubJob, hypernode: str, tasks: deque[Task]
     ) -> tuple[Statement, float, str] | None:
-        """(statement, score, hypernode) of the best domain for a sub-job; its tasks are taken out of `tasks`."""
+        """Place a sub-job in its best domain below `hypernode` and remove the placed tasks from `tasks`. Returns
+        (statement, score, domain), or None if it fits none."""
         ssn = self._ssn
         for gradient in self._ssn.gradients_for_sub_job(sub, hypernode):
             found: dict[str, tuple[Plan, deque[Task]]] = {}

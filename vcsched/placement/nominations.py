@@ -1,7 +1,7 @@
-"""Promises: room on a node that is free, or will be when pods on it have ended.
+"""Nominated nodes: placing a pod on the node where resources were freed for it.
 
-A pod that was promised room carries the node's name as its nominated node. Until it is bound, pods that are being
-deleted on that node count as gone, however long they take, so that no further pod is evicted for it (spec 04 §10,
+A pod that was pipelined after an eviction carries the node's name as its nominated node. Until it is bound, terminating
+pods on that node count as gone, however long they take, so that no further pod is evicted for it (spec 04 §10,
 design-notes §7 row 5).
 """
 
@@ -32,12 +32,12 @@ if TYPE_CHECKING:
 
 
 def is_nominated(task: Task) -> bool:
-    """Whether a pending task was promised a node, even if the promise no longer holds."""
+    """Return whether a pending task has a nominated node, even if it no longer fits there."""
     return bool(nominated_node_name(task))
 
 
 def has_nomination(job: Job) -> bool:
-    """Whether a pending task of the job was promised a node."""
+    """Return whether any pending task of the job has a nominated node."""
     for task in job.pending.values():  # noqa: SIM110 (asked for every waiting job: a loop costs half of any())
         if nominated_node_name(task):
             return True
@@ -45,14 +45,14 @@ def has_nomination(job: Job) -> bool:
 
 
 def nominated_node(ssn: Session, task: Task) -> Node | None:
-    """The node that a pending task was promised."""
+    """Return the nominated node of a pending task, or None if it has none or the node is gone."""
     name = nominated_node_name(task)
     return ssn.nodes.get(name) if name else None
 
 
 def show_leaving(ssn: Session) -> None:
-    """Pods are about to be bound. Those that were evicted earlier in this session are still there: their host ports and
-    affinity count until they are gone."""
+    """Make the pods that this session has evicted visible to filters again. Call it before binding pods: a victim's
+    host ports and affinity terms count until it has terminated."""
     if not ssn.eviction_policy.keeps_nominations:
         return
     for op in ssn.journal:
@@ -62,7 +62,7 @@ def show_leaving(ssn: Session) -> None:
 
 
 class WithoutLeaving:
-    """While this context is active, filters see the node without the pods that are being deleted."""
+    """A context in which filters see a node without its terminating pods."""
 
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
@@ -80,7 +80,7 @@ class WithoutLeaving:
 
 
 def takes(ssn: Session, ask: Ask, node: Node) -> bool:
-    """Whether the task fits the node without an eviction."""
+    """Return whether the task fits the node without a further eviction, once its terminating pods are gone."""
     if not has_room(ssn, ask.task, node):
         return False
     if not ssn.search.reasons_at(ask, node.row, room=False):
@@ -90,8 +90,8 @@ def takes(ssn: Session, ask: Ask, node: Node) -> bool:
 
 
 def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None) -> Node | None:
-    """A node that the task fits without an eviction, within its queue's share. Its nominated node is tried first.
-    `rows`: where there is room, if that is known."""
+    """Return a node that the task fits without an eviction, or None, also if its queue has no share for it. The
+    nominated node is tried first. `rows` may list the rows that have free resources, to shorten the search."""
     if ask.queue is None or not may_hold(ssn, ask.queue, ask.task):
         return None
     nominated = nominated_node(ssn, ask.task)
@@ -117,11 +117,11 @@ def _node_at(ssn: Session, row: int) -> Node | None:
 
 
 def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_bound: list[Job]) -> None:
-    """Place jobs on their nominated nodes, as far as they still fit, before other jobs are placed. What is free already
-    completes partially bound gangs before it starts jobs that are no more important.
+    """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
+    before jobs of equal or lower priority.
 
-    The other tasks of a job that starts stay in `work`. A job that still waits for victims to end keeps its promises
-    until the session ends, and is removed from `work`.
+    The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate stays
+    pipelined until the session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -159,6 +159,7 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
 
 
 def _place(ssn: Session, statement: Statement, task: Task) -> None:
+    """Allocate or pipeline a task on its nominated node, if its queue and all filters allow it."""
     node, job = nominated_node(ssn, task), task.job
     if node is None or job is None or task.gated or not ssn.allocatable(job.queue, task):
         return

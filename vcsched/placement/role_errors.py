@@ -1,6 +1,5 @@
-"""Errors kept by role: a node that refused one pod of a role is closed to the next ones, even if these ask for
-something else. That is Volcano's way (spec 03 §8.5), followed only where `roleSkip` asks for it.
-"""
+"""Volcano's predicate error cache: a node that refused one pod of a role is closed to the role's other pods, even if
+their requests differ (spec 03 §8.5). Used only with the `roleSkip` compatibility switch."""
 
 from __future__ import annotations
 
@@ -15,20 +14,21 @@ if TYPE_CHECKING:
 
 
 class RoleErrors:
-    """The nodes that are closed to each role of a job, over the searches of one action or placement run."""
+    """Cache of refusals. Key: job and role. Value: the closed nodes. It is never invalidated, and lives for one action
+    or placement run."""
 
     def __init__(self) -> None:
         self._closed: dict[tuple[str, str], BoolArray] = {}
 
     @staticmethod
     def are_kept(ssn: Session, action: str) -> bool:
-        """Whether an action keeps them."""
+        """Return whether the configuration enables this cache for an action."""
         arguments = ssn.configuration.arguments_of(action)
         return ssn.compat.role_skip and arguments.bool("predicateErrorCacheEnable", True)
 
     def stand_against(self, task: Task, looked_at: BoolArray, passing: BoolArray) -> BoolArray:
-        """bool[n]: nodes that would take the task, but are closed to its role. Those that were looked at and do not
-        take it are closed from now on. Nobody asks for pods without a role."""
+        """Return bool[n]: the nodes that pass for the task but are closed to its role. Nodes in `looked_at` that do not
+        pass are closed from now on. Do not call it for a task without a role."""
         key = (task.job_key, task.role)
         before = self._closed.get(key)
         if before is None:

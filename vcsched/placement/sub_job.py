@@ -1,7 +1,7 @@
-"""A placement run: the tasks of one sub-job on a set of nodes, until its minimum is reached (spec 04 §4.4).
+"""Places the tasks of one sub-job on a node set until its minimum is reached (spec 04 §4.4).
 
-The result is a statement if the sub-job is ready or at least promised room; otherwise everything is undone. The
-reason why a task found no node is recorded with its job.
+The result is a statement if the sub-job is ready or pipelined; otherwise everything is undone. For each task that is
+refused, the reason and a retry condition are recorded with its job.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ REFUSED = "node(s) to which the API server refused binds"
 
 
 class PlacementRun:
-    """Runs placements of one action; remembers over its turns which roles have failed."""
+    """Places sub-jobs during one action, and remembers across their turns which roles have failed."""
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -47,7 +47,7 @@ class PlacementRun:
                 self._note_role(ssn.cluster_state.tasks[uid])
 
     def forget(self, sub: SubJob) -> None:
-        """Forget the failed roles of a sub-job."""
+        """Clear the failed roles of a sub-job, before it is tried on another node set."""
         self._failed_roles.pop(sub.key, None)
 
     def run(
@@ -154,6 +154,7 @@ class PlacementRun:
         return np.flatnonzero(looked_at & ~closed) if closed.any() else None
 
     def _take(self, statement: Statement, task: Task, choice: Choice) -> None:
+        """Add the task to the statement: allocated if the node's idle resources fit it now, otherwise pipelined."""
         ssn = self._ssn
         node = ssn.cluster_state.node_at[choice.row]
         assert node is not None
@@ -167,8 +168,8 @@ class PlacementRun:
         ssn.observe_placed(task.job)
 
     def _has_enough_pipelined(self, job: Job, sub: SubJob) -> bool:
-        """Whether the gang has enough: room that is being freed is promised for its minimum only, not for all its
-        pods."""
+        """Return whether to stop pipelining tasks. Resources that are being released are held for a gang's minimum
+        only, not for all its pods."""
         return not self._ssn.compat.reserve_all_replicas and is_pipelined(self._ssn, job, sub)
 
     # ------------------------------------------------------------------ failures
@@ -206,7 +207,7 @@ class PlacementRun:
 
     def _failed(self, task: Task, record: FitRecord) -> None:
         self._ssn.refusals.of_task(task, record)
-        if task.job is not None and len(task.job.tasks) > 1:  # else nobody asks
+        if task.job is not None and len(task.job.tasks) > 1:  # a job's only task has no others to skip
             self._note_role(task)
 
     def _note_role(self, task: Task) -> None:
@@ -215,7 +216,8 @@ class PlacementRun:
         failed.setdefault(task.role, set()).add(self._ssn.search.shapes.of(task))
 
     def _skips_role(self, sub: SubJob, task: Task) -> bool:
-        """Whether to skip this task, because one of the same role has failed already (rule 4)."""
+        """Return whether to skip a task because one of the same role has failed, and record that as its reason (rule
+        4)."""
         failed = self._failed_roles.get(sub.key, {}).get(task.role)
         if not failed:
             return False
@@ -226,7 +228,7 @@ class PlacementRun:
         return True
 
     def _goes_on(self, job: Job, sub: SubJob) -> bool:
-        """Whether the run may still succeed after a task failed (rule 9)."""
+        """Return whether the sub-job can still reach its minimum after a task has failed (rule 9)."""
         if job.min_available == len(job.tasks) or sub.min_available >= len(sub.tasks):
             return False
         if job.policies:
@@ -241,8 +243,8 @@ class PlacementRun:
 
 
 def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | None:
-    """`rows` (None: all nodes) without the nodes that refuse binds of the job's pods; they are tried again later.
-    Where all refuse, all are tried, with the pauses of the job."""
+    """Return `rows` (None: all nodes) without the nodes for which the API server recently refused binds of this job.
+    Returns `rows` itself if that removes none or all of them; the job's back-off then limits the attempts."""
     passed_over = ssn.cache.binder.refusing.passed_over(job.key, ssn.steady)
     if not passed_over:
         return rows
@@ -255,17 +257,18 @@ def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | Non
 
 
 def is_ready(ssn: Session, job: Job, sub: SubJob) -> bool:
-    """Whether a sub-job is ready; a job without sub-groups answers for its one."""
+    """Return whether a sub-job has its minimum allocated. A job without sub-groups is asked as a whole."""
     return ssn.sub_job_ready(sub) if job.policies else ssn.job_ready(job)
 
 
 def is_pipelined(ssn: Session, job: Job, sub: SubJob) -> bool:
-    """Whether a sub-job is promised all it needs; a job without sub-groups answers for its one."""
+    """Return whether a sub-job has its minimum allocated or pipelined. A job without sub-groups is asked as a whole."""
     return ssn.sub_job_pipelined(sub) if job.policies else ssn.job_pipelined(job)
 
 
 def _missing(job: Job, placed: int) -> int:
-    """How many pods a job lacked of its minimum before it was given `placed`; 0 if its pods are of several kinds."""
+    """Return how many pods a job needed for its minimum before `placed` of them were placed, at least 1. Returns 0 if
+    one number cannot say that: its pods differ, or it has roles or sub-groups with minima."""
     if job.policies or job.role_minimum or len({task.form for task in job.pending.values()}) > 1:
         return 0
     return max(1, job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts) + placed)

@@ -1,8 +1,9 @@
-"""Turns: queues take turns, and the queue whose turn it is gives its first job (spec 04 §4.2).
+"""The order in which enqueue and allocate try jobs: queues take turns, and each turn tries a queue's first job (spec 04
+§4.2).
 
-Jobs that were refused before wait on their old grounds, and take part while one of these has given way. In a full
-cluster that may be thousands, and few of them get something: so queues are only put in order as far as turns come, and
-the jobs of a queue when it has its first one. When nobody is left who could be given anything, the turns end.
+A blocked job takes part only while one of its retry conditions is met. In a full cluster that can be thousands of jobs,
+of which few will succeed. So queues and jobs are ordered lazily, and the turns end as soon as no condition is met and
+no untried job is left.
 """
 
 from __future__ import annotations
@@ -25,8 +26,10 @@ NOBODY = RetryCandidates([], [], {})
 
 
 class Turns:
-    """Take a queue, take its next job, and put the queue back unless it has none. To these `jobs` come those that were
-    refused and have a chance now, but for those that are `done`."""
+    """Iterates over queues and their jobs: call `next_queue`, `next_job`, and then `again` to put the queue back.
+
+    It yields `jobs` and the blocked jobs of `retry_candidates`, except those in `done`.
+    """
 
     def __init__(
         self,
@@ -40,7 +43,7 @@ class Turns:
         self._done = done
         self._waiting: dict[Queue, Waiting[Job]] = {}  # of queues that have had a turn
         self._fresh = dict.fromkeys(jobs)
-        self._listed: dict[Queue, list[Job]] = {}  # the same, as long as their queue has not had a turn
+        self._listed: dict[Queue, list[Job]] = {}  # `jobs` by queue, until the queue's first turn
         for job in jobs:
             assert job.queue is not None
             self._listed.setdefault(job.queue, []).append(job)
@@ -55,7 +58,7 @@ class Turns:
         return isinstance(self._queues, LiveQueue)
 
     def next_queue(self) -> Queue | None:
-        """The queue with jobs whose turn it is; None when nobody is left who could be given something."""
+        """Remove and return the queue whose turn it is, or None if no job is left to try."""
         while self._queues and (self._is_some_condition_met() or self._fresh):
             queue = self._queues.pop()
             waiting = self._waiting.get(queue)
@@ -69,7 +72,7 @@ class Turns:
         return None
 
     def next_job(self, queue: Queue) -> Job | None:
-        """The next job of this queue that is worth trying, or None."""
+        """Remove and return the queue's first job that is not blocked any more, or None."""
         waiting = self._waiting[queue]
         while waiting:
             job = waiting.pop()
@@ -79,8 +82,8 @@ class Turns:
         return None
 
     def again(self, queue: Queue, job: Job | None = None) -> None:
-        """The queue takes part in the next turns, if it still has jobs; `job`, too, if it is not done. Where the order
-        depends on who was there, the queue is there without jobs, too."""
+        """Put a queue back after its turn, together with `job` if that has more tasks to place. An empty queue is
+        dropped, unless that could change the order of the others."""
         waiting = self._waiting[queue]
         if job is not None:
             self._fresh[job] = None
@@ -89,7 +92,8 @@ class Turns:
             self._queues.push(queue)
 
     def _is_some_condition_met(self) -> bool:
-        """False once all have closed; then only queues with jobs of which nothing is known go on taking turns."""
+        """Return whether any retry condition is still met. When the last one ends, drop the queues that have only
+        blocked jobs."""
         if not self._open:
             return False
         while self._open:

@@ -1,4 +1,5 @@
-"""Which nodes take a pod, and which of them is best: filter, score, choose.
+"""Node search: filter the nodes for a pod, score them, and choose the best.
 
-Knows rules (functions with what they read), and neither plugins nor sessions.
+This package knows filters and scores only as functions that declare what they read. It knows neither plugins nor
+sessions. `search.NodeSearch` is the entry point.
 """

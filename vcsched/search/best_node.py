@@ -1,9 +1,8 @@
-"""Top rows: which row is best now, kept up to date with one dictionary look-up per placement.
+"""The best row for a shape, kept up to date with a dictionary lookup per placement.
 
-While pods of one shape are placed, only the best row is needed, and a placement changes the value of one row. This
-value depends on a few cells of the row, so it is cached with them as the key (see `memo`). What only filters read, like
-the number of pods, is not part of that key: it tells whether there is a value, not which one. The columns of single
-filters and scores are updated only when they are read.
+While pods of one shape are placed, only the best row is needed, and a placement changes the value of one row. That
+value depends on a few cells of the row, so it is cached with those cells as the key (see `memo`). Cells that only
+filters read, such as the number of pods, key a separate cache: they decide whether a row has a value, not which.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ _LIMIT = 8_000  # cached values per shape, which bounds the memory in clusters w
 
 
 class Sources(NamedTuple):
-    """What a value follows from: whether there is room for the request, and the cells that filters and scores read."""
+    """The inputs of a row's value: the request that must fit, and the cells that filters and scores read."""
 
     request: Request
     filters: Footprint
@@ -42,20 +41,25 @@ class Sources(NamedTuple):
 
 
 class Judge(Protocol):
-    """Asks filters and scores about a row."""
+    """Evaluates filters and scores for `TopRows` on a cache miss."""
 
     def kind(self, row: int) -> tuple[Any, ...]:
-        """All that the answers depend on beside the cells they read."""
+        """Return everything that a row's results depend on besides its cells."""
 
     def refuses(self, ask: Ask, row: int) -> bool:
-        """Whether a filter refuses the row now."""
+        """Return whether a filter refuses the row now."""
 
     def value(self, ask: Ask, row: int) -> float:
-        """The value of a row now."""
+        """Return the row's total score now."""
 
 
 class TopRows:
-    """`values` (float64[n]) is the total where the task fits what is idle, else NEVER."""
+    """The value of each row for one shape: its total score if the task fits its idle resources, otherwise NEVER.
+
+    Two caches serve `move`. Their key is the row's kind and the cells that filters, or scores, read; their value is the
+    refusal, or the total. A key contains all inputs, so entries never go stale. A cache is emptied when it has `_LIMIT`
+    entries.
+    """
 
     __slots__ = (
         "_credit",
@@ -86,7 +90,7 @@ class TopRows:
 
     @property
     def remembered(self) -> int:
-        """How many values are kept."""
+        """The number of cached entries."""
         return len(self._verdicts) + len(self._totals) + len(self._kind_of)
 
     def set(self, values: FloatArray) -> None:
@@ -104,7 +108,7 @@ class TopRows:
             self.best.change(row, before, value)
 
     def pick(self, chance: Callable[[int], int]) -> int:
-        """A row of the highest value, by `chance(number of equals)`; -1 if there is none."""
+        """Return a row with the highest value, or -1 if all are NEVER. `chance(number of equals)` breaks ties."""
         return self.best.pick(self.values, chance)
 
     def move(
@@ -113,7 +117,7 @@ class TopRows:
         rows: Iterable[int],
         judge: Judge,
         ask: Ask,
-        refused: memoryview[bool] | None = None,  # by row: never any use, whatever room there is
+        refused: memoryview[bool] | None = None,  # by row: refused even when the node is empty
     ) -> bool:
         """Update the rows whose free resources changed, calling the judge only for values that are not cached.
 
@@ -161,7 +165,8 @@ class TopRows:
         return True
 
     def _look(self, cluster: Cluster) -> None:
-        """Get the columns. Tables are replaced when they grow, and kinds are valid until all values are set."""
+        """Bind the table columns that `move` reads, and reset the kinds of rows. Needed after `set`, and after the
+        table has grown."""
         assert self.sources is not None
         if len(self._kind_of) > _LIMIT:
             self._kind_of.clear()

@@ -1,7 +1,7 @@
-"""Distinct nodes: a function of room is asked once about all nodes whose numbers are equal.
+"""Evaluates a rule that reads free resources once for each group of nodes with equal numbers.
 
-Only cells can be read here. A function that wants more of a node than its cells (the pods on it, a label, which row
-it is) gets `NeedsRows`, and is called for all rows instead.
+Only cells of the node table can be read this way. A rule that reads more, such as the pods on a node, a label or the
+row, gets `NeedsRows` and is then called for all rows.
 """
 
 from __future__ import annotations
@@ -19,8 +19,10 @@ class NeedsRows(Exception):
 
 
 class DistinctNodes(Nodes):
-    """One row for each sample of `columns.distinct_rows`; `of` is the sample of each node now, and `living` tells
-    which samples some node is equal to."""
+    """A `Nodes` view with one row (a sample) for each group of equal nodes; see `columns.distinct_rows`.
+
+    `of` maps each node row to its sample, and `living` marks the samples that stand for an existing node.
+    """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         distinct = cluster_state.distinct

@@ -1,7 +1,7 @@
-"""Why nodes do not take a task: read from the kept answers of its shape, in the order in which plugins are asked.
+"""Why nodes do not take a task, read from the cached columns of its shape in plugin order.
 
-A node counts for the first plugin that refuses it, with all reasons of that plugin up to the first that no
-eviction can help (spec 03 §7.6).
+A node is counted under the first plugin that refuses it, with that plugin's reasons up to the first one that eviction
+cannot resolve (spec 03 §7.6).
 """
 
 from __future__ import annotations
@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 
 
 def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> BoolArray:
-    """bool[n]: nothing but plain Unschedulable stands against these rows. Who asks makes no difference to that."""
+    """Return bool[n]: the rows that no filter refuses as unresolvable or with an error, so that eviction could help.
+    Job filters are ignored, because they can only refuse as unschedulable."""
     fits = cluster_state.nodes.alive[: state.n].copy()
     if room:
         fits &= state.future_ok
@@ -43,23 +44,23 @@ def tolerable(cluster_state: ClusterState, state: ShapeState, *, room: bool) -> 
 
 @dataclass(slots=True)
 class Openable:
-    """The rows that an eviction could open, and for which state of the nodes they stand: -1 if they follow from more
-    than the node objects, so that they have to be found again each time."""
+    """Cached result of `tolerable` for one shape, as ascending rows. It is valid while `NodePart.changed` equals
+    `changed`; -1 means that it depends on more than the node objects and is never reused."""
 
     rows: IntArray
     changed: int
-    steps: memoryview[int] | None = None  # `Sampling.steps`, once they were needed
+    steps: memoryview[int] | None = None  # the result of `Sampling.steps`, computed on first use
 
 
 def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
-    """Found from columns that are up to date."""
+    """Return the rows where eviction could help. The columns of `state` must be up to date."""
     rows = np.flatnonzero(tolerable(cluster_state, state, room=False))
     follows = not state.live.looks_far and not any((kept.codes > UNSCHEDULABLE).any() for kept in state.room.filters)
     return Openable(rows, state.node.changed if follows else -1)
 
 
 def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
-    """The reasons of all rows (or of `rows`), counted."""
+    """Count the reasons why all nodes, or `rows`, refuse the shape. `room` includes insufficient resources."""
     nodes, n = cluster_state.nodes, state.n
     waiting = nodes.alive[:n].copy()
     if rows is not None:
@@ -88,7 +89,7 @@ def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: 
 
 
 def _lacking(cluster_state: ClusterState, state: ShapeState, short: BoolArray) -> dict[str, int]:
-    """How many of the rows that are `short` of room lack which resource first."""
+    """Count the rows in `short` by the first resource that each has too little of. Modifies `short`."""
     counts: dict[str, int] = {}
     left = int(np.count_nonzero(short))
     for resource, amount in state.shape.request.items:
@@ -102,13 +103,14 @@ def _lacking(cluster_state: ClusterState, state: ShapeState, short: BoolArray) -
 
 
 def passes(state: ShapeState, row: int) -> bool:
-    """Whether one row will have room, and no filter refuses it."""
+    """Return whether a row will have free resources for the shape and passes all filters."""
     live = state.live.refused
     return bool(state.future_ok[row] and not state.summary.refused[row] and (live is None or not live[row]))
 
 
 def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) -> list[tuple[int, str]]:
-    """(code, reason) pairs of one row; `skip_pods` leaves out filters that read pods of the whole cluster."""
+    """Return the (code, reason) pairs of the first plugin that refuses a row. `skip_pods` ignores filters that read
+    other pods."""
     if room and not state.future_ok[row]:
         return [(UNSCHEDULABLE, f"{INSUFFICIENT}{_short(state.cluster_state, state, row)}")]
     filters = state.filters
@@ -131,14 +133,14 @@ def at(ask: Ask, state: ShapeState, row: int, *, room: bool, skip_pods: bool) ->
 
 
 def only(mask: BoolArray, rows: IntArray) -> BoolArray:
-    """The mask with nothing set but at these rows."""
+    """Return a copy of the mask that is false outside of `rows`."""
     chosen = np.zeros_like(mask)
     chosen[rows] = mask[rows]
     return chosen
 
 
 def _short(cluster_state: ClusterState, state: ShapeState, row: int) -> str:
-    """The first resource that the row lacks."""
+    """Return the name of the first resource that a row has too little of, or ""."""
     future = cluster_state.nodes.cells.future
     for resource, amount in state.shape.request.items:
         if future[resource][row] <= amount - EPSILON:
@@ -147,6 +149,6 @@ def _short(cluster_state: ClusterState, state: ShapeState, row: int) -> str:
 
 
 def _by_plugin(filters: list[FilterColumn]) -> list[list[FilterColumn]]:
-    """The filters of each plugin that have ever given a reason, in the order in which they are asked."""
+    """Group the filters by plugin, in plugin order, leaving out those that have never refused a node."""
     refusing = [column for column in filters if column.texts]
     return [list(columns) for _, columns in groupby(refusing, lambda column: column.filter.plugin)]

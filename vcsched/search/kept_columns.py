@@ -1,9 +1,8 @@
-"""Kept columns: what one filter or one score says about every node for one shape.
+"""Cached columns: the result of one filter or one score on every node, for one shape.
 
-A column is computed for all rows at once and repaired for the rows that changed (design-notes §2.4-2.5).
-What reads room is asked once about all nodes whose numbers are equal (`distinct_nodes`): the column then has one
-value a sample, and is laid out by row only when somebody reads or repairs rows. `room_part` repairs the row that a
-placement changed, on floats, and remembers the answers by the numbers they follow from.
+A column is computed for all rows at once and then updated for the rows that changed (design-notes §2.4-2.5). Its owner,
+which is a node, room or live part, decides when. A column with `by_sample` set has one value for each group of equal
+nodes (`distinct_nodes`) until `lay_out` expands it to rows.
 """
 
 from __future__ import annotations
@@ -26,7 +25,8 @@ if TYPE_CHECKING:
 
 
 class FilterColumn:
-    """The kept answer of one filter for one shape: uint8[n] codes, uint8[n] reason numbers."""
+    """The cached result of one filter for one shape: a status code (0: passes) and a reason number for each row. Reason
+    numbers start at 1 and refer to `texts`."""
 
     __slots__ = ("by_sample", "code_cells", "codes", "filter", "reason_cells", "reasons", "texts", "vector", "version")
 
@@ -43,24 +43,24 @@ class FilterColumn:
         self.code_cells, self.reason_cells = cells(codes), cells(reasons)
 
     def compute(self, ask: Ask, nodes: Nodes) -> None:
-        """Ask for all rows."""
+        """Run the filter on `nodes` and replace the column with the result."""
         verdict = Verdict(nodes.k, self.texts)
         self.vector(ask, nodes, verdict)
         self._set(verdict.codes, verdict.reasons)
         self.by_sample = False
 
     def is_stale(self, ask: Ask) -> bool:
-        """Whether the version of a filter that has one has changed since it was noted."""
+        """Return whether the filter has a version that differs from the one stored by `note`."""
         version = self.filter.version
         return version is not None and bool(version(ask) != self.version)
 
     def note(self, ask: Ask) -> None:
-        """Note the version that the answer is of."""
+        """Store the filter's current version as that of the column."""
         if self.filter.version is not None:
             self.version = self.filter.version(ask)
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes) -> None:
-        """Ask for every sample, or for all rows if the answer takes more than numbers."""
+        """Run the filter on the samples, or on all rows if it reads more than cells."""
         try:
             self.compute(ask, distinct)
             self.by_sample = True
@@ -68,7 +68,7 @@ class FilterColumn:
             self.compute(ask, nodes)
 
     def lay_out(self, of: Numbers) -> None:
-        """From samples to rows."""
+        """Expand the column from samples to rows. `of` is the sample of each row."""
         if self.by_sample:
             self.by_sample = False
             self._set(self.codes[of], self.reasons[of])
@@ -82,24 +82,24 @@ class FilterColumn:
         return True
 
     def repair(self, ask: Ask, cluster_state: ClusterState, rows: IntArray) -> None:
-        """Ask for some rows, as arrays."""
+        """Recompute these rows with numpy."""
         verdict = Verdict(len(rows), self.texts)
         self.vector(ask, Nodes(cluster_state, rows, len(rows)), verdict)
         self.codes[rows], self.reasons[rows] = verdict.codes, verdict.reasons
 
     def judge(self, ask: Ask, one: OneNode) -> None:
-        """Ask for one row."""
+        """Recompute one row."""
         self.code_cells[one.row], self.reason_cells[one.row] = self.at(ask, one)
 
     def at(self, ask: Ask, one: OneNode) -> tuple[int, int]:
-        """(code, reason number) of one row, asked on floats."""
+        """Run the filter on one row and return (code, reason number), without storing it."""
         verdict = OneVerdict()
         self.vector(ask, one, verdict)
         return (verdict.code, reason_number(self.texts, verdict.reason)) if verdict.code else (0, 0)
 
 
 class ScoreColumn:
-    """The kept values of one score for one shape: float64[n], raw if the score is normalised."""
+    """The cached values of one score for one shape, by row. They are raw values if the score is normalised."""
 
     __slots__ = ("batch", "by_sample", "cells", "constant", "score", "values", "vector", "version")
 
@@ -117,7 +117,7 @@ class ScoreColumn:
         self.cells: memoryview[float] = cells(values)
 
     def compute(self, ask: Ask, nodes: Nodes, alive: BoolArray) -> None:
-        """Ask for all rows."""
+        """Run the score on `nodes` and replace the column with the result."""
         values = self._asked(ask, nodes)
         if self.score.version is not None:
             self.version = self.score.version(ask)
@@ -126,7 +126,7 @@ class ScoreColumn:
         self.settle(ask, alive)
 
     def compute_some(self, ask: Ask, nodes: Nodes, n: int) -> None:
-        """Ask for some of all `n` rows. What the others have is of no use any more."""
+        """Compute the score for some of the `n` rows. The values of the other rows may be lost."""
         if self.by_sample or len(self.values) != n:
             self.set(np.zeros(n))
             self.by_sample = False
@@ -134,14 +134,14 @@ class ScoreColumn:
             self.values[nodes.rows] = self._asked(ask, nodes)
 
     def _asked(self, ask: Ask, nodes: Nodes) -> FloatArray:
-        """The function's answer, as a copy: it may be a column of a table."""
+        """Call the score and return a copy of its result, which could be a table column. Raises ValueError for NaN."""
         values = np.array(self.vector(ask, nodes), dtype=np.float64)
         if np.count_nonzero(np.isnan(values)):
             raise ValueError(f"plugin {self.score.plugin} gave a score that is not a number")
         return values
 
     def compute_room(self, ask: Ask, distinct: DistinctNodes, nodes: Nodes, alive: BoolArray) -> None:
-        """Ask for every sample, or for all rows if the answer takes more than numbers."""
+        """Run the score on the samples, or on all rows if it reads more than cells."""
         try:
             self.compute(ask, distinct, distinct.living)
             self.by_sample = True
@@ -149,18 +149,18 @@ class ScoreColumn:
             self.compute(ask, nodes, alive)
 
     def repair(self, ask: Ask, cluster_state: ClusterState, rows: IntArray) -> None:
-        """Ask for some rows, as arrays."""
+        """Recompute these rows with numpy."""
         self.values[rows] = self.vector(ask, Nodes(cluster_state, rows, len(rows)))
         self.settle(ask, cluster_state.nodes.alive[: cluster_state.nodes.n])
 
     def lay_out(self, of: Numbers) -> None:
-        """From samples to rows."""
+        """Expand the column from samples to rows. `of` is the sample of each row."""
         if self.by_sample:
             self.by_sample = False
             self.set(self.values[of])
 
     def is_stale(self, ask: Ask) -> bool:
-        """Whether the version of the score has changed, which covers everything it reads besides the node."""
+        """Return whether the score has a version that has changed since the column was computed."""
         version = self.score.version
         return version is not None and bool(version(ask) != self.version)
 
@@ -180,8 +180,8 @@ class ScoreColumn:
             self.constant = float(raw[0] if normalise is None else normalise(ask, raw[:1])[0])
 
     def on_candidates(self, ask: Ask, nodes: Nodes) -> Any:
-        """The scores of these rows compared among each other: float64[k], or a float if it is the same for all. Kept
-        scores must be by row and up to date."""
+        """Return the scores of these candidates, normalised among them: an array, or a float if all are equal. A cached
+        column must be by row and up to date."""
         rule = self.score
         if rule.reads in ("node", "room"):
             if rule.normalise is None:
@@ -198,20 +198,22 @@ class ScoreColumn:
         return rule.normalise(ask, raw) if rule.normalise is not None else raw
 
     def contribution(self, row: int) -> float:
-        """What a kept score adds to the total of one row; a normalised one adds its constant, if it has one."""
+        """Return what the score adds to one row's total. A normalised score adds its `constant`, or 0 if it has
+        none."""
         if self.score.normalise is None:
             return self.cells[row]
         return self.constant or 0.0
 
     def contributions(self, *, by_sample: bool) -> Any:
-        """The same for all samples or all rows: float64, or a float if it is the same for all."""
+        """Return what the score adds to the total of each sample or row: an array, or a float if all are equal."""
         if self.score.normalise is None and self.by_sample == by_sample:
             return self.values
         return self.constant or 0.0
 
 
 def added_up(n: int, values_of: Iterable[tuple[ScoreColumn, Any]]) -> FloatArray:
-    """float64[n]: the total of scores with what each says; batch scores are added up apart."""
+    """Return the sum of (score, values) pairs over `n` rows. Batch scores are summed separately and added last, which
+    fixes the rounding."""
     order = batch = np.zeros(n)
     for score, values in values_of:
         if score.batch:
@@ -222,7 +224,7 @@ def added_up(n: int, values_of: Iterable[tuple[ScoreColumn, Any]]) -> FloatArray
 
 
 def total_at(row: int, scores: Iterable[ScoreColumn]) -> float:
-    """The same for one row, from what is kept."""
+    """Return the sum of the cached scores of one row, rounded as in `added_up`."""
     order = batch = 0.0
     for score in scores:
         if score.batch:
@@ -233,5 +235,5 @@ def total_at(row: int, scores: Iterable[ScoreColumn]) -> float:
 
 
 def summed(ask: Ask, nodes: Nodes, scores: Iterable[ScoreColumn]) -> FloatArray:
-    """float64[k]: the whole score of these candidates."""
+    """Return the total scores of these candidates, normalised among them."""
     return added_up(nodes.k, [(score, score.on_candidates(ask, nodes)) for score in scores])

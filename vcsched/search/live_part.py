@@ -1,8 +1,7 @@
-"""The part of a shape's answers that follows pods of the whole cluster, or anything else.
+"""The filters and scores of a shape that depend on more than one node's own state.
 
-Filters are asked again for all rows unless their version tells that nothing moved; scores are asked about the
-candidates each time. A filter that reads the job says of each node what follows from that node, so one row can be
-asked alone.
+Such a filter is recomputed for all rows unless its version is unchanged, and such a score is computed on the candidates
+of each search. A job filter reads one node at a time, so a single row of it can be recomputed.
 """
 
 from __future__ import annotations
@@ -19,17 +18,17 @@ if TYPE_CHECKING:
 
 
 class LivePart:
-    """The filters and scores of a shape that read pods or anything."""
+    """The columns of one shape whose rules read other pods, storage, the job, the candidates or undeclared state."""
 
     def __init__(self, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
         self.filters = filters
         self.scores = scores
         self.of_job = [column for column in filters if column.filter.reads == "job"]
-        self.looks_far = len(self.of_job) < len(filters)  # an answer about one node may follow from others
-        self.refused: BoolArray | None = None  # by one of the filters; None: there are none, or none was asked yet
+        self.looks_far = len(self.of_job) < len(filters)  # the result for one node may depend on other nodes
+        self.refused: BoolArray | None = None  # by any of the filters; None until one has run
 
     def refresh(self, ask: Ask, cluster_state: ClusterState) -> bool:
-        """Bring the filters up to date; whether some answer may have changed."""
+        """Bring the filters up to date, and return whether a result may have changed."""
         n = cluster_state.nodes.n
         nodes = Nodes(cluster_state, slice(0, n), n)
         asked = [column.compute_live(ask, nodes) for column in self.filters]
@@ -42,11 +41,11 @@ class LivePart:
         return True
 
     def judge(self, ask: Ask, cluster_state: ClusterState, row: int) -> bool:
-        """Bring the filters that read the job up to date for one row. Whether some filter refuses it."""
+        """Recompute the job filters for one row, and return whether any filter of this part refuses it."""
         if self.refused is None:
             return False
         for column in self.of_job:
             column.judge(ask, OneNode(cluster_state, row))
-            column.version = None  # the other rows may be those of another job
+            column.version = None  # the other rows may hold the results for another job
         refused = self.refused[row] = any(column.code_cells[row] for column in self.filters)
         return refused

@@ -1,9 +1,9 @@
-"""Room memo: caches the answers of filters and scores for nodes with equal cells.
+"""Caches the results of filters and scores for nodes with equal cells.
 
-Filters and scores that read "room" are formulas over a few cells of one row. The first time they run, the cells they
-read are recorded. Afterwards these cells are the key of a cache. Clusters have few kinds of nodes and jobs few sizes
-of pods, so most repairs take 3 µs instead of 30 µs. A function that reads more than cells (for example the pods on a
-node) is called each time.
+A rule with `reads="room"` is a formula over a few cells of one row. The first time it runs, the cells that it reads are
+recorded, and from then on their values are the key of a cache. Clusters usually have few kinds of nodes and few sizes
+of pods, so most updates of a row are hits. A rule that reads more than cells, such as the pods on a node, is called
+every time.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ Footprint = tuple[tuple[str, int], ...]
 
 
 def cells_of(table: NodeSums, footprint: Iterable[tuple[str, int]]) -> list[Any]:
-    """The columns of a footprint, to be read row by row until the table grows."""
+    """Return the table columns of a footprint, indexable by row. They are valid until the table grows."""
     named = [(getattr(table.cells, name), column) for name, column in footprint]
     return [columns[column] if column >= 0 else columns for columns, column in named]
 
 
 class NotingNode(OneNode):
-    """One row that records which cells are read, and whether anything else is."""
+    """A one-row view that records in `read` which cells a rule reads, and in `only_cells` whether that was all."""
 
     def __init__(self, cluster: Cluster, row: int) -> None:
         super().__init__(cluster, row)
@@ -70,7 +70,8 @@ class _NotingCell(Cell):
 
 
 class RoomMemo:
-    """Answers by the values of the cells that were read; `limit` is the number of answers that are kept."""
+    """Cache of rule results for one shape. Key: the values of the cells in `footprint`. Value: the rules' results. The
+    key contains all inputs, so entries never go stale; the cache is emptied when it has `limit` entries."""
 
     __slots__ = ("_cells", "_grown", "answers", "footprint", "is_noted", "limit")
 
@@ -83,12 +84,12 @@ class RoomMemo:
         self._grown: tuple[int, int] | None = None
 
     def note(self, read: set[tuple[str, int]]) -> None:
-        """Take over what the functions read on their first row."""
+        """Set the footprint to the cells that the rules read on their first row."""
         self.footprint, self.is_noted = tuple(sorted(read)), True
         self._grown = None
 
     def key(self, cluster: Cluster, row: int) -> tuple[Any, ...]:
-        """The values of the noted cells of a row."""
+        """Return the cache key of a row: its values in the footprint's cells."""
         table = cluster.nodes
         grown = (table.capacity, table.space.width)
         if grown != self._grown:
@@ -97,6 +98,7 @@ class RoomMemo:
         return tuple([cells[row] for cells in self._cells])
 
     def keep(self, key: tuple[Any, ...], answer: Any) -> None:
+        """Store a result, emptying the cache first if it is full."""
         if len(self.answers) >= self.limit:
             self.answers.clear()
         self.answers[key] = answer

@@ -1,8 +1,7 @@
-"""The part of a shape's answers that follows the node object, and nothing that pods change.
+"""The filters and scores of a shape that read only the node object: taints, labels, cordon, images.
 
-Taints, labels, cordon and images do not depend on how much a pod asks for. So shapes share one node part if the
-filters and scores read the same of their forms (see `rules.shared_by`), and a new shape that differs only in its
-request reuses it. It is kept while some shape uses it.
+They do not depend on a pod's request. Shapes therefore share one node part if the rules read the same of their forms
+(see `rules.shared_by`), and a new shape that differs only in its request reuses it.
 """
 
 from __future__ import annotations
@@ -25,14 +24,16 @@ if TYPE_CHECKING:
 
 @mypyc_attr(weakrefs=True)
 class NodePart:
-    """Kept columns of filters and scores, in their order, and what follows from all of them."""
+    """Cache of the columns that read the node object, with their combined result. Key: the node row. A row is
+    invalidated by an entry in `node_log`, a column by a change of its version, and everything by a change of the node
+    table's size or epoch."""
 
     def __init__(self, cluster_state: ClusterState, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
         self._cluster_state = cluster_state
         self.filters = [FilterColumn(rule) for rule in filters]
         self.scores = [ScoreColumn(rule, batch) for rule, batch in scores]
         self._watched = [column for column in self.filters if column.filter.version is not None]
-        self.watches = bool(self._watched)  # some answer follows more than the nodes
+        self.watches = bool(self._watched)  # some filter has a version
         self._weighed = [column for column in self.scores if column.score.version is not None]
         self.versioned: list[FilterColumn | ScoreColumn] = [*self._watched, *self._weighed]
         self.changed = 0  # counts changes
@@ -68,7 +69,7 @@ class NodePart:
         return self._at == self._cluster_state.node_log.position and self._epoch == self._cluster_state.epoch
 
     def stands(self, ask: Ask) -> bool:
-        """Whether the columns are up to date."""
+        """Return whether the columns are up to date: neither a node nor a rule's version has changed."""
         return self.is_current and not any(column.is_stale(ask) for column in self.versioned)
 
     def _everything(self) -> tuple[Nodes, BoolArray]:
@@ -106,14 +107,15 @@ class NodePart:
 
 
 class NodeParts:
-    """The node parts that some shape uses."""
+    """Cache of node parts. Key: the rules, each with the part of the form that it reads. An entry is held weakly, and
+    lives while a shape state uses it."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
         self._kept: WeakValueDictionary[Hashable, NodePart] = WeakValueDictionary()
 
     def part(self, ask: Ask, filters: list[Filter], scores: list[tuple[Score, bool]]) -> NodePart:
-        """That of a shape, up to date; `filters` and `scores` are those that read the node and apply."""
+        """Return the up-to-date node part of a shape. `filters` and `scores` are its rules with `reads="node"`."""
         name = (tuple((f, _part(ask, f)) for f in filters), tuple((*pair, _part(ask, pair[0])) for pair in scores))
         part = self._kept.get(name)
         if part is None:
@@ -123,7 +125,7 @@ class NodeParts:
 
 
 def _part(ask: Ask, rule: Filter | Score) -> Hashable:
-    """What a function reads of the pod: the declared part of the form, or else the whole shape."""
+    """Return what a rule reads of the pod: the part of the form declared with `shared_by`, or else the whole shape."""
     part = getattr(rule.vector or rule.scalar, "shared_by", None)
     found: Hashable = ask.shape if part is None else ask.form.compiled(part)
     return found

@@ -40,7 +40,7 @@ class Columns:
 
 
 class Cell:
-    """The same for one row: `nodes.idle["cpu"]` is a float."""
+    """Amounts of one row by resource name: `nodes.idle["cpu"]` is a float, and 0 for an unknown resource."""
 
     __slots__ = ("_cells", "_index", "_row")
 
@@ -55,7 +55,7 @@ class Cell:
 
 
 class Shown:
-    """A column of the node table as an attribute of `Nodes`, and so of `OneNode`."""
+    """A descriptor that exposes a column of the node table as an attribute of `Nodes` and `OneNode`."""
 
     def __init__(self, column: str) -> None:
         self._column = column
@@ -98,11 +98,11 @@ class Nodes(NodeColumns[Any, Any, Any]):
         return self._rows
 
     def amounts(self, column: str) -> Any:
-        """A column of the node table that has amounts, as its attribute shows it."""
+        """Return a column of the node table that has an amount for each resource, indexable by resource name."""
         return Columns(getattr(self._table, column), self._table.space.index, self._rows, self.k)
 
     def number(self, column: str) -> Any:
-        """The same for one that has numbers."""
+        """Return a column of the node table that has one number a node."""
         return getattr(self._table, column)[self._rows]
 
     # -- attributes of the node object (arrays only)
@@ -116,7 +116,7 @@ class Nodes(NodeColumns[Any, Any, Any]):
         return self._cluster.attribute(read).select(self._rows)
 
     def objects(self) -> list[Node | None]:
-        """The nodes themselves, in row order; None where a node is gone."""
+        """Return the `Node` of each row, or None where a node was deleted."""
         everything = self._cluster.node_at
         if isinstance(self._rows, slice):
             return everything[self._rows]
@@ -124,7 +124,7 @@ class Nodes(NodeColumns[Any, Any, Any]):
 
 
 class OneNode(Nodes):
-    """One row in the float world: amounts are floats, masks are bools."""
+    """A `Nodes` view of one row, in which amounts are floats and masks are bools."""
 
     maths: Maths = FLOATS
 

@@ -1,7 +1,7 @@
-"""The part of a shape's answers that follows the room of a node: asked on floats for the row that a placement changed.
+"""The filters and scores of a shape that read a node's free resources.
 
-Answers are remembered by the numbers they follow from (`memo`), those of filters apart from those of scores: filters
-read other numbers, and few.
+A placement changes one row, which is recomputed with plain floats. Results are cached by the cells that they depend on
+(`memo`). Filters and scores have separate caches, because filters read fewer and other cells.
 """
 
 from __future__ import annotations
@@ -23,7 +23,8 @@ if TYPE_CHECKING:
 
 
 class RoomPart:
-    """The filters and scores of a shape that read the room of a row."""
+    """The columns of one shape whose rules have `reads="room"`. "Plain" rules read only cells and are cached; "odd"
+    ones read more and are called every time."""
 
     def __init__(self, cluster_state: ClusterState, filters: list[FilterColumn], scores: list[ScoreColumn]) -> None:
         self._cluster_state = cluster_state
@@ -31,21 +32,22 @@ class RoomPart:
         self.scores = scores
         self._versioned = [column for column in scores if column.score.version is not None]
         self._normalised = [column for column in scores if column.score.normalise is not None]
-        self.weighs_all = bool(self._versioned or self._normalised)  # what one row is worth may follow from the others
+        self.weighs_all = bool(self._versioned or self._normalised)  # one row's score may depend on other rows
         self._verdicts = RoomMemo()
         self._values = RoomMemo()
-        self._plain_filters: list[FilterColumn] = []  # read cells only, so that their answers are kept by cells
+        self._plain_filters: list[FilterColumn] = []  # in the order of their cached results
         self._plain_scores: list[ScoreColumn] = []
         self._odd_filters: list[FilterColumn] = []
         self._odd_scores: list[ScoreColumn] = []
 
     @property
     def remembered(self) -> int:
-        """How many answers are kept."""
+        """The number of cached results."""
         return len(self._verdicts.answers) + len(self._values.answers)
 
     def judge_all(self, ask: Ask, distinct: DistinctNodes, *, by_sample: bool) -> bool:
-        """Bring the filters up to date for all rows, `by_sample` if that is possible for all of them. Whether it is."""
+        """Recompute the filters for all nodes. Returns True if the columns are left by sample, which requires
+        `by_sample` and that no filter needs rows."""
         n = self._cluster_state.nodes.n
         rows = Nodes(self._cluster_state, slice(0, n), n)
         for column in self.filters:
@@ -57,7 +59,7 @@ class RoomPart:
         return False
 
     def score_all(self, ask: Ask, distinct: DistinctNodes) -> bool:
-        """Bring the scores up to date for all rows. True if all are by sample now."""
+        """Recompute the scores for all nodes. Returns True if all columns are by sample."""
         cluster_state, n = self._cluster_state, self._cluster_state.nodes.n
         rows, alive = Nodes(cluster_state, slice(0, n), n), cluster_state.nodes.alive[:n]
         for score in self.scores:
@@ -65,13 +67,13 @@ class RoomPart:
         return all(score.by_sample for score in self.scores)
 
     def score_some(self, ask: Ask, rows: IntArray) -> None:
-        """The scores of these rows alone."""
+        """Compute the scores of these rows only."""
         nodes = Nodes(self._cluster_state, rows, len(rows))
         for score in self.scores:
             score.compute_some(ask, nodes, self._cluster_state.nodes.n)
 
     def judge_some(self, ask: Ask, rows: IntArray) -> BoolArray:
-        """Bring the filters up to date for these rows, if they are by row. Whom one of them refuses."""
+        """Recompute the filters for these rows and return which are refused. The columns must be by row."""
         refused = np.zeros(len(rows), dtype=np.bool_)
         for column in self.filters:
             column.repair(ask, self._cluster_state, rows)
@@ -79,26 +81,26 @@ class RoomPart:
         return refused
 
     def is_stale(self, ask: Ask) -> bool:
-        """Whether the version of a score that has one has changed."""
+        """Return whether the version of any score has changed."""
         return any(column.is_stale(ask) for column in self._versioned)
 
     def settle(self, ask: Ask) -> bool:
-        """Some rows have changed: one may have made all raw values of a normalised score equal, or different. Whether
-        that changes what others are worth."""
+        """Check after row updates whether each normalised score is constant over all nodes. Returns True if that has
+        changed, which changes the totals of other rows too."""
         before = [column.constant for column in self._normalised]
         for column in self._normalised:
             column.settle(ask, self._cluster_state.nodes.alive[: self._cluster_state.nodes.n])
         return before != [column.constant for column in self._normalised]
 
     def lay_out(self, of: Numbers) -> None:
-        """From samples to rows; `of` is the sample of each row, as it was when samples were asked about."""
+        """Expand the columns from samples to rows. `of` is each row's sample at the time they were computed."""
         for column in self.filters:
             column.lay_out(of)
         for score in self.scores:
             score.lay_out(of)
 
     def judge(self, ask: Ask, row: int) -> None:
-        """Bring the filters up to date for one row, if they are by row."""
+        """Recompute the filters for one row. The columns must be by row."""
         for column, (code, reason) in zip(self._plain_filters, self._found(ask, row), strict=True):
             column.code_cells[row] = code
             column.reason_cells[row] = reason
@@ -108,7 +110,7 @@ class RoomPart:
                 column.judge(ask, one)
 
     def score(self, ask: Ask, row: int) -> None:
-        """The same for the scores."""
+        """Recompute the scores for one row. The columns must be by row."""
         if not self._verdicts.is_noted:
             self._note(ask, row)
         key = self._values.key(self._cluster_state, row)
@@ -125,7 +127,7 @@ class RoomPart:
                 score.cells[row] = float(score.vector(ask, one))
 
     def _found(self, ask: Ask, row: int) -> list[tuple[int, int]]:
-        """(code, reason number) of each filter that reads cells only."""
+        """Return (code, reason number) of each plain filter for a row, from the cache if possible."""
         verdicts = self._verdicts
         if not verdicts.is_noted:
             self._note(ask, row)
@@ -147,13 +149,13 @@ class RoomPart:
         return bool(self._odd_filters or self._odd_scores)
 
     def footprints(self, ask: Ask, row: int) -> tuple[Footprint, Footprint] | None:
-        """The cells that filters read, and those that scores read; None if some function reads more than cells."""
+        """Return the cells that filters read and those that scores read, or None if a rule reads more than cells."""
         if not self._verdicts.is_noted:
             self._note(ask, row)
         return None if self.has_odd else (self._verdicts.footprint, self._values.footprint)
 
     def _note(self, ask: Ask, row: int) -> None:
-        """Find out which functions read nothing but cells, and which cells."""
+        """Run each rule on one row to find which cells it reads, and classify it as plain or odd."""
         cluster_state, read = self._cluster_state, set[tuple[str, int]]()
         for column in self.filters:
             noting = NotingNode(cluster_state, row)

@@ -1,6 +1,6 @@
-"""Rules of a search: filters and scores as functions, with their arguments and results.
+"""The rules of a search: filters and scores as functions, with their arguments and results.
 
-What a rule reads decides how long its answer is kept; `framework.plugin` explains that to those who write plugins.
+What a rule reads decides how long its result is cached; `framework.plugin` explains that for plugin authors.
 """
 
 from __future__ import annotations
@@ -26,8 +26,8 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 def shared_by(part: Callable[[Form], Hashable]) -> Callable[[F], F]:
-    """Declares that a function with `reads="node"` reads only this part of the form. Forms with equal parts then
-    share its kept answer. `part` must be a module-level function."""
+    """Declare that a rule with `reads="node"` reads only this part of the form. Forms with equal parts then share its
+    cached result. `part` must be a module-level function."""
 
     def mark(function: F) -> F:
         function.shared_by = part  # type: ignore[attr-defined]
@@ -38,7 +38,8 @@ def shared_by(part: Callable[[Form], Hashable]) -> Callable[[F], F]:
 
 @dataclass(slots=True)
 class Ask:
-    """What is being placed. A kept answer may read `shape` only."""
+    """The pod that is being placed, with its shape, job and queue. A cached rule may read only `shape`, unless it has
+    `reads="job"`."""
 
     shape: Shape
     task: Task
@@ -57,7 +58,7 @@ class Ask:
 
 @dataclass(slots=True)
 class Choice:
-    """The node chosen: its row, and whether the task fits what is idle there now."""
+    """The result of a search: the node's row, and whether the task fits its idle resources now or must be pipelined."""
 
     row: int
     idle: bool
@@ -82,7 +83,7 @@ class Verdict:
 
 
 class OneVerdict:
-    """The same for one row in the float world. `mask` may be numpy's kind of bool, too."""
+    """The result of a vector filter on a `OneNode`: the code and reason of the first failure, or code 0."""
 
     __slots__ = ("code", "reason")
 
@@ -91,13 +92,15 @@ class OneVerdict:
         self.reason = ""
 
     def fail(self, mask: object, reason: str, code: int = UNSCHEDULABLE) -> None:
+        """Refuse the node if `mask` is true and it has not been refused yet. `mask` may be a numpy bool."""
         if mask and not self.code:
             self.code = code
             self.reason = reason
 
 
 def reason_number(texts: list[str], reason: str) -> int:
-    """The number of a reason in a list of texts (from 1), added when it is new; at most 255 a filter."""
+    """Return the 1-based index of a reason in `texts`, appending it if it is new. Reasons beyond the 255th share its
+    number."""
     try:
         return texts.index(reason) + 1
     except ValueError:

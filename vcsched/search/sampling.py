@@ -17,7 +17,7 @@ from vcsched.columns.table import BoolArray, IntArray, cells
 
 @dataclass(frozen=True, slots=True)
 class SamplingFlags:
-    """The three flags of the command line."""
+    """The command-line flags that control node sampling."""
 
     minimum_nodes: int = 100  # --minimum-feasible-nodes
     minimum_percentage: int = 5  # --minimum-percentage-nodes-to-find
@@ -25,7 +25,7 @@ class SamplingFlags:
 
 
 class Sampling:
-    """Cuts the feasible nodes of a search down to those that would have been found first."""
+    """Reduces the feasible nodes of a search to those that a round-robin scan from a cursor would find first."""
 
     def __init__(self, flags: SamplingFlags, *, adaptive: bool) -> None:
         self._flags = flags
@@ -33,7 +33,7 @@ class Sampling:
         self._cursor = 0
 
     def wanted(self, count: int) -> int:
-        """How many feasible nodes a search over `count` nodes is to find."""
+        """Return how many feasible nodes a search over `count` nodes looks for."""
         flags = self._flags
         if count <= flags.minimum_nodes or flags.percentage >= 100 or not self.is_on:
             return count
@@ -41,7 +41,7 @@ class Sampling:
         return max(count * percentage // 100, flags.minimum_nodes)
 
     def begin(self, nodes: NodeSums) -> None:
-        """A session begins. These nodes are there until it ends."""
+        """Start a session. The set of nodes does not change until it ends."""
         if not self.is_on:
             return
         alive = nodes.alive[: nodes.n]
@@ -49,8 +49,8 @@ class Sampling:
         self._count = nodes.n if self._nodes is None else len(self._nodes)
 
     def found(self, fits: BoolArray, examined: IntArray | None) -> IntArray:
-        """The rows of `fits` (bool[n]) that a search reaches, in ascending order; `examined` has the rows of the search
-        in its order, if it is not through all nodes."""
+        """Return the ascending rows of `fits` (bool[n]) that a search reaches, and advance the cursor. `examined` lists
+        the rows that are searched, in order; None means all nodes."""
         if examined is None:
             return self.reached(fits.nonzero()[0])
         places = fits[examined].nonzero()[0]
@@ -59,11 +59,12 @@ class Sampling:
         return rows
 
     def begin_at_front(self) -> None:
-        """A search has looked at a single node, after which the next one begins with the first."""
+        """Reset the cursor, as a search among a single node does."""
         self._cursor = 0
 
     def reached(self, rows: IntArray) -> IntArray:
-        """Those of these feasible rows, which ascend, that a search through all nodes would reach."""
+        """Return those of these ascending feasible rows that a search through all nodes reaches, and advance the
+        cursor."""
         if not self.is_on:
             return rows
         if self._nodes is None:
@@ -71,8 +72,8 @@ class Sampling:
         return self._nodes[self._found(self._nodes.searchsorted(rows), self._count)]
 
     def steps(self, rows: IntArray) -> memoryview[int]:
-        """Where the next search begins, by where one through all nodes does to which these rows are feasible; they
-        ascend."""
+        """Return a table from each cursor position to the position after a search through all nodes in which these
+        ascending rows are feasible."""
         places, count = rows if self._nodes is None else self._nodes.searchsorted(rows), self._count
         after, wanted = np.arange(count), self.wanted(count)
         if len(places) > wanted:
@@ -81,12 +82,13 @@ class Sampling:
         return steps
 
     def step(self, steps: memoryview[int]) -> None:
-        """Such a search where nobody asks what it finds: only the next one begins elsewhere."""
+        """Advance the cursor by a table from `steps`, for a search whose result is not needed."""
         if self._count:
             self._cursor = steps[self._cursor % self._count]
 
     def _found(self, places: IntArray, count: int) -> IntArray:
-        """Search once: those of the feasible places among `count` that are reached; both ascend."""
+        """Return the feasible positions that one search among `count` nodes reaches, and advance the cursor. Input and
+        result are ascending."""
         feasible, wanted = len(places), self.wanted(count)
         if count:
             self._cursor %= count

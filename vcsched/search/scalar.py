@@ -1,7 +1,7 @@
-"""Scalar functions: of one task and one node, or of nodes by name, called in a loop over the rows.
+"""Adapters for scalar rules, which take one task and one node, or nodes by name.
 
-Filters and scores are converted to vector functions. Their loop takes about 1 ms for 5,000 nodes; the function's
-`reads` determines how long the answer is kept (design-notes §3 rule a).
+They are converted to vector functions that loop over the rows. The loop takes about 1 ms for 5,000 nodes; the rule's
+`reads` determines how long the result is cached (design-notes §3 rule a).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def lifted_filter(function: Callable[..., Any] | None) -> Callable[[Ask, Nodes, Any], None]:
-    """`(task, node) -> Fit | None` as a vector filter."""
+    """Convert a filter `(task, node) -> Fit | None` to a vector filter."""
     assert function is not None, "a filter needs a scalar or a vector function"
 
     def vector(ask: Ask, nodes: Nodes, verdict: Any) -> None:
@@ -45,7 +45,7 @@ def lifted_filter(function: Callable[..., Any] | None) -> Callable[[Ask, Nodes, 
 
 
 def lifted_score(function: Callable[..., Any] | None, batch: bool) -> Callable[[Ask, Nodes], Any]:
-    """`(task, node) -> float`, or for batch scores `(task, nodes) -> {name: float}`, as a vector score."""
+    """Convert a score `(task, node) -> float`, or a batch score `(task, nodes) -> {name: float}`, to a vector score."""
     assert function is not None, "a score needs a scalar or a vector function"
 
     def one_by_one(ask: Ask, nodes: Nodes) -> Any:
@@ -62,7 +62,8 @@ def lifted_score(function: Callable[..., Any] | None, batch: bool) -> Callable[[
 
 
 def reduced(task: Task, nodes: Sequence[Node | None], rules: Rules) -> FloatArray:
-    """Map and reduce scores (spec 03 §9.1-2): a map without a reduce of its own counts nothing."""
+    """Return the sum of the `node_map` scores after `node_reduce`. A plugin without a reduce function adds nothing
+    (spec 03 §9.1-2)."""
     reduce_by = {r.plugin: r.function for r in rules.node_reduce.registered}
     total = np.zeros(len(nodes))
     for entry in rules.node_map.registered:
@@ -78,7 +79,7 @@ def reduced(task: Task, nodes: Sequence[Node | None], rules: Rules) -> FloatArra
 
 
 def by_score(nodes: Sequence[Node | None], totals: FloatArray) -> dict[float, list[object]]:
-    """The nodes of each total."""
+    """Group the nodes by their total score."""
     groups: dict[float, list[object]] = {}
     for node, total in zip(nodes, totals, strict=True):
         groups.setdefault(float(total), []).append(node)

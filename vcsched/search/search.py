@@ -1,8 +1,8 @@
-"""The search for a node: filter, score, choose — one task against all nodes, through the kept columns of its shape.
+"""The node search: filter, score and choose for one task, using the cached columns of its shape.
 
-For the next pod of a gang this means updating one row and taking the best. The order of choice is that of spec 04
-§2.5-2.6 and 03 §9: nodes with room now before those where room is being freed, then the highest total, then the
-first row among equals, or a random one where Volcano's way is asked for.
+For the next pod of a gang this means updating one row and taking the best. Nodes with idle resources come before nodes
+whose resources are being released. Then the highest total score wins, and among equals the first row, or a random one
+if the configuration asks for Volcano's behaviour (spec 04 §2.5-2.6, 03 §9).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
 from vcsched.search.node_part import NodeParts
 from vcsched.search.node_set import ALL_NODES, NodeSet
-from vcsched.search.openings import UnfitShapes, Openings, can_be_counted
+from vcsched.search.openings import Openings, UnfitShapes, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
@@ -35,13 +35,16 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
-KEPT_BYTES, FEW_ROWS = 256 << 20, 24  # of so few each is brought up to date alone
+KEPT_BYTES = 256 << 20  # memory budget of the cached shape states
+FEW_ROWS = 24  # a search among at most this many rows updates only those
 
 
 class NodeSearch:
-    """Finds nodes for tasks. It keeps shape states over sessions, and drops the least recently used ones.
+    """Finds nodes for tasks, and caches a `ShapeState` for each shape across sessions.
 
-    `filtered_s` and `scored_s` have how long each pass over the nodes took, for the metrics. A kept answer needs none.
+    A state is dropped when the registered filters or scores change, when a plugin fails while it is updated, when it
+    has been unused for `SWEEP_EVERY` sessions, or, least recently used first, when the states exceed `kept_bytes`.
+    `filtered_s` and `scored_s` collect the duration of each pass over the nodes for the metrics.
     """
 
     def __init__(
@@ -72,7 +75,8 @@ class NodeSearch:
         self.scored_s: list[float] = []
 
     def begin(self, rules: Rules) -> None:
-        """A session begins. Kept columns hold only while the same functions are registered."""
+        """Start a session with its filters and scores. Drop all cached states if these are not the same functions as
+        before."""
         self._rules = rules
         self._plain = not (rules.best_node or rules.node_map or self._sampling.is_on)
         signature = (rules.predicate.filters, rules.node_order.scores, rules.batch_node_order.scores)
@@ -88,16 +92,17 @@ class NodeSearch:
         self._round += 1
         if self._round % SWEEP_EVERY == 0:
             for shape in [s for s, state in self._states.items() if state.used <= self._round - SWEEP_EVERY]:
-                self._forget(shape)  # its pods may have gone, and a state holds shape and form
+                self._forget(shape)  # otherwise the state keeps an unused shape and form alive
 
     # ------------------------------------------------------------------ states
 
     def ask(self, task: Task) -> Ask:
+        """Return the argument that filters and scores get for a task: the task with its shape, job and queue."""
         job = task.job
         return Ask(self.shapes.of(task), task, job, job.queue if job is not None else None)
 
     def state(self, ask: Ask) -> ShapeState:
-        """The state of the shape, up to date."""
+        """Return the state of the task's shape with all columns up to date, building it if it is not cached."""
         shape = ask.shape
         state = self._states.get(shape)
         if state is None:
@@ -121,7 +126,8 @@ class NodeSearch:
         return state
 
     def state_at(self, ask: Ask, rows: Iterable[int], *, scored: bool = False) -> ShapeState:
-        """The state of the shape; of what follows room only these rows are up to date, and their totals if `scored`."""
+        """Return the state of the task's shape, in which only `rows` are sure to be up to date, and their totals only
+        if `scored`. For a few rows this is cheaper than `state`."""
         state = self._states.get(ask.shape)
         if state is None or not state.is_near():
             return self.state(ask)
@@ -134,7 +140,7 @@ class NodeSearch:
         return state
 
     def _forget(self, shape: Shape) -> None:
-        """Drop what is kept of a shape: nobody asks it any more, or a function of a plugin failed half way."""
+        """Drop the cached state and failed searches of a shape."""
         state = self._states.pop(shape, None)
         if state is not None:
             self._bytes -= state.counted
@@ -155,7 +161,7 @@ class NodeSearch:
     # ------------------------------------------------------------------ choosing
 
     def choose(self, ask: Ask, rows: IntArray | None = None) -> Choice | None:
-        """The node for a task among all nodes (or `rows`), as allocate chooses; None if none fits."""
+        """Return the best node for a task among all nodes, or among `rows`. Returns None if none fits."""
         if rows is None and self._plain:
             kept = self._states.get(ask.shape)
             try:
@@ -170,7 +176,7 @@ class NodeSearch:
         if rows is not None and len(rows) == 1:
             return self.choice_at(ask, int(rows[0]))
         if rows is None and self._sampling.is_on and self.full.stays(ask):
-            return None  # and the next search begins where this one would have
+            return None  # a failed search does not move the sampling cursor
         began = perf_counter()
         few = rows.tolist() if rows is not None and len(rows) <= FEW_ROWS else None
         state = self.state(ask) if few is None else self.state_at(ask, few)
@@ -202,34 +208,39 @@ class NodeSearch:
         return self.choose(ask, nodes.rows)
 
     def choice_at(self, ask: Ask, row: int) -> Choice | None:
-        """The same where one node is all there is to choose from."""
+        """Return a `Choice` for this row if the task fits the node, otherwise None."""
         self._sampling.begin_at_front()
         state = self.state_at(ask, (row,))
         return Choice(row, bool(state.idle_ok[row])) if failures.passes(state, row) else None
 
     def best(self, ask: Ask, rows: IntArray) -> int | None:
-        """The best of these feasible rows; a single row is returned without computing scores."""
+        """Return the highest-scoring of these feasible rows. A single row is returned without computing scores."""
         return self._best(ask, self.state(ask), rows)
 
     def ranked(self, ask: Ask, rows: IntArray, some: IntArray) -> IntArray:
-        """Some of these feasible rows by descending total among all of them, equal ones in their order."""
+        """Return `some`, a subset of the feasible `rows`, by descending total score. Scores are normalised over all
+        `rows`, and equal ones keep their order."""
         state = self.state(ask)
         is_alone = not (state.needs_candidates or self._rules.node_map)
         totals = self._totals(ask, state, some) if is_alone else self._totals(ask, state, rows)[np.isin(rows, some)]
         return some[np.argsort(-totals, kind="stable")]
 
     def scores(self, ask: Ask, rows: IntArray, changed: Iterable[int] | None = None) -> FloatArray:
-        """float64[k]: totals of these rows, compared among each other; `changed` are those that are not up to date."""
+        """Return the total scores of `rows`, normalised among them. If `changed` is given, only those rows are
+        recomputed."""
         return self._totals(ask, self.state(ask) if changed is None else self.state_at(ask, changed, scored=True), rows)
 
     def _among_equals(self, ask: Ask) -> Callable[[int], int]:
-        """Equals go to the first, so that the others stay whole. A gang of different pods that found no room that way
-        may find some by chance."""
+        """Return the tie-breaker, which maps a number of equal nodes to the index of one.
+
+        Normally the first node wins, which keeps the others empty. A gang of different pods that failed that way is
+        retried with random choices.
+        """
         blocked = ask.job.blocked if ask.job is not None else None
         return self._chance if self._by_chance or (blocked is not None and blocked.may_be_bad_luck) else _first
 
     def _chance(self, count: int) -> int:
-        """A random number below `count`. Multiplying is slightly biased, which does not matter for counts of nodes."""
+        """Return a random index below `count`. The slight bias of multiplying does not matter for numbers of nodes."""
         return int(self._random() * count)
 
     def _best(self, ask: Ask, state: ShapeState, rows: IntArray) -> int | None:
@@ -258,17 +269,18 @@ class NodeSearch:
     # ------------------------------------------------------------------ feasibility and failure
 
     def feasible(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> IntArray:
-        """Rows that pass (allocate: with `room`; backfill: without)."""
+        """Return the rows that pass all filters and, if `room` is set, have free resources for the task."""
         return self._sampling.found(self.state(ask).passing(room=room), rows)
 
     def tolerable(self, ask: Ask, *, room: bool = False, rows: IntArray | None = None) -> IntArray:
-        """Rows that an eviction could open: nothing but plain Unschedulable stands against them (spec 03 §7.6)."""
+        """Return the rows where eviction could help: no filter refuses them as unresolvable or with an error (spec 03
+        §7.6). With `room`, they must also have free resources for the task."""
         if not room and rows is None:
             return self._sampling.reached(self.openable(ask))
         return self._sampling.found(failures.tolerable(self.cluster_state, self.state(ask), room=room), rows)
 
     def pass_over(self, ask: Ask) -> None:
-        """Such a search would be in vain: where searches are sampled, the next one begins where it would have ended."""
+        """Skip a call of `tolerable` whose result is not needed, but advance the sampling cursor as that call would."""
         if not self._sampling.is_on:
             return
         openable = self._openable(ask)
@@ -280,7 +292,7 @@ class NodeSearch:
         self._sampling.step(openable.steps)
 
     def openable(self, ask: Ask) -> IntArray:
-        """The same of all nodes, also where searches are sampled."""
+        """Return all rows where eviction could help, as `tolerable` does, but without sampling."""
         return self._openable(ask).rows
 
     def _openable(self, ask: Ask) -> failures.Openable:
@@ -293,7 +305,8 @@ class NodeSearch:
         return state.openable
 
     def failure(self, ask: Ask, *, room: bool, rows: IntArray | None = None) -> FitRecord:
-        """Why the rows (default: all nodes) do not take the task; one answer for a shape while no room is freed."""
+        """Return why no node of `rows` (default: all nodes) takes the task. Without `rows` the answer is cached as in
+        `failure_in`."""
         if rows is not None:
             return failures.record(self.cluster_state, self.state(ask), room=room, rows=rows)
         return self.failure_in(ask, ALL_NODES, room=room)
@@ -315,11 +328,12 @@ class NodeSearch:
         return openings
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:
-        """(code, reason) pairs of one node, as the first failing plugin gives them; `skip_pods`: see `failures.at`."""
+        """Return the (code, reason) pairs of the first plugin that refuses one node; empty if none does. `skip_pods`
+        ignores filters that read other pods."""
         return failures.at(ask, self.state_at(ask, (row,) if room else ()), row, room=room, skip_pods=skip_pods)
 
     def pods_refuse(self, ask: Ask, row: int) -> bool:
-        """Whether a filter that reads pods of the whole cluster refuses this node."""
+        """Return whether a filter that reads other pods, such as pod affinity, refuses this node."""
         return any(c.codes[row] for c in self.state(ask).live.filters if c.filter.reads == "pods")
 
 

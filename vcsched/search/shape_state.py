@@ -1,11 +1,12 @@
-"""Shape states: what is known about every node for one shape, kept and repaired (DESIGN 1.4, design-notes §2.5).
+"""Shape states: the cached filter results and scores of all nodes for one shape (DESIGN 1.4, design-notes §2.5).
 
-Per filter there is a column of codes and reasons, per score a column of values, in three parts. What reads the node
-object is shared by shapes (`node_part`). What reads the room of a node is asked once about all nodes whose numbers
-are equal, and laid out by row only when somebody reads rows; a placement changes one row, and that row alone is asked
-again, on floats (`room_part`); where many have changed, these are asked as arrays, and scored when somebody wants to
-know. What reads pods of the whole cluster is kept while its version stays, and what reads the candidates or anything
-else is asked each time (`live_part`).
+Each filter has a column of codes and reasons, and each score a column of values. They are grouped by what they read.
+`node_part` has those that read the node object, and is shared between shapes. `room_part` has those that read a node's
+free resources; after a placement only the changed row is recomputed. `live_part` has those that read other pods, the
+job or undeclared state.
+
+After a full computation, columns are "by sample": they have one value for each group of nodes with equal numbers
+(`distinct_nodes`). They are expanded to one value a row when a row is first read or updated.
 """
 
 from __future__ import annotations
@@ -32,13 +33,19 @@ if TYPE_CHECKING:
     from vcsched.model.form import Shape
     from vcsched.search.failures import Openable
 
-OWN_BYTES, ANSWER_BYTES = 12 << 10, 250  # what a state holds beside its columns, and for each remembered answer
-MOVE_LIMIT, MANY = 256, 8  # so many changed rows are moved one by one; where one in so many has changed, all are asked
-FEW = 16  # where one in so many takes a task, only those are scored until somebody wants to know of others
+OWN_BYTES, ANSWER_BYTES = 12 << 10, 250  # memory besides the columns: fixed, and for each cached answer
+MOVE_LIMIT = 256  # the most changed rows that `pick` updates one by one
+MANY = 8  # if more than one row in this many has changed, all rows are recomputed
+FEW = 16  # if fewer than one row in this many is feasible, the other rows are scored only when they are read
 
 
 class ShapeState:
-    """All kept columns of one shape, at a position of the row logs."""
+    """Cache of all filter and score columns of one shape.
+
+    Key: the node row. A row is invalidated by an entry in the cluster state's `room_log` or `node_log`, a column by a
+    change of its rule's version, and everything by a change of the node table's size or epoch. Updates are lazy: call
+    `refresh` before reading columns.
+    """
 
     node: NodePart
     room: RoomPart
@@ -46,7 +53,7 @@ class ShapeState:
     _totals: Totals
     live: LivePart
     _filters: list[FilterColumn]  # all
-    _kept: list[ScoreColumn]  # all scores that are kept
+    _kept: list[ScoreColumn]  # the scores that are cached
 
     def __init__(self, parts: NodeParts, shape: Shape, filters: list[Filter], scores: list[tuple[Score, bool]]) -> None:
         self.cluster_state, self._node_parts = parts.cluster_state, parts
@@ -54,25 +61,25 @@ class ShapeState:
         self._all_filters, self._all_scores = filters, scores
         self.n = self._epoch = -1
         self._room_at = self._node_changed = 0
-        self._top_at = 0  # the position up to which `tops` is right; columns may be behind it
+        self._top_at = 0  # the log position that `tops` reflects; the columns may be older
         self._of: Numbers | None = None  # the sample of each row, while columns are by sample; None: they are by row
         self._picks = False  # the best row follows from `tops` alone
         self.needs_candidates = False  # some score must be computed on the candidates each time
-        self.counted = self.used = 0  # the search's notes: bytes that it has counted, and the last round it asked
-        self.openable: Openable | None = None  # one more of them
+        self.counted = self.used = 0  # for NodeSearch: the bytes it has counted, the session of last use
+        self.openable: Openable | None = None  # cached by NodeSearch
         self.summary = Summary(shape.request)
-        self.changed = 0  # counts changes, so that a frozen fit record knows whether it still holds
+        self.changed = 0  # grows with each update; a cached FitRecord is valid while it is the same
 
     @property
     def bytes(self) -> int:
-        """About what the state holds."""
+        """An estimate of the memory that the state uses."""
         answers = ANSWER_BYTES * (self.room.remembered + self.tops.remembered)
         return OWN_BYTES + self._column_bytes + answers + (0 if self.openable is None else 16 * self.n)
 
     # ------------------------------------------------------------------ upkeep
 
     def refresh(self, ask: Ask) -> None:
-        """Bring every kept column up to date."""
+        """Bring all columns up to date."""
         cluster_state, room = self.cluster_state, self.cluster_state.room_log
         if self.n != cluster_state.nodes.n or self._epoch != cluster_state.epoch:
             self._build(ask)
@@ -93,13 +100,14 @@ class ShapeState:
             self.changed += 1
 
     def is_near(self) -> bool:
-        """Whether only the room of nodes may have changed since all was up to date, so that rows can be read alone."""
+        """Return whether `refresh_row` is enough to read a row: at most free resources have changed since the last
+        `refresh`, and no rule makes one row depend on others."""
         if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
 
     def refresh_row(self, ask: Ask, row: int, *, scored: bool) -> None:
-        """Bring one row up to date, and if `scored` its total; the others stay as they are until somebody asks."""
+        """Bring one row up to date, including its total score if `scored`. Requires `is_near`."""
         if self._room_at != self.cluster_state.room_log.position:
             takes = self._judge_room(ask, row)
             if scored:
@@ -107,8 +115,11 @@ class ShapeState:
         self.live.judge(ask, self.cluster_state, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
-        """The row with room now that is best, ties broken by `chance(number of equals)`; only `tops` is brought up to
-        date. -1 if there is none, or if the columns are needed to find it."""
+        """Return the best row whose idle resources fit the task, updating only `tops`. This is the fast path of a
+        placement.
+
+        `chance(number of equals)` breaks ties. Returns -1 if no row fits, or if the full columns are needed.
+        """
         cluster_state, node = self.cluster_state, self.node
         log, is_same = cluster_state.room_log, self.n == cluster_state.nodes.n and self._epoch == cluster_state.epoch
         if not (self._picks and is_same and self._node_changed == node.changed and node.stands(ask)):
@@ -128,14 +139,15 @@ class ShapeState:
         return -1 if best >= 0 and self.live.filters and self.live.judge(ask, cluster_state, best) else best
 
     def best(self, ask: Ask, chance: Callable[[int], int]) -> int:
-        """The same from the columns, which must be up to date and need no candidates."""
+        """Return the best row whose idle resources fit the task, or -1. The columns must be up to date, and
+        `needs_candidates` false."""
         if self._top_at < self._room_at:
             self._totals.at(ask, self.summary.taking_now.nonzero()[0])
             self._rank(self._totals.values)
         return self.tops.pick(chance)
 
     def _note(self, ask: Ask, row: int) -> bool:
-        """Find out which cells determine the value of a row; False if it depends on more than cells."""
+        """Record in `tops` which cells determine the value of a row. Returns False if a rule reads more than cells."""
         read = self.room.footprints(ask, row)
         if read is None:
             self._picks = False
@@ -167,7 +179,7 @@ class ShapeState:
         self._column_bytes = n * (2 * len(filters) + 8 * (len(scores) + 3) + 4)
 
     def _ask_room(self, ask: Ask) -> None:
-        """Compute all rows of the room part; the node part must be up to date."""
+        """Recompute the rules that read free resources, for all rows. The node part must be up to date."""
         cluster_state, distinct = self.cluster_state, DistinctNodes(self.cluster_state)
         self._of = distinct.of if self.room.judge_all(ask, distinct, by_sample=self.node.is_flat) else None
         self._room_at, self._node_changed = cluster_state.room_log.position, self.node.changed
@@ -189,7 +201,7 @@ class ShapeState:
         self._fold()
 
     def _repair(self, ask: Ask, changed: list[int]) -> None:
-        """Update the few rows whose room changed, on floats."""
+        """Recompute a few rows whose free resources changed, one by one."""
         has_best, self._room_at = self._top_at >= self._room_at, self.cluster_state.room_log.position
         self.changed += 1
         unscored = self._totals.unscored
@@ -206,7 +218,7 @@ class ShapeState:
             self._fold()
 
     def _repair_many(self, ask: Ask, rows: IntArray) -> None:
-        """The same for many as arrays; they are scored when somebody asks."""
+        """Recompute the filters of many changed rows with numpy. Their scores are computed when they are read."""
         self._room_at = self.cluster_state.room_log.position
         self.changed += 1
         self._to_rows()
@@ -215,27 +227,27 @@ class ShapeState:
         self._totals.forget(rows)
 
     def _judge_room(self, ask: Ask, row: int) -> bool:
-        """Bring filters and room of one row up to date; whether it takes the task now."""
+        """Recompute the filters and resource fit of one row, and return whether it takes the task now."""
         self._to_rows()
         self.room.judge(ask, row)
         refused = self.node.refused_cells[row] or any(column.code_cells[row] for column in self.room.filters)
         return self.summary.judge(self.cluster_state.nodes, row, refused) and not refused
 
     def _score_room(self, ask: Ask, row: int, takes: bool) -> None:
-        """The same for the scores; the row is known to take the task now, or not."""
+        """Recompute the scores of one row and update `tops`. `takes` is the result of `_judge_room`."""
         total = self._totals.score(ask, row)
         self.tops.put(row, total if takes and total == total else NEVER)
 
     def kind(self, row: int) -> tuple[Any, ...]:
-        """What the value of a row depends on besides its room."""
+        """Return the results of the node part for a row: all that its value depends on besides its cells."""
         return self.node.refused_cells[row], *[score.contribution(row) for score in self.node.scores]
 
     def refuses(self, ask: Ask, row: int) -> bool:
-        """Whether something is to be said against a row beside its room."""
+        """Return whether a cached filter refuses a row. The resource fit is not checked."""
         return self.node.refused_cells[row] or self.room.refuses(ask, row)
 
     def value(self, ask: Ask, row: int) -> float:
-        """The total of a row that takes the task."""
+        """Recompute a row and return its total score, or NEVER if it does not take the task now."""
         self._score_room(ask, row, self._judge_room(ask, row))
         return self.tops.cells[row]
 
@@ -251,7 +263,7 @@ class ShapeState:
         self._picks = not (self.room.weighs_all or self.live.looks_far or self.needs_candidates or self.room.has_odd)
 
     def _rank(self, total: FloatArray) -> None:
-        """Note the totals of those that take the task now."""
+        """Fill `tops` with the totals of the rows that take the task now."""
         top = np.where(self.summary.taking_now & ~np.isnan(total), total, NEVER)
         if self._of is not None:
             top = top[self._of]
@@ -261,7 +273,7 @@ class ShapeState:
         self._top_at = self._room_at
 
     def _to_rows(self) -> None:
-        """Convert everything from samples to rows."""
+        """Expand all columns from one value a sample to one value a row."""
         if (of := self._of) is not None:
             self._of = None
             self.room.lay_out(of)
@@ -270,30 +282,31 @@ class ShapeState:
 
     @property
     def filters(self) -> list[FilterColumn]:
-        """All that apply, in the order in which they are asked."""
+        """The columns of all filters that apply to the shape, in plugin order."""
         self._to_rows()
         return self._filters
 
     @property
     def idle_ok(self) -> BoolArray:
-        """bool[n]: the request fits what is idle."""
+        """bool[n]: the request fits the node's idle resources."""
         self._to_rows()
         return self.summary.idle_ok
 
     @property
     def future_ok(self) -> BoolArray:
-        """bool[n]: the request fits what will be idle."""
+        """bool[n]: the request fits what will be idle once terminating pods are gone and pipelined ones have
+        started."""
         self._to_rows()
         return self.summary.future_ok
 
     def passing(self, *, room: bool) -> BoolArray:
-        """bool[n]: rows that pass all filters, and with `room` also the test against future room."""
+        """Return bool[n]: the rows that pass all filters and, if `room` is set, are `future_ok`."""
         self._to_rows()
         ok = self.summary.taking if room else ~self.summary.refused
         return ok if self.live.refused is None else ok & ~self.live.refused
 
     def totals(self, ask: Ask, rows: IntArray) -> FloatArray:
-        """float64[k]: the whole score of these candidates, compared among each other."""
+        """Return the total scores of these candidate rows, normalised among them."""
         self._to_rows()
         totals = self._totals.at(ask, rows)
         if not self.needs_candidates or not len(rows):  # scores are never called without nodes

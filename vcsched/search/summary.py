@@ -1,6 +1,6 @@
-"""What all kept answers of a shape say together: where the request fits, who refuses, and the total.
+"""The combined result of a shape's cached columns: where the request fits, which nodes are refused, and the totals.
 
-Arrays have one value a node, or one value for all nodes whose numbers are equal (`distinct_nodes`).
+Arrays have one value a node, or one for each group of equal nodes (`distinct_nodes`).
 """
 
 from __future__ import annotations
@@ -24,14 +24,15 @@ if TYPE_CHECKING:
 EPSILON = 0.1  # amounts within this count as equal (spec 01); amounts of nodes and requests are integral
 
 ONE_BY_ONE = 12
-"""So many rows are scored on floats, more as arrays."""
+"""Up to this number of rows are computed in a Python loop; more are computed with numpy."""
 
 LOOKED_UP = 64
-"""So many are scored one by one as long as most of their scores are remembered."""
+"""Up to this number of rows are scored in a Python loop, as long as most of their scores are cached."""
 
 
 class Summary:
-    """`idle_ok`, `future_ok`: the request fits what is idle, or will be; `refused`: by a kept filter, or no node."""
+    """Feasibility of each row for one shape. `idle_ok` and `future_ok`: the request fits the resources that are idle,
+    or will be. `refused`: a cached filter refuses the node, or the row has no node."""
 
     idle_ok: BoolArray
     future_ok: BoolArray
@@ -41,7 +42,7 @@ class Summary:
         self._request = request
 
     def measure(self, table: NodeSums, n: int, refused: BoolArray, filters: list[FilterColumn]) -> None:
-        """All rows of a table; `refused` says what other filters than these refuse."""
+        """Recompute the first `n` rows of a table. `refused` is the result of the filters that are not in `filters`."""
         idle_ok, future_ok = self._fitting(table, slice(n))
         refused = refused.copy()
         for kept in filters:
@@ -50,16 +51,16 @@ class Summary:
 
     @property
     def taking(self) -> BoolArray:
-        """Where the request will fit, and nobody refuses."""
+        """bool[n]: the request fits what will be idle, and no cached filter refuses the row."""
         return self.future_ok > self.refused
 
     @property
     def taking_now(self) -> BoolArray:
-        """The same where it fits now, too."""
+        """bool[n]: the rows of `taking` whose idle resources fit the request already."""
         return self.idle_ok & self.taking
 
     def judge(self, table: NodeSums, row: int, refused: bool) -> bool:
-        """One row; whether the request fits both what is idle and what will be."""
+        """Recompute one row, and return whether the request fits both what is idle and what will be."""
         idle_ok = future_ok = bool(table.cells.alive[row])
         idle, future = table.cells.idle, table.cells.future
         for column, amount in self._request.items:
@@ -73,12 +74,12 @@ class Summary:
         return idle_ok and future_ok
 
     def judge_some(self, table: NodeSums, rows: IntArray, refused: BoolArray) -> None:
-        """The same for some rows."""
+        """Recompute these rows with numpy. `refused` is the filters' result for each of them."""
         idle_ok, future_ok = self._fitting(table, rows)
         self.idle_ok[rows], self.future_ok[rows], self.refused[rows] = idle_ok, future_ok, refused
 
     def _fitting(self, table: NodeSums, rows: IntArray | slice) -> tuple[BoolArray, BoolArray]:
-        """Where the request fits what is idle, and where what will be."""
+        """Return `idle_ok` and `future_ok` for these rows."""
         idle_ok = table.alive[rows].copy()
         future_ok = idle_ok.copy()
         for column, amount in self._request.items:
@@ -88,7 +89,7 @@ class Summary:
         return idle_ok, future_ok
 
     def lay_out(self, of: Numbers, refused: BoolArray) -> None:
-        """From distinct nodes to nodes; `refused` says what is refused of each node beside."""
+        """Expand the arrays from samples to rows. `refused` adds the rows that the node part refuses."""
         self._set(self.idle_ok[of], self.future_ok[of], refused | self.refused[of])
 
     def _set(self, idle_ok: BoolArray, future_ok: BoolArray, refused: BoolArray) -> None:
@@ -98,9 +99,8 @@ class Summary:
 
 
 class Totals:
-    """What all kept scores add up to. Where few nodes take a task, only those are scored until somebody wants to know
-    of others: `values` (float64[n]) has what was added up last, `unscored` (bool[n]) the rows where that is of no use,
-    or None if there are none."""
+    """Cache of the sum of a shape's cached scores. Key: the row. `ShapeState` invalidates rows whose free resources
+    change by marking them in `unscored` (None: no row is marked), and `at` recomputes them when they are read."""
 
     def __init__(self, cluster_state: ClusterState, room: RoomPart, kept: list[ScoreColumn]) -> None:
         self._cluster_state = cluster_state
@@ -109,7 +109,7 @@ class Totals:
         self.begin(0, None)
 
     def begin(self, k: int, unscored: BoolArray | None) -> None:
-        """Nothing is added up any more of so many nodes or distinct nodes."""
+        """Reset the totals for `k` rows or samples, of which those in `unscored` will not be computed now."""
         self.unscored = unscored
         self.set(np.zeros(k))
 
@@ -118,11 +118,11 @@ class Totals:
         self._cells: memoryview[float] = cells(values)
 
     def lay_out(self, of: Numbers) -> None:
-        """From distinct nodes to nodes."""
+        """Expand the totals from samples to rows."""
         self.set(self.values[of])
 
     def score(self, ask: Ask, row: int) -> float:
-        """Add up the scores of one row as they are now."""
+        """Recompute and return the total of one row."""
         self._room.score(ask, row)
         if self.unscored is not None:
             self.unscored[row] = False
@@ -130,7 +130,7 @@ class Totals:
         return total
 
     def score_some(self, ask: Ask, rows: IntArray) -> None:
-        """The same for some rows."""
+        """Recompute the totals of these rows: one by one while most are cache hits, otherwise with numpy."""
         if len(rows) <= (ONE_BY_ONE if self._room.has_odd else LOOKED_UP):
             most = self._room.remembered + ONE_BY_ONE
             for row in rows.tolist():
@@ -145,13 +145,13 @@ class Totals:
             self.unscored[rows] = False
 
     def forget(self, rows: IntArray) -> None:
-        """What was added up of these rows is of no use any more."""
+        """Invalidate the totals of these rows."""
         if self.unscored is None:
             self.unscored = np.zeros(len(self.values), dtype=np.bool_)
         self.unscored[rows] = True
 
     def at(self, ask: Ask, rows: IntArray) -> FloatArray:
-        """The totals of these rows, added up where they were not."""
+        """Return the totals of these rows, recomputing those that are invalid."""
         if self.unscored is not None and len(missing := rows[self.unscored[rows]]):
             self.score_some(ask, missing)
         return self.values[rows]

@@ -1,1 +1,1 @@
-"""What those who wait are told: what a gang lacks, and how its PodGroup stands."""
+"""Status reporting: why a job is pending, and the status of its PodGroup."""

@@ -1,8 +1,8 @@
-"""The status of a PodGroup: phase, counts, and conditions that say how it stands now.
+"""Writes the status of a PodGroup: phase, counts and conditions.
 
-Of the conditions `Scheduled` and `Unschedulable` one is True, and it is the newest; the other turns False, so that
-`kubectl wait` and controllers that read the newest one see the present (spec 09 §2). Conditions of other writers are
-sent as the watch shows them now, since a write in flight may be older than they are.
+Of the conditions `Scheduled` and `Unschedulable`, one is True and is the newest. The other turns False, so that
+`kubectl wait` and controllers that read the newest condition see the current state (spec 09 §2). Conditions of other
+writers are sent as the watch last showed them, because a write in flight may be older.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ Listed = tuple[PodGroupCondition, ...]
 
 
 class Conditions:
-    """Those that plugins have set in one session."""
+    """The PodGroup conditions that plugins have set in one session, by job."""
 
     def __init__(self, session_uid: str, now_s: float) -> None:
         self._uid = session_uid
@@ -36,7 +36,7 @@ class Conditions:
         self._of: dict[Job, Listed] = {}
 
     def make(self, kind: str, status: str, reason: str, message: str) -> PodGroupCondition:
-        """A condition with the name and the time of this session."""
+        """Return a condition with this session's id and time."""
         return PodGroupCondition(
             type=kind,
             status=status,
@@ -47,16 +47,21 @@ class Conditions:
         )
 
     def add(self, job: Job, kind: str, status: str, reason: str, message: str) -> None:
+        """Record a condition for a job. It is written when the session closes, if it is new."""
         fresh: Listed = (self.make(kind, status, reason, message),)
         self._of[job] = self.of(job) + fresh
 
     def of(self, job: Job) -> Listed:
+        """Return the conditions recorded for a job, oldest first."""
         return self._of.get(job, ())
 
 
 def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *, told: bool) -> bool:
-    """Compare the status with that in the API, or with the last write in flight, and write it if it differs. `found`
-    are the conditions of this session; why a job waits is among them only where it is to be `told`."""
+    """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it did.
+
+    `found` are the conditions that plugins set in this session. The `Unschedulable` condition, with `why`, is included
+    only if `told` is set.
+    """
     assert job.obj is not None
     said = job.conditions_sent
     for condition in found:
@@ -77,7 +82,8 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *,
 
 
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupCondition:
-    """What gang says in Volcano's words, with our sentence. It says nothing of a group without pods or queue."""
+    """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
+    none for a group without pods or queue, so the message may be built here."""
     said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)
     whole = ssn.compat.whole_texts
     text = said.message if said is not None and whole else texts.gang_message(job.counts[PENDING], job, whole=whole)
@@ -88,7 +94,8 @@ def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupC
 
 
 def _with_news(ssn: Session, job: Job, said: Listed, new: PodGroupCondition) -> Listed:
-    """What is `said`, and this condition unless it stands already. The one that says the opposite turns False."""
+    """Return `said` plus a condition, unless the PodGroup has that condition already. A True `Scheduled` or
+    `Unschedulable` turns the other one False."""
     old = _standing(job, new.type)
     if old is not None and old.status == new.status and old.reason == new.reason and old.message == new.message:
         return said
@@ -101,7 +108,7 @@ def _with_news(ssn: Session, job: Job, said: Listed, new: PodGroupCondition) -> 
 
 
 def _standing(job: Job, kind: str) -> PodGroupCondition | None:
-    """The condition of this type as it is, or will be when the write on its way has arrived."""
+    """Return the job's condition of a type: the one last sent, or else the one in the API."""
     assert job.obj is not None
     sent = _last(job.conditions_sent, kind)
     return _last(job.obj.status.conditions, kind) if sent is None else sent
@@ -115,7 +122,7 @@ def _last(conditions: Listed, kind: str) -> PodGroupCondition | None:
 
 
 def _merged(older: Listed, newer: Listed) -> Listed:
-    """The newer ones at the end, instead of older ones of the same types."""
+    """Return the older conditions followed by the newer ones, which replace older ones of the same type."""
     if older and newer:
         older = tuple([each for each in older if _last(newer, each.type) is None])
     return older + newer

@@ -1,8 +1,8 @@
-"""Refusals: why a job or a task was held back in this session, kept with it for events, conditions and explain.
+"""Records why a job or task was refused in this session, for events, conditions and `vcsched explain`.
 
-Who refuses speaks of one pod or one sum, and of the limit it happens to look at first. When a session closes, the first
-obstacle of each job that was refused is found again, for the whole gang: a limit that no free room would lift, then too
-few nodes, then what was said at the refusal. `reasons` has the order of all obstacles.
+A refusal concerns one pod or one sum, and names whichever limit was checked first. So when the session closes, the main
+obstacle of each refused job is determined again for the whole gang: first a limit that free resources would not lift,
+then a lack of nodes, then the reason given at the refusal. `framework.reasons` has the order of all obstacles.
 """
 
 from __future__ import annotations
@@ -25,57 +25,59 @@ _OF_AMOUNTS = (LIMIT, SHARE, QUOTA, NO_ROOM)
 
 
 class Refusals:
-    """Writes down what held back whom."""
+    """The refusals of one session. Recording one marks the job as touched, so that its status is reported."""
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
         self._refused: dict[str, Job] = {}
-        self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job: what whoever refused it says
+        self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
-        """A job is held back before any node is looked at; `text`: Volcano's, where it has one for this."""
+        """Record that a job was refused before any node was examined. `text` is Volcano's message for this case, if it
+        has one."""
         job.refusal = Why(str(stage), str(sentence), text=text)
         self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def of_task(self, task: Task, fit: FitRecord) -> None:
-        """No node takes a task."""
+        """Record that no node takes a task, with the reasons of the nodes."""
         job = task.job
         if job is not None:
             job.fit_errors[task.uid] = self.fits[task.uid] = fit
             self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def of_amounts(self, job: Job, why: Callable[[], Why | str | None] | None, text: str = "") -> None:
-        """The job asks for too much. `why` is called when the session closes, if neither a limit nor a lack of nodes
-        says it better."""
+        """Record that a job asks for more than it may have. `why` is called when the session closes, unless a queue
+        limit or a lack of nodes explains the refusal."""
         self.of_job(job, SHARE, f"queue {job.queue_name} has used its share", text)
         if why is not None:
             self._whys[job.key] = why
 
     def by_queue_gate(self, task: Task) -> None:
-        """The queue would let the task in, but it carries the queue's gate, which nobody takes off yet."""
+        """Record that a task fits its queue but carries the queue allocation gate, which this scheduler does not
+        remove."""
         if task.job is not None:
             self.of_job(task.job, "gated", f"pod {task.key} carries the gate {QUEUE_ALLOCATION_GATE}")
 
     def by_share(self, job: Job, task: Task) -> None:
-        """The queue's share does not cover a task."""
+        """Record that the queue's share does not cover a task, unless the job has a refusal already."""
         if job.refusal is None and job.queue is not None:
             ssn = self._ssn
             self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
 
     def by_overuse(self, job: Job) -> None:
-        """The queue has used its share, so the job is not even tried."""
+        """Record that a job was not tried because its queue is overused."""
         job.forget_reasons()
         self.by_share(job, next(task for task in job.pending.values() if not (task.best_effort or task.is_held)))
 
     def by_fault(self, job: Job, error: BaseException) -> None:
-        """A plugin failed when it was asked about the job: until it is fixed, nothing else is worth knowing."""
+        """Record that a plugin raised an error about a job. This replaces the job's other reasons."""
         job.fit_errors = {}
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
         self.of_job(job, "plugin", f"{sentence}; mend it or take it out of the configuration")
 
     def conclude(self) -> None:
-        """Find the first obstacle of each job that was refused something."""
+        """Determine the main obstacle of each refused job, and store it in `Job.refusal`."""
         for job in self._refused.values():
             try:
                 self._conclude(job)

@@ -1,7 +1,7 @@
-"""Shortages: what a waiting gang lacks, in numbers of the whole gang that a person can check.
+"""Sentences that explain a shortage of resources, with numbers for the whole gang that a user can check.
 
-A refusal concerns one pod or one sum; whoever waits wants to know what the gang needs, how much there is, and who has
-it. So all who refuse amounts (queues, admission, nodes) are explained here, in the same words for the same obstacle.
+The owner of a pending job wants to know what the gang needs, how much there is, and who uses it. Queue limits,
+admission and node capacity are all explained here, so that the same obstacle always gets the same words.
 """
 
 from __future__ import annotations
@@ -27,14 +27,15 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class Needs:
-    """What is still lacking before a job can start, or go on; `who` says whose need it is."""
+    """The resources that a job needs to start or to grow. `who` is the subject for sentences, such as "this gang"."""
 
     who: str
     amounts: dict[str, float]
 
 
 def needs_of(job: Job) -> Needs:
-    """For admission the minimum that the PodGroup names, later what its missing pods ask."""
+    """Return what a job needs: `minResources` before admission, otherwise the requests of the pods missing from its
+    minimum, or of one more pod."""
     missing = job.min_available - readiness.ready(job.counts)
     who = "one more pod" if missing <= 0 else "this gang" if job.min_available > 1 else "this pod"
     if job.pending_phase and job.min_resources:
@@ -51,7 +52,8 @@ def needs_of(job: Job) -> Needs:
 
 
 def over_limit(queue: str, found: Iterable[Excess], needs: Needs) -> Why:
-    """The queue may not use what is needed: `queue q may use cpu 4 (3 taken); this gang needs 2: raise its …`."""
+    """Explain that a queue's capability is too low: `queue q may use cpu 4 (3 taken); this gang needs 2: raise its
+    …`."""
     found = list(found)
     most = ", ".join(
         f"{e.name} {human(e.name, e.limit)}" + (f" ({human(e.name, e.taken)} taken)" if e.taken > 0 else "")
@@ -65,7 +67,7 @@ def over_limit(queue: str, found: Iterable[Excess], needs: Needs) -> Why:
 
 
 def over_share(queue: Queue, excess: Excess, needs: Needs) -> Why:
-    """There is room, but not for this queue, because of what others deserve."""
+    """Explain that a queue has used its fair share, and that the free resources are for other queues."""
     if queue.weight <= 0 and excess.limit <= 0:
         return Why(SHARE, f"queue {queue.name} has weight 0 and so no share of the cluster: give it a weight", "weight")
     name, held, share, asked = excess
@@ -75,7 +77,8 @@ def over_share(queue: Queue, excess: Excess, needs: Needs) -> Why:
 
 
 def guaranteed_away(queue: str, excess: Excess, needs: Needs, guarantees: Mapping[str, float]) -> Why | None:
-    """There is room, but not for this queue, because of what these others are guaranteed."""
+    """Explain that the free resources are guaranteed to other queues. Returns None if no other queue has a
+    guarantee."""
     others = {name: amount for name, amount in guarantees.items() if amount > 0 and name != queue}
     if not others:
         return None
@@ -98,16 +101,18 @@ def promised_away(excess: Excess, needs: Needs) -> Why:
 
 
 def dearest(found: Iterable[Excess]) -> Excess:
-    """The one that is spoken of: devices before memory and cpu."""
+    """Return the excess to report: that of a device before those of memory and CPU."""
     return max(found, key=lambda excess: rank(excess.name))
 
 
 def lack_of_nodes(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
-    """The nodes are too small or too few, whoever uses them; or all of them together have too little free."""
+    """Explain that the nodes lack a resource, are too small, or together have too little free. Returns None if none of
+    these is the case."""
     return _nowhere(holdings, needs) or _too_large(holdings, job) or _no_room(holdings, job, needs)
 
 
 def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
+    """Explain that no node offers a needed resource, or return None."""
     missing = [name for name, amount in needs.amounts.items() if amount and not holdings.total(name)]
     if not missing:
         return None
@@ -119,7 +124,7 @@ def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
 
 
 def _too_large(holdings: Holdings, job: Job) -> Why | None:
-    """A pod asks more than any node has."""
+    """Explain that a pod requests more than any one node has, or return None."""
     requests: dict[Request, str] = {}
     for task in job.pending.values():
         requests.setdefault(task.request, task.name)
@@ -137,6 +142,7 @@ def _too_large(holdings: Holdings, job: Job) -> Why | None:
 
 
 def _no_room(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
+    """Explain that all nodes together have too little of a resource, in total or free, or return None."""
     short = [name for name, asked in needs.amounts.items() if asked > holdings.free(name) and name != PODS]
     if not short:
         return None
@@ -153,7 +159,7 @@ def _no_room(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
 
 
 def _users(holdings: Holdings, job: Job, name: str, total: float) -> str:
-    """Who has it: the job that has half of what is used or more, else how many there are."""
+    """Say who uses a resource: the job that holds at least half of what is used, or else the number of jobs."""
     held = holdings.held(name)
     if held.largest is not None and 2 * held.most >= held.used:
         return f"{named(held.largest, job)} uses {human(name, held.most)} of {human(name, total)}"
@@ -163,7 +169,7 @@ def _users(holdings: Holdings, job: Job, name: str, total: float) -> str:
 
 
 def named(holder: Job, job: Job) -> str:
-    """Jobs of other namespaces are not named."""
+    """Return how to refer to `holder` in a message for `job`. A job of another namespace is not named."""
     if holder.namespace != job.namespace:
         return f"a job of queue {holder.queue_name}"
     if not holder.bare:
@@ -172,10 +178,10 @@ def named(holder: Job, job: Job) -> str:
 
 
 def noun(name: str) -> str:
-    """What people call a resource in a sentence."""
+    """Return the name of a resource for use in a sentence, such as "GPU"."""
     return "GPU" if name.endswith("/gpu") else "CPU" if name == CPU else name
 
 
 def _dearest_first(names: Iterable[str]) -> list[str]:
-    """Devices before memory and cpu: where several are lacking, they are what people look at."""
+    """Return the resource names without `pods`, devices first: of several shortages, users care about those most."""
     return [name for name in reversed(in_order(names)) if name != PODS]

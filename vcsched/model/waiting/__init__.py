@@ -1,1 +1,1 @@
-"""Why jobs and pods wait: what is noted on them, and the texts in which users and tools read it."""
+"""State of pending jobs and pods: their retry conditions, why they are pending, and what was last reported."""

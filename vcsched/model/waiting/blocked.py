@@ -1,8 +1,7 @@
-"""Blocked jobs: what a refusal rests on, and so until when it need not be asked for again (design-notes §2.11).
+"""Retry conditions: what must change before a refused job can get another answer (design-notes §2.11).
 
-A ground is a number that has to reach a mark before the answer can be another: what is free in a queue, how often
-room was freed for pods of a shape. While one ground of every refusal stands, the same question has the same answer,
-whatever else happens in the cluster.
+A condition is a number that must reach a threshold, such as the resources left in a queue or the free slots for a
+shape. While none of a job's conditions is met, trying it again would give the same refusal, so sessions skip it.
 """
 
 from __future__ import annotations
@@ -18,15 +17,15 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 RETRY_S = 10.0
-"""Where chance among equals or the order of unequal pods may have mattered, it is tried again after so long."""
+"""Seconds after which a job is retried if its failure may be due to tie-breaking or to the order of unequal pods."""
 
 Measure = Callable[[], float]
 
 
 @mypyc_attr(weakrefs=True)
 class RetryCondition:
-    """A refusal stands while `measure()` is below `needed`; by default, while it does not grow from what it was at
-    the last refusal."""
+    """A condition that is met when `measure()` reaches `needed`. Without `needed`, it is met when the measure exceeds
+    its value at the last refusal."""
 
     __slots__ = ("__weakref__", "_grows", "measure", "needed")
 
@@ -36,15 +35,19 @@ class RetryCondition:
         self.needed = 0.0 if needed is None else needed
 
     def refused(self) -> None:
-        """The answer was no, as things are now."""
+        """Note a refusal. A condition without a fixed threshold now waits for the measure to exceed its current
+        value."""
         if self._grows:
             self.needed = math.nextafter(self.measure(), math.inf)  # shares of queues have fractions
 
 
 @dataclass(slots=True)
 class RetryHint:
-    """What a plugin says of its refusal: a number to ask for in later sessions, too, and how much is needed for one
-    more pod or job. `name` is the same for all that measure the same."""
+    """A plugin's description of its refusal, from which a `RetryCondition` is made.
+
+    `measure()` returns the available amount, and is called in later sessions too. `needed` is the amount for one more
+    pod or job. Hints with equal `name` must measure the same thing, because jobs share their condition.
+    """
 
     measure: Measure
     needed: float
@@ -52,19 +55,20 @@ class RetryHint:
 
 
 STANDS = RetryHint(lambda: 0.0, 1.0, "stands")
-"""Of what does not loosen by itself: it takes a change of the queue or of the configuration."""
+"""The hint of a refusal that holds until the job, a queue or the configuration changes."""
 
 
 @dataclass(slots=True)
 class Blocked:
-    """Why `action` had nothing for a job, and would have nothing now."""
+    """The entry of a blocked job: `action` refused it in `queue`, and skips it until one of `conditions` is met."""
 
     action: str
     queue: Queue
     conditions: tuple[RetryCondition, ...]
-    may_be_bad_luck: bool  # another choice among equal nodes could have ended otherwise
+    may_be_bad_luck: bool  # other tie-breaking among equal nodes might have succeeded
 
     def stands(self) -> bool:
+        """Return whether the refusal still holds, which is while no condition is met."""
         for condition in self.conditions:  # noqa: SIM110 (asked for many jobs: a loop costs half of all())
             if condition.measure() >= condition.needed:
                 return False

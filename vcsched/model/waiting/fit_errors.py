@@ -1,6 +1,6 @@
-"""Fit errors: why no node takes a task, frozen once for all tasks of a shape (spec 01 §10, design-notes §2.8).
+"""Why no node takes a task, as counts of reasons that tasks of one shape share (spec 01 §10, design-notes §2.8).
 
-A record counts reasons; its text is built when somebody reads it.
+The texts of a record are built on first use.
 """
 
 from __future__ import annotations
@@ -14,12 +14,13 @@ INSUFFICIENT = "Insufficient "
 
 
 def histogram(counts: dict[str, int]) -> str:
-    """`2 Insufficient cpu, 3 node(s) were unschedulable`, sorted as text."""
+    """Format counts as `2 Insufficient cpu, 3 node(s) were unschedulable`, sorted as text."""
     return ", ".join(sorted(f"{count} {reason}" for reason, count in counts.items()))
 
 
 class FitRecord:
-    """Reasons over `n` examined nodes. `unresolvable[row]` marks nodes that no eviction can open."""
+    """The reasons of `n` examined nodes, with the number of nodes for each. `unresolvable[row]` marks nodes where
+    eviction cannot help."""
 
     __slots__ = ("_summary", "_text", "base", "counts", "hypernode", "is_for_room", "n", "unresolvable")
 
@@ -44,7 +45,8 @@ class FitRecord:
 
     @property
     def summary(self) -> tuple[str, str]:
-        """The reason of most nodes, and all for people: `5 nodes: 3 Insufficient cpu · 2 …`. There must be one."""
+        """The most common reason, and all reasons as `5 nodes: 3 Insufficient cpu · 2 …`. Requires at least one
+        reason."""
         if self._summary is None:
             parts = sorted([(-count, reason) for reason, count in self.counts.items()])
             listed = " · ".join([f"{-count:,} {reason}" for count, reason in parts])
@@ -53,12 +55,12 @@ class FitRecord:
 
     @property
     def clause(self) -> str:
-        """What the sentence begins with, without the reasons."""
+        """The start of Volcano's message, without the reasons: `0/5 nodes are unavailable`."""
         return self.base or f"0/{self.n} nodes are unavailable"
 
     @property
     def text(self) -> str:
-        """The sentence of spec 01 §10."""
+        """Volcano's whole message, with the count of each reason (spec 01 §10)."""
         if self._text is None:
             self._text = self.clause
             if self.counts:
@@ -67,14 +69,14 @@ class FitRecord:
         return self._text
 
     def and_also(self, reason: str, count: int) -> FitRecord:
-        """The same, and one reason for so many nodes that were not examined."""
+        """Return a copy with one more reason, for `count` nodes that were not examined."""
         return FitRecord(self.n + count, {**self.counts, reason: count}, self.unresolvable, base=self.base)
 
     def within(self, hypernode: str) -> FitRecord:
-        """The same reasons, found inside a hypernode."""
+        """Return a copy whose text names the HyperNode that was searched."""
         return FitRecord(self.n, self.counts, self.unresolvable, base=self.base, hypernode=hypernode)
 
 
 def everywhere(reason: str, n: int, unresolvable: Any = None) -> FitRecord:
-    """One reason for every one of n nodes, as a failed pre-filter gives it."""
+    """Return a record in which all `n` nodes have the same reason, as after a failed pre-filter."""
     return FitRecord(n, {reason: n} if n else {}, unresolvable)

@@ -1,4 +1,4 @@
-"""What is noted on a job or pod that waits: what holds it back, and what its users were last told."""
+"""Why a job or pod is pending, and what was last reported about it."""
 
 from __future__ import annotations
 
@@ -11,31 +11,34 @@ from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 
 _NUMBERS = re.compile(r"\d[\d.,]*")
 
-# Stages that several modules speak of; the others are named where they are found.
+# Stages that several modules use. The others are spelled where they are detected.
 LIMIT = "queue limit"  # the queue may not use so much, however much is free
 SHARE = "queue share"  # the rest of the cluster is for other queues
 QUOTA = "quota"
 INCOMPLETE = "gang incomplete"
 BIND = "bind"  # the API server refuses it
-UNFIT = "does not fit"  # no node would take it, were it empty
-UNMET = "unmet need"  # a claim that is not there, for example: no node is looked at before it is
+UNFIT = "does not fit"  # no node would take the pod even if the node were empty
+UNMET = "unmet need"  # a precondition such as a missing claim, checked before any node
 NO_ROOM = "no room"
-WAITS = "waits"  # for pods that leave the room it was promised
+WAITS = "waits"  # pipelined: waits for pods to terminate
 RESERVED = "reserved"
 
 ANY = "any"
 """The cause of an obstacle that stays the same whatever its sentence says."""
 
 
-@lru_cache(maxsize=1024)  # all who wait for the same are told the same
+@lru_cache(maxsize=1024)  # many pending jobs have the same sentence
 def _without_numbers(sentence: str) -> str:
     return _NUMBERS.sub("#", sentence)
 
 
 @dataclass(slots=True)
 class Why:
-    """The first obstacle: a short stage name and the sentence; both empty where nothing holds a job back. `cause` tells
-    obstacles of a stage apart where the sentence does not. `text`: Volcano's, where it has one for this."""
+    """The main obstacle of a job: a short stage name and a sentence for users, both empty if there is none.
+
+    `cause` identifies the obstacle within its stage where the sentence is too variable for that. `text` is Volcano's
+    message for this case, if it has one.
+    """
 
     stage: str = ""
     sentence: str = ""
@@ -44,17 +47,18 @@ class Why:
 
     @property
     def obstacle(self) -> str:
-        """The same as long as only numbers change."""
+        """A key that identifies the obstacle and ignores the numbers in its sentence. Reports are repeated when it
+        changes."""
         return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}"
 
     @property
     def is_lack_of_nodes(self) -> bool:
-        """Whether one more node could help."""
+        """Whether adding a node could help, which autoscalers need to know."""
         return self.stage in (UNFIT, NO_ROOM, WAITS, RESERVED, "")
 
     @property
     def reason(self) -> str:
-        """The stage as Kubernetes writes reasons: `QueueLimit`."""
+        """The stage as a Kubernetes reason, such as `QueueLimit`."""
         if self.stage == BIND:
             return REASON_SCHEDULER_ERROR
         return "".join(word[0].upper() + word[1:] for word in self.stage.split())
@@ -71,8 +75,11 @@ class Invalid(NamedTuple):
 
 
 class Said:
-    """What was last said about a job, and when; `other` is an obstacle that has taken its place `since`. `obstacle` is
-    empty before anything is said. `doubts` has, by uid, since when pods do not fit that were told that they do."""
+    """The obstacle last reported for a job (empty before the first report), and when.
+
+    `other` is a different obstacle that has held `since` then and is not reported yet. `doubts` maps the uid of a pod
+    that was reported as schedulable to the time when it stopped fitting.
+    """
 
     __slots__ = ("at", "doubts", "obstacle", "other", "since")
 
@@ -86,7 +93,8 @@ class Said:
 
 @dataclass(slots=True)
 class Mark:
-    """What a pod was last told; `obstacle` None: told before this process started. `text` is the whole message."""
+    """The condition last written to a pod. `text` is the whole message; `obstacle` is None if another process wrote
+    it."""
 
     reason: str
     text: str

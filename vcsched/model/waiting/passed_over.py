@@ -1,7 +1,7 @@
-"""Admitted jobs that cannot start as things are, and what they ask for together.
+"""The admitted jobs that allocate could not start, and the sum of their minimum resources.
 
-In a full cluster there are thousands of them, and admission asks for their sum in each session. So it is kept by
-priority as jobs change, once somebody has asked. `cache.accounting` alone changes it.
+A full cluster has thousands of them, and admission needs their sum in every session. Only `cache.accounting` changes
+this state.
 """
 
 from __future__ import annotations
@@ -17,8 +17,12 @@ if TYPE_CHECKING:
 
 
 class PassedOver:
-    """`jobs` are by key. `asked` has their minima by priority and resource, and no sum that is 0. These are integers,
-    since floats would keep a trace of absurd minima that have come and gone."""
+    """The passed-over `jobs` by key, with a cache of their summed minima.
+
+    Key of `asked`: priority and resource; sums of 0 are removed. It is built on first use, and updated whenever a job
+    is added, removed or changed. Sums are integers, because floats would keep rounding errors from huge minima of
+    deleted jobs.
+    """
 
     def __init__(self, job_table: Sums) -> None:
         self._job_table = job_table
@@ -31,25 +35,25 @@ class PassedOver:
         return key in self.jobs
 
     def add(self, job: Job) -> None:
-        """The job counts as it is now."""
+        """Add a job, or update it, with its current priority and minimum."""
         self.discard(job)
         self.jobs[job.key] = job
         if self.is_counted:
             self._count_in(job)
 
     def discard(self, job: Job) -> None:
-        """The job counts no more, if it did."""
+        """Remove a job if it is present."""
         if self.jobs.pop(job.key, None) is not None and self.is_counted:
             priority, minimum = self.counted.pop(job.key)
             self._count(priority, minimum, -1)
 
     def changed(self, job: Job) -> None:
-        """The job may have another priority, minimum or gated pods."""
+        """Update the sums for a job whose priority, minimum or gated pods may have changed."""
         if self.is_counted and job.key in self.jobs:
             self.add(job)
 
     def asked_from(self, priority: int) -> dict[str, float]:
-        """The minima of those of at least this priority."""
+        """Return the summed minima, by resource, of the jobs with at least this priority."""
         if not self.is_counted:
             self.is_counted = True
             for job in self.jobs.values():

@@ -1,7 +1,7 @@
-"""The messages about waiting jobs and pods that users and tools read (spec 01 §3.9, 03 §15).
+"""Volcano's messages about pending jobs and pods (spec 01 §3.9, 03 §15).
 
-Tools match on these texts, so they are exactly Volcano's: its first clause, or `whole` with the long tail. Our
-own sentence follows after a dash, and is made in `framework.reasons`.
+Tools match on these texts, so they are exact: the first clause, or with `whole` the entire message. vcsched's own
+sentence follows after a dash, and is built in `framework.reasons`.
 """
 
 from __future__ import annotations
@@ -30,7 +30,8 @@ class TaskReason:
 
 
 def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
-    """Reason, message and nominated node of a task, from the last undone attempt, if any."""
+    """Return the reason, message and nominated node for a task's pod condition. If a placement of the task was undone,
+    they describe that attempt."""
     if task.attempt is not None:
         status, node, after_eviction = task.attempt
     else:
@@ -44,7 +45,7 @@ def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
         return TaskReason(REASON_SCHEDULABLE, f"{fits}, once minAvailable is satisfied" if whole else fits, "")
     if status == PIPELINED:
         message = f"{fits}, once resource is released and minAvailable is satisfied" if whole else fits
-        # a promise that was undone gives no nominated node (design-notes §7 row 5)
+        # a pipelining that was undone gives no nominated node (design-notes §7 row 5)
         return TaskReason(REASON_UNSCHEDULABLE, message, name if after_eviction and task.attempt is None else "")
     return TaskReason(NAMES[status], "", "")
 
@@ -53,12 +54,12 @@ _DETAILS = re.compile(r"(?<= can possibly be assigned to )[^,]*|\d[\d.,]*")
 
 
 def is_news(old: str, new: str) -> bool:
-    """Whether a text has new information. Another node or other numbers alone do not count."""
+    """Return whether a new message differs from the old one in more than a node name or numbers."""
     return old != new and (not old or _DETAILS.sub("", old) != _DETAILS.sub("", new))
 
 
 def first_unfit(job: Job) -> Task | None:
-    """Of the tasks that no node took the one that is spoken of."""
+    """Return the task to report among those that no node took: the first by key. None if there is none."""
     first: Task | None = None
     for uid in job.fit_errors:
         task = job.tasks.get(uid)
@@ -68,7 +69,8 @@ def first_unfit(job: Job) -> Task | None:
 
 
 def job_message(job: Job, *, whole: bool) -> str:
-    """`pod group is not ready, 3 Pending, 3 minAvailable; Pending: 3 Unschedulable. Origin reason is …`."""
+    """Return Volcano's message for a job: `pod group is not ready, 3 Pending, 3 minAvailable; Pending: 3 Unschedulable
+    …`."""
     has_group = job.obj is not None or job.bare
     text = "pod group is ready" if has_group and job.is_ready() else "pod group is not ready"
     if not whole:
@@ -82,7 +84,7 @@ def job_message(job: Job, *, whole: bool) -> str:
 
 @lru_cache(maxsize=1024)  # thousands of jobs have the same numbers
 def _tallies(minimum: int, unfit: int, counts: tuple[int, ...]) -> str:
-    """Pods by status, and pending ones by their reason."""
+    """Format the counts in a job's message: pods by status, and pending pods by reason."""
     statuses = {NAMES[status]: counts[status] for status in range(STATUSES) if counts[status]}
     text = f", {histogram({**statuses, 'minAvailable': minimum})}"
     reasons = {REASON_UNSCHEDULABLE: unfit, REASON_SCHEDULABLE: counts[PENDING] - unfit}
@@ -91,6 +93,6 @@ def _tallies(minimum: int, unfit: int, counts: tuple[int, ...]) -> str:
 
 
 def gang_message(unready: int, job: Job, *, whole: bool) -> str:
-    """The sentence of PodGroup events and of the Unschedulable condition."""
+    """Return Volcano's message for PodGroup events and the `Unschedulable` condition."""
     text = f"{unready}/{len(job.tasks)} tasks in gang unschedulable"
     return f"{text}: {job_message(job, whole=True)}" if whole else text

@@ -33,7 +33,7 @@ class Named(Protocol):
 
 
 class FaultLog(Protocol):
-    """Whoever is told what a plugin raised."""
+    """Receives the errors that plugins raise."""
 
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str: ...
 
@@ -64,7 +64,7 @@ class Turn:
 
 
 class Point(Generic[F]):
-    """Base: a list of functions in tier order."""
+    """Base class of extension points: the registered functions in tier order."""
 
     def __init__(self, turn: Turn, *switches: str) -> None:
         self._turn = turn
@@ -94,8 +94,8 @@ class Point(Generic[F]):
 
 
 class Explained(Point[Callable[..., bool]]):
-    """A yes or no that users want explained. `why` of a plugin is called only if its answer was the unwanted one, and
-    never during a decision, so it need not be fast."""
+    """A yes-or-no point whose refusals come with an explanation and a retry hint. `bad` is the answer that refuses. A
+    plugin's `why` is called only after its refusal and never during a decision, so it need not be fast."""
 
     bad: ClassVar[bool]
 
@@ -144,8 +144,8 @@ class Explained(Point[Callable[..., bool]]):
         return all(entry.function in self._hints for entry in self.registered)
 
     def speaker(self, *args: Any) -> Callable[[], str | Why] | None:
-        """What gives the sentence of the first plugin whose answer is the unwanted one; None if it has none. It may be
-        called later, when what was tried has been undone."""
+        """Return a function that gives the explanation of the first plugin that refuses, or None if it has none. The
+        function may be called later, after the attempt has been undone."""
         for entry in self.registered:
             if bool(entry.function(*args)) is self.bad:
                 why = self._whys.get(entry.function)
@@ -171,6 +171,8 @@ class Explained(Point[Callable[..., bool]]):
 
 
 class All(Explained):
+    """Yes unless a plugin says no."""
+
     bad = False
 
     def __call__(self, *args: Any) -> bool:
@@ -181,6 +183,8 @@ class All(Explained):
 
 
 class AnyOf(Explained):
+    """Yes if any plugin says yes."""
+
     bad = True
 
     def __call__(self, *args: Any) -> bool:
@@ -226,6 +230,8 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
 
 
 class TierAll(Point[Callable[[T], bool]], Generic[T]):
+    """Yes if all plugins of the first tier that has any say yes. No if none is registered."""
+
     def __call__(self, subject: T) -> bool:
         for entry in self.registered:
             if entry.tier != self.registered[0].tier:
@@ -236,6 +242,8 @@ class TierAll(Point[Callable[[T], bool]], Generic[T]):
 
 
 class FirstFailure(Point[Callable[..., Any]]):
+    """The first answer that is not None, in plugin order."""
+
     def __call__(self, *args: Any) -> Any:
         for function in self.functions:
             answer = function(*args)
@@ -245,7 +253,8 @@ class FirstFailure(Point[Callable[..., Any]]):
 
 
 class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
-    """The same about one job or task. All that wait are asked about, and `*args` costs more than most answers."""
+    """The first answer about one job or task that is not None. It avoids the `*args` of `FirstFailure`, which cost more
+    than most answers."""
 
     def __call__(self, subject: T) -> Any:
         for function in self.functions:
@@ -256,6 +265,8 @@ class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
 
 
 class First(Point[Callable[..., Any]]):
+    """The answer of the first registered plugin, or None if there is none."""
+
     def __call__(self, *args: Any) -> Any:
         return self.registered[0].function(*args) if self.registered else None
 
@@ -264,5 +275,7 @@ FirstAnswer = FirstFailure  # the same loop; here the answer is a result and not
 
 
 class Each(Point[Callable[..., Any]]):
+    """The list of the answers of all plugins."""
+
     def __call__(self, *args: Any) -> list[Any]:
         return [function(*args) for function in self.functions]

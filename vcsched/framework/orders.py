@@ -152,8 +152,12 @@ def job_less(points: Points, a: Job, b: Job) -> bool:
 
 
 def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] = ()) -> Waiting[Job]:
-    """A queue of jobs, for actions that change a job only while it is popped. Thousands may wait unchanged since they
-    were `refused`, so their order is kept from session to session, and a line is left when its ground has closed."""
+    """Return a priority queue of jobs that starts with the lines in `refused`. A job may change only while it is
+    popped.
+
+    Thousands of blocked jobs can be unchanged since the last session, so the order of their lines is cached, and a line
+    is dropped when its retry condition is no longer met.
+    """
     key = ssn.job_order.sort_key()
     waiting: Waiting[Job]
     if key is None:

@@ -55,7 +55,7 @@ log = logging.getLogger(__name__)
 
 @mypyc_attr(native_class=False)
 class Session(SessionAliases):
-    """All extension points, and what actions and plugins may read and do."""
+    """One scheduling pass: the extension points, and the state and operations that actions and plugins may use."""
 
     def __init__(
         self,
@@ -106,7 +106,7 @@ class Session(SessionAliases):
         self.assumed: dict[float, int] = {}  # when pods were created that are bound now
         self.domain_decisions: dict[str, tuple[str, dict[str, str]]] = {}
         self.wake: float | None = None
-        self._has_offered = False  # room that was promised to admitted jobs
+        self._has_offered = False  # whether a job was passed over, which frees admission capacity
         self.reminders = reminders
         self.faults = faults
         self.turn.faults = faults
@@ -143,7 +143,7 @@ class Session(SessionAliases):
         self.metrics.observe_open(time.perf_counter() - start)
 
     def close(self) -> None:
-        """Plugins close in reverse order, statuses are written, leftovers are taken back."""
+        """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -167,34 +167,39 @@ class Session(SessionAliases):
             self.cache.flush()
 
     def let_go(self) -> None:
-        """After the close, hold nothing. Plugins keep a session until the next one, and then it is too old for the
-        collector's short rounds; a ring of references would stay until the next full one."""
+        """Drop all attributes of a closed session, which breaks its reference cycles.
+
+        Plugins hold a session until the next one opens. By then it is too old for the young-generation collector, and a
+        cycle would stay in memory until the next full collection.
+        """
         vars(self).clear()
 
     # ------------------------------------------------------------------ for actions
 
     def admit(self, job: Job) -> None:
-        """A job passes admission: its reservation is announced, its phase is Inqueue."""
+        """Admit a job: tell the plugins, which reserve its minimum, and set its phase to Inqueue."""
         self.job_enqueued(job)
         job.refusal = None
         self.blocked_jobs.lift(job)
         self.accounting.set_phase(job, "Inqueue")
 
     def guard(self, job: Job, action: str = "") -> Guard:
-        """A context in which a fault of a plugin costs this job its turn and nobody else. An action that passes over
-        blocked jobs gives its name: then the job is asked about again only when something has changed."""
+        """Return a context in which a plugin's error ends only this job's turn. If `action` is given, the job is then
+        blocked for that action until something changes."""
         return Guard(self, job, action)
 
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:
-        """The job was refused something, and will be while the ground stands. None: anything may change that."""
+        """Record a condition under which a job that was just refused should be retried; None means any change. It takes
+        effect when the action calls `block`."""
         self._conditions_of.setdefault(job.key, []).append(condition or self.blocked_jobs.anything())
 
     def retry_on_hint(self, job: Job, hint: RetryHint | None) -> None:
-        """The same for a refusal that all share who lack the same."""
+        """Record a retry condition made from a hint, which all jobs with an equal hint share. None means any change."""
         self.retry_on(job, self.blocked_jobs.shared(hint) if hint is not None else None)
 
     def block(self, job: Job, action: str) -> None:
-        """The action has nothing for the job, and will have nothing while the grounds of its refusals stand."""
+        """Make an action skip a job until one of the conditions recorded by `retry_on` is met, or until any change if
+        there are none."""
         conditions = self._conditions_of.pop(job.key, None) or [self.blocked_jobs.anything()]
         luck = action == "allocate" and len({task.form for task in job.pending.values()}) > 1
         if luck and self.compat.equal_nodes == "chance":
@@ -206,14 +211,15 @@ class Session(SessionAliases):
             self.pass_over(job)
 
     def pass_over(self, job: Job) -> None:
-        """An admitted job cannot start as things are: it keeps its phase, and others may be admitted to its room."""
+        """Mark an admitted job as unable to start. It keeps its phase, but its minimum no longer keeps other jobs from
+        being admitted."""
         cluster_state = self.cluster_state
         if job.phase == "Inqueue" and job.key not in cluster_state.passed_over and not self.compat.stuck_holds_room:
             self.accounting.pass_over(job)
             self._has_offered = True
 
     def set_back(self, job: Job) -> None:
-        """A job that has given its room back is admitted and waits like one that never ran."""
+        """Return a job that has released its resources to phase Inqueue, without reserving its minimum."""
         self.accounting.set_phase(job, "Inqueue")
         self.pass_over(job)
 
@@ -242,14 +248,15 @@ class Session(SessionAliases):
         return self.nodes_of(hypernode).rows
 
     def observe_placed(self, job: Job) -> None:
-        """A task of the job was given a node: the job latency metrics are taken at the session's close."""
+        """Note that a task of the job got a node, for the latency metrics that are taken when the session closes."""
         self.placed[job.key] = job
 
     def statement(self) -> Statement:
+        """Return an empty statement, in which placements and evictions are committed or undone together."""
         return Statement(self)
 
     def valid(self, job: Job) -> bool:
-        """Whether a job may take part; the verdict is kept with the job for reasons."""
+        """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
         try:
             job.invalid = self.job_valid(job)
         except FAULTS as error:
@@ -264,7 +271,8 @@ class Session(SessionAliases):
         return orders.job_less(self, a, b)
 
     def bind(self, task: Task) -> None:
-        """Bind an allocated task. What a plugin cannot add to the bind is left out: a gang is bound whole."""
+        """Bind an allocated task. If a plugin fails to give its annotations the bind goes ahead, so that the gang is
+        bound whole."""
         assert task.node is not None
         self.cache.binder.bind(task, task.node, self._annotations(task) if self.binding.registered else None)
 
@@ -279,7 +287,7 @@ class Session(SessionAliases):
         return annotations
 
     def committed(self, bound: Iterable[Task] = ()) -> None:
-        """Note that something was committed, so that jobs that failed before are tried again."""
+        """Note that a decision was committed, which retries the jobs that are blocked until any change."""
         self.cluster_state.changes += 1
         assumed = self.assumed
         for task in bound:
@@ -289,7 +297,7 @@ class Session(SessionAliases):
 
     @property
     def total_used(self) -> FloatArray:
-        """What pods hold on all nodes together."""
+        """The resources that pods use on all nodes together, by resource column."""
         return self.cluster_state.total("used")
 
     def admission_minimum(self, job: Job) -> Mapping[str, float]:
@@ -297,18 +305,19 @@ class Session(SessionAliases):
         return admission_minimum(job, self.job_table)
 
     def set_condition(self, job: Job, kind: object, status: object, reason: object, message: object) -> None:
-        """A PodGroup condition of this session; written only if it says something new."""
+        """Set a condition on the job's PodGroup. It is written when the session closes, if it differs from the current
+        one."""
         self.conditions.add(job, str(kind), str(status), str(reason), printable(str(message)))
 
     def event(self, job: Job, kind: object, reason: object, message: object) -> None:
-        """Record an event on the PodGroup (on a pod, where the group is kept in the cache only). Whatever a plugin
-        gives becomes text here: an exception is a common message."""
+        """Record an event on the job's PodGroup, or on a pod if it has none. The arguments are converted to text, so an
+        exception can be the message."""
         self.cache.outbox.send(
             Event(about=reference_of(job), type=str(kind), reason=str(reason), message=printable(str(message)))
         )
 
     def reconsider(self, job: Job) -> None:
-        """What a plugin says of the job has changed: it is tried again, and is no longer the twin of others."""
+        """Note that a plugin's answers about a job have changed: unblock it, and invalidate what is cached about it."""
         self.accounting.touch(job)
         self.blocked_jobs.lift(job)
 
@@ -317,6 +326,6 @@ class Session(SessionAliases):
         self.wake_in(when - self.now)
 
     def wake_in(self, wait_s: float) -> None:
-        """The same after so many seconds, whatever the clock says then."""
+        """Try pending jobs again after this many seconds, measured on the monotonic clock."""
         when = self.steady + wait_s
         self.wake = when if self.wake is None else min(self.wake, when)

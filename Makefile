@@ -31,8 +31,9 @@ test: $(READY) ## Run every test that needs no other program
 lowest: ## Run tests with each dependency at its lower bound, in build/lowest (TESTS=tests/kube for a part)
 	$(PYTHON) -m venv --clear build/lowest
 	$(PYTHON) tests/lowest.py > build/lowest/constraints.txt
-	build/lowest/bin/pip install --quiet --disable-pip-version-check -c build/lowest/constraints.txt --editable '.[test]'
-	build/lowest/bin/pytest -m "not controlplane and not fuzz and not browser" $(or $(TESTS),-n 2)
+	build/lowest/bin/pip install --quiet --disable-pip-version-check --no-compile -c build/lowest/constraints.txt \
+		--editable . pytest pytest-xdist pytest-timeout hypothesis psutil griffe # not the linters, which need newer ones
+	build/lowest/bin/pytest --ignore tests/page -m "not controlplane and not fuzz and not browser" $(or $(TESTS),-n 2)
 
 lint: $(READY) ## Check style, types and the layers of imports
 	@status=0; for check in "ruff check" "ruff format --check" mypy lint-imports; do \

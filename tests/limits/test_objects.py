@@ -29,6 +29,10 @@ def absent(n: int) -> list[dict[str, Any]]:
     return [{"key": key, "operator": "DoesNotExist"} for key in names(n)]
 
 
+def but_one(n: int) -> list[dict[str, Any]]:
+    return [{"key": HOST, "operator": "NotIn", "values": [value]} for value in names(n)]
+
+
 def none_of(n: int) -> list[dict[str, Any]]:
     return [{"key": "k", "operator": "NotIn", "values": names(n)}]
 
@@ -56,10 +60,11 @@ PODS: dict[str, tuple[int, Callable[[int], dict[str, Any]]]] = {
     "terms of spec.affinity.podA": (limits.POD_TERMS, lambda n: apart(*({"matchLabels": {k: "v"}} for k in names(n)))),
     "keys of spec.affinity.podA": (limits.REQUIREMENTS, lambda n: apart({"matchLabels": dict.fromkeys(names(n), "v")})),
     "values of spec.affinity.podA": (limits.VALUES, lambda n: apart({"matchExpressions": none_of(n)})),
-    "terms of spec.affinity.nodeAffinity": (limits.NODE_TERMS, lambda n: on_nodes(*([each] for each in absent(n)))),
-    "keys of spec.affinity.nodeAffinity": (limits.NODE_REQUIREMENTS, lambda n: on_nodes(absent(n))),
+    "terms of spec.affinity.nodeAffinity": (limits.NODE_TERMS, lambda n: on_nodes(*([each] for each in but_one(n)))),
+    "expressions of spec.affinity.nodeAffinity": (limits.NODE_REQUIREMENTS, lambda n: on_nodes(but_one(n))),
+    "keys of spec.affinity.nodeAffinity": (limits.NODE_KEYS, lambda n: on_nodes(absent(n))),
     "values of spec.affinity.nodeAffinity": (limits.VALUES, lambda n: on_nodes(none_of(n))),
-    "spec.nodeSelector": (limits.NODE_SELECTOR_KEYS, lambda n: {"nodeSelector": dict.fromkeys(names(n), "v")}),
+    "spec.nodeSelector": (limits.NODE_KEYS, lambda n: {"nodeSelector": dict.fromkeys(names(n), "v")}),
     "spec.tolerations": (limits.TOLERATIONS, lambda n: {"tolerations": [{"key": key} for key in names(n)]}),
     "spec.volumes": (limits.VOLUMES, lambda n: {"volumes": [{"name": key, "emptyDir": {}} for key in names(n)]}),
     "spec.containers": (limits.CONTAINERS, lambda n: {"initContainers": [{"name": key} for key in names(n - 1)]}),
@@ -80,7 +85,7 @@ def capped(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], Any]], Any
 @pytest.mark.parametrize("field", PODS)
 def test_a_pod_is_placed_at_a_limit_and_refused_beyond_it(world: SessionWorld, field: str, capped: Any) -> None:
     limit, spec = PODS[field]
-    world.nodes(3, cpu=4, labels=dict.fromkeys(names(limits.NODE_SELECTOR_KEYS), "v"))
+    world.nodes(3, cpu=4, labels=dict.fromkeys(names(limits.NODE_KEYS), "v"))
     for name, length in (("at", limit), ("beyond", limit + 1), ("far", max(limit + 1, 10_000))):
         world.gang(name, cpu=1, spec=spec(length))
 

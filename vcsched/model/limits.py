@@ -16,16 +16,16 @@ from vcsched.kube.objects.pod import PodSpec
 LABELS = 16_384
 OWNERS = 64
 CONTAINERS = 256
-PORTS = 4_096
+PORTS = 2_048
 VOLUMES = 512
 GATES = 64
 CLAIMS = 256
 TOLERATIONS = 256
-NODE_SELECTOR_KEYS = 128
+NODE_KEYS = 128  # each different label key costs a pass over all nodes
 SPREAD_CONSTRAINTS = 32
 POD_TERMS = 64
-NODE_TERMS = 1_024
-NODE_REQUIREMENTS = 2_048
+NODE_TERMS = 256
+NODE_REQUIREMENTS = 512
 REQUIREMENTS = 512
 VALUES = 20_000
 ROLES = 1_024
@@ -50,7 +50,7 @@ def pod_excess(pod: Pod) -> str:
         or _excess("spec.schedulingGates", len(spec.scheduling_gates), GATES)
         or _excess("spec.resourceClaims", len(spec.resource_claims), CLAIMS)
         or _excess("spec.tolerations", len(spec.tolerations), TOLERATIONS)
-        or _excess("spec.nodeSelector", len(spec.node_selector), NODE_SELECTOR_KEYS)
+        or _excess("spec.nodeSelector", len(spec.node_selector), NODE_KEYS)
         or (_first(_constraints(spec)) if spec.affinity is not None or spec.topology_spread_constraints else "")
     )
 
@@ -101,7 +101,8 @@ def _node_affinity(affinity: NodeAffinity) -> list[Size]:
     requirements = [each for term in terms for each in term.match_expressions + term.match_fields]
     return [
         ("terms of spec.affinity.nodeAffinity", len(terms), NODE_TERMS),
-        ("keys of spec.affinity.nodeAffinity", len(requirements), NODE_REQUIREMENTS),
+        ("expressions of spec.affinity.nodeAffinity", len(requirements), NODE_REQUIREMENTS),
+        ("different keys of spec.affinity.nodeAffinity", len({each.key for each in requirements}), NODE_KEYS),
         ("values of spec.affinity.nodeAffinity", sum([len(each.values) for each in requirements]), VALUES),
     ]
 

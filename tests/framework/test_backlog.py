@@ -1,9 +1,12 @@
 """The work of admission follows what was freed, not the number of jobs that wait for it."""
 
+import random
+
 import pytest
 
 from tests.plugins.asking import world_with
 from vcsched.framework.api import ABSTAIN, Arguments, Plugin
+from vcsched.framework.orders import first_pending
 
 
 class Votes(Plugin):
@@ -54,3 +57,35 @@ def test_a_job_that_waits_behind_admitted_ones_is_not_told_that_its_queue_has_us
     world.session()
 
     assert "cpu 4 of 4 used or promised to jobs admitted before; this pod needs 1" in world.why("waits")
+
+
+def test_the_first_pending_job_of_a_queue_is_found_from_the_cached_order():
+    chance = random.Random(1)
+    world = world_with("priority", "gang", "drf", "overcommit", "proportion", actions="enqueue, allocate")
+    world.nodes(3, cpu=4)
+    world.queue("other")
+    world.priority_class("high", 100)
+    gangs, compared = {}, 0
+
+    def accepts(job):
+        return not job.name.endswith("0")
+
+    for step in range(12):
+        for name in (f"job{step}-{number}" for number in range(3)):
+            options = {"priority_class": "high"} if chance.random() < 0.3 else {}
+            queue = chance.choice(["default", "other"])
+            gangs[name] = world.gang(name, pods=chance.randint(1, 3), min_member=1, cpu=3, queue=queue, **options)
+        world.session()
+        gang = gangs.pop(chance.choice(list(gangs)))
+        for obj in (*gang.pods, gang.group):
+            world.delete(obj)
+
+        ssn, expected = world.open(), {}
+        for job in filter(accepts, {**ssn.cluster.waiting_admission, **ssn.cluster.placeable}.values()):
+            if job.queue not in expected or ssn.job_less(job, expected[job.queue]):
+                expected[job.queue] = job
+        assert first_pending(ssn, accepts, lambda queue: True) == expected
+        ssn.close()
+        compared += len(expected)
+
+    assert compared > 12

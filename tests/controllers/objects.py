@@ -82,6 +82,7 @@ INVALID_JOBS = {
     "both tiers": (job(networkTopology=BOTH_TIERS), "simultaneously", "simultaneously"),
     "volume": (job(volumes=[{"mountPath": "/a"}]), "either volumeClaim", "either volumeClaim"),
     "mount path": (job(volumes=[{"mountPath": "/a", "volumeClaimName": "c"}] * 2), "mountPath", "mountPath /a"),
+    "too many pods": (job(task(replicas=2**31 - 1), plugins={"svc": []}), None, "150000 at most"),
     "claim name": (job(volumes=[{"mountPath": "/a", "volumeClaimName": "a/b"}]), None, "not a valid name"),
     "mpi without master": (job(plugins={"mpi": []}), None, "master task 'master' is not found"),
     "ray without head": (job(plugins={"ray": []}), None, "head task 'head' is not found"),

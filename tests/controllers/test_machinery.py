@@ -1,16 +1,20 @@
 """What all controllers stand on: stores whose sources overtake each other, the work queue, and the flags."""
 
 import asyncio
+import contextlib
 import json
 
 import pytest
 from click.testing import CliRunner
 
 from vcsched.cli.controllers import controllers
+from vcsched.controllers import kinds
+from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import CONTROLLERS, enabled_controllers
 from vcsched.controllers.store import Index, Store
 from vcsched.controllers.workqueue import WorkQueue
+from vcsched.kube.http.errors import ApiError
 
 
 def version(number, uid="u", **fields):
@@ -30,6 +34,23 @@ def test_a_store_never_goes_back_in_time():
     store.put(version(6, "new"))
     store.remove(version(5))
     assert store.get("n/x") == version(6, "new")
+
+
+@pytest.mark.parametrize(
+    ("message", "kept"), [('jobs.batch.volcano.sh "x" not found', False), ("404 page not found", True)]
+)
+def test_a_404_of_a_starting_api_server_is_no_deletion(message, kept):
+    class Client:
+        async def get(self, path):
+            raise ApiError(404, "NotFound", message)
+
+    cluster = Cluster(Client())
+    store = cluster.stores[kinds.JOB] = Store()
+    store.put(version(1))
+    with pytest.raises(ApiError) if kept else contextlib.nullcontext():
+        asyncio.run(cluster.get(kinds.JOB, "n/x"))
+
+    assert bool(store.objects) == kept
 
 
 def raw_pod(number, **status):

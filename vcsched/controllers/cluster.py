@@ -10,7 +10,7 @@ import msgspec
 
 from vcsched.controllers.objects import Note, Obj, key_of, name_of, namespace_of, picked, uid_of
 from vcsched.controllers.store import Store
-from vcsched.kube.http.client import Client
+from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects.kinds import Resource
@@ -44,7 +44,7 @@ class Cluster:
         try:
             return self._seen(resource, await self.client.get(resource.path(namespace, name)))
         except ApiError as error:
-            if error.status != 404:
+            if not is_not_found(error):
                 raise
         if store and cached:
             store.remove(cached)
@@ -97,10 +97,10 @@ class Cluster:
         meta = picked(obj["metadata"], ("name", "namespace", "uid", "resourceVersion"))
         return await self._write("PUT", resource, obj, "status", typed(resource, {"metadata": meta, "status": status}))
 
-    async def patch(self, resource: Resource, obj: Obj, patch: Obj, subresource: str = "") -> Obj:
+    async def patch(self, resource: Resource, obj: Obj, patch: Obj, subresource: str = "", **params: str) -> Obj:
         """Apply a merge patch to this very object, not to a later one of the same name."""
         guarded = patch | {"metadata": patch.get("metadata", {}) | {"uid": uid_of(obj)}}
-        return await self._write("PATCH", resource, obj, subresource, encode(guarded))
+        return await self._write("PATCH", resource, obj, subresource, encode(guarded), **params)
 
     async def delete(self, resource: Resource, obj: Obj, propagation: str = "Background") -> None:
         """Delete this very object. It is not an error if it is gone already."""
@@ -109,7 +109,7 @@ class Cluster:
         try:
             reply = decode(await self.client.delete(resource.path(namespace_of(obj), name_of(obj)), encode(options)))
         except ApiError as error:
-            if error.status not in (404, 409):
+            if error.status != 409 and not is_not_found(error):
                 raise
             reply = {}
         if store and reply.get("metadata", {}).get("finalizers"):
@@ -117,11 +117,13 @@ class Cluster:
         elif store:
             store.remove(obj)
 
-    async def _write(self, method: str, resource: Resource, obj: Obj, subresource: str, body: bytes) -> Obj:
+    async def _write(
+        self, method: str, resource: Resource, obj: Obj, subresource: str, body: bytes, **params: str
+    ) -> Obj:
         path = resource.path(namespace_of(obj), name_of(obj), subresource)
         try:
-            send = self.client.put if method == "PUT" else self.client.patch
-            return self._seen(resource, await send(path, body))
+            content_type = MERGE_PATCH if method == "PATCH" else JSON
+            return self._seen(resource, await self.client.request(method, path, body, content_type, params))
         except ApiError as error:
             if error.status in (404, 409) and resource in self.stores:
                 await self.get(resource, key_of(obj))  # so that the next attempt does not wait for the watch
@@ -148,6 +150,11 @@ class Cluster:
             self._recorded.clear()
             while await self._recorder.send_one():
                 pass
+
+
+def is_not_found(error: ApiError) -> bool:
+    """Whether an object does not exist. An API server that is starting answers 404 for all custom resources, too."""
+    return error.status == 404 and error.message.endswith('" not found')
 
 
 def typed(resource: Resource, obj: Obj) -> bytes:

@@ -207,16 +207,22 @@ class PodGroupController:
             self._cluster.record(kinds.POD_GROUP, group, Note("MinMemberClamped", text))
 
     async def _annotate(self, key: str, pod: Obj) -> None:
+        """Annotate the version of a pod that was seen. If there is a newer one without a group, the watch brings it."""
+        meta = {
+            "resourceVersion": pod["metadata"]["resourceVersion"],
+            "annotations": {keys.GROUP_NAME: group_name(pod)},
+        }
         try:
-            await self._cluster.patch(kinds.POD, pod, {"metadata": {"annotations": {keys.GROUP_NAME: group_name(pod)}}})
+            await self._cluster.patch(kinds.POD, pod, {"metadata": meta})
         except ApiError as error:
-            if error.status not in (404, 409, 422):  # the pod is gone, or another one has its name
+            if error.status not in (404, 409, 422):  # the pod is gone or has changed
                 raise
         self._done(key, pod)
 
     def _done(self, key: str, pod: Obj) -> None:
         waiting = self._ungrouped.get(key, {})
-        waiting.pop(uid_of(pod), None)
+        if waiting.get(uid_of(pod)) is pod:
+            del waiting[uid_of(pod)]
         if not waiting:
             self._ungrouped.pop(key, None)
 

@@ -66,6 +66,8 @@ class QueueController:
         self._cluster = cluster
         self._settings = settings
         self._queues = cluster.stores[kinds.QUEUE]
+        # By a foreign name in a queue's managedFields the scheduler knows that new pods will get a PodGroup.
+        self._manager = "queue-controller" if "podgroup" in settings.controllers else "vcsched"
         self._work = WorkQueue("queue", self._reconcile)
         self._commands = Commands(cluster, kinds.QUEUE, self._work.add)
         self._children = Index(self._queues, lambda queue: at(queue, "spec", "parent") or "")
@@ -119,7 +121,9 @@ class QueueController:
             if (at(queue, "status", field) or None) != value
         }
         if changes:
-            queue = await self._cluster.patch(kinds.QUEUE, queue, {"status": changes}, "status")
+            queue = await self._cluster.patch(
+                kinds.QUEUE, queue, {"status": changes}, "status", fieldManager=self._manager
+            )
         queue = await self._annotate(queue, outcome.closed_by_parent)
         for phase, gauge in metrics.POD_GROUPS.items():
             gauge.labels(name).set(counts[phase])

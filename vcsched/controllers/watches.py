@@ -123,10 +123,11 @@ def _session(login: Login) -> aiohttp.ClientSession:
     class Request(aiohttp.ClientRequest):
         def __init__(self, *args: Any, **options: Any) -> None:
             options |= {"server_hostname": login.server_name, "proxy": URL(login.proxy) if login.proxy else None}
+            options["ssl"] = login.tls or True  # replaced when a client certificate is renewed
             super().__init__(*args, **options)
             self.headers.extend(login.headers)
 
-    connector = aiohttp.TCPConnector(limit=0, ssl=login.tls or True)
+    connector = aiohttp.TCPConnector(limit=0)
     return aiohttp.ClientSession(connector=connector, request_class=Request, headers={"User-Agent": "vcsched"})
 
 

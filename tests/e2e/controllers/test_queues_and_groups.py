@@ -21,6 +21,7 @@ def test_q1_to_q3_vcctl_creates_closes_opens_updates_and_deletes_a_queue(user, c
     user.create(queue("q", weight=1) | {"status": {"state": "Open"}})
     state_becomes(user, "q", "Open")
     wait(lambda: user.field(kinds.QUEUE, "q", "spec", "parent"), "root")
+    assert "queue-controller" in [one["manager"] for one in user.field(kinds.QUEUE, "q", "metadata", "managedFields")]
     user.command("CloseQueue", kinds.QUEUE, "q")
     state_becomes(user, "q", "Closed")
     wait(lambda: "status is `Closed`" in user.refusal(job(queue="q")))

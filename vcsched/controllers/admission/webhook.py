@@ -48,6 +48,8 @@ class Webhook:
             raise ValueError(f"cannot use the certificate {files.cert_file} with {files.key_file}: {error}") from None
 
     def register(self, registry: kopf.OperatorRegistry, settings: kopf.OperatorSettings) -> None:
+        # kopf logs each refusal as an error of the handler; the user has been told already.
+        logging.getLogger("kopf.objects").addFilter(lambda record: "failed permanently" not in record.getMessage())
         host, port = self._files.address
         files = self._files
         settings.admission.server = kopf.WebhookServer(

@@ -270,7 +270,11 @@ class JobController:
             for text in validation.warnings(job):
                 self._record(job, Note("SpecWarning", text))
         self._report_group(memory, group)
-        await self._write_status(job, status)
+        try:
+            await self._write_status(job, status)
+        except ApiError:
+            memory.provisioned = False  # its entries in status.controlledResources were not written
+            raise
         await self._carry_out(memory, step, group, waiting)
         timed = {trigger.cause.pod.name for trigger in waiting if trigger.cause.pod}
         for name, pod in departed.items():
@@ -331,7 +335,7 @@ class JobController:
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
         """Count a refused request and plan the retry. An outage of the API server does not count against the job."""
-        if error.worth_a_retry:
+        if error.worth_a_retry or error.status == 404:
             raise error
         wait_s = delay_s(memory.refusals, 0.005, 60.0)
         if memory.refusal is None or memory.refusal.reason != note.reason:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from vcsched.conf.duration import format_duration
 from vcsched.controllers.job import policies
-from vcsched.controllers.job.spec import Job, Task
+from vcsched.controllers.job.spec import MOST_PODS, Job, Task
 from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, created_s, timestamp, without_empty
 from vcsched.controllers.pods import FAILED, PENDING, RUNNING, SUCCEEDED, JobPod
 
@@ -216,7 +216,7 @@ def _count(job: Job, status: Obj, pods: Collection[JobPod], leaving: Collection[
     for (task, phase), count in staying.items():
         totals[phase.lower() if phase.lower() in totals else "unknown"] += count
         by_task.setdefault(task, {"phase": {}})["phase"][phase] = count
-    others = {"terminating": len(pods) - staying.total(), "minAvailable": job.spec.min_available}
+    others = {"terminating": len(pods) - staying.total(), "minAvailable": min(job.spec.min_available, MOST_PODS)}
     for name, value in {**totals, **others, "taskStatusCount": by_task}.items():
         _set(status, name, value)
 

@@ -14,6 +14,7 @@ from vcsched.controllers.objects import Obj, at, name_of, namespace_of, uid_of, 
 from vcsched.kube.objects.base import Wire
 
 DEFAULT_MAX_RETRY = 3
+MOST_PODS = 150_000  # what a Kubernetes cluster holds
 _IMPLIED_PLUGINS = {"tensorflow": ("svc",), "pytorch": ("svc",), "ray": ("svc",), "mpi": ("svc", "ssh")}
 
 Count = Annotated[int, msgspec.Meta(ge=0)]

@@ -10,14 +10,13 @@ from vcsched.conf.duration import parse_duration
 from vcsched.controllers import quota
 from vcsched.controllers.job import policies
 from vcsched.controllers.job.plugins import plugins_of
-from vcsched.controllers.job.spec import Job, Policy, Task
+from vcsched.controllers.job.spec import MOST_PODS, Job, Policy, Task
 from vcsched.controllers.objects import Obj, at, is_name
 from vcsched.controllers.settings import JOB_PLUGINS
 from vcsched.kube import keys
 from vcsched.model.amounts.quantity import QuantityError
 
 _LONGEST_NAME = 63  # a pod's name is its host name, and a job's name is the value of a label
-_MOST_PODS = 150_000  # what a Kubernetes cluster holds
 BOTH_TIERS = "must not specify 'highestTierAllowed' and 'highestTierName' in networkTopology simultaneously"
 
 
@@ -29,8 +28,8 @@ def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
     found += [f"spec.tasks: duplicated task name {name}" for name, count in names.items() if count > 1]
     if spec.min_available > job.replicas:
         found.append(f"spec.minAvailable is {spec.min_available}; it must not exceed the {job.replicas} replicas")
-    if job.replicas > _MOST_PODS:
-        found.append(f"spec.tasks have {job.replicas} replicas; a job can have {_MOST_PODS} at most")
+    if job.replicas > MOST_PODS:
+        found.append(f"spec.tasks have {job.replicas} replicas; a job can have {MOST_PODS} at most")
     if has_both_tiers(spec.network_topology):
         found.append(f"spec: {BOTH_TIERS}")
     found += _policy_flaws("spec.policies", spec.policies)

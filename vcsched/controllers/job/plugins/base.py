@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from vcsched.controllers.job.spec import Job, Task
+from vcsched.controllers.job.spec import MOST_PODS, Job, Task
 from vcsched.controllers.objects import Obj
 from vcsched.kube.objects.kinds import Resource
 from vcsched.model.gotext import parse_bool, parse_int
@@ -103,7 +103,7 @@ class Plugin:
 
     def hosts(self, task: Task | None) -> list[str]:
         """Return the DNS names of a task's pods. A task that sets `hostname` has one."""
-        if task is None:
+        if task is None or self.job.replicas > MOST_PODS:  # an invalid job is still cleaned up
             return []
         count = min(task.replicas, 1) if task.pod_spec.get("hostname") else task.replicas
         return [self.host(task, index) for index in range(count)]

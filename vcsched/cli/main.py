@@ -24,6 +24,7 @@ _COMMANDS = {
     "plan": "Say what would happen with a job, other rules or other shares; nothing is written.",
     "record": "Have the scheduler record what happens in its cluster.",
     "replay": "Let a history run again under one or more configurations.",
+    "migrate": "Say what changes when you come from Volcano, Kueue, KAI or YuniKorn, and write the queues.",
     "check-conf": "Check a scheduler configuration and say what is wrong, and where.",
 }
 """Name -> the line in `vcsched --help`. The command is the function of that name in the module of that name."""

@@ -1,0 +1,1 @@
+"""`vcsched migrate`."""

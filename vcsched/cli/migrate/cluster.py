@@ -1,0 +1,111 @@
+"""Reads the objects of the four systems from a cluster. It sends GET requests only."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Collection
+
+from vcsched.cli.migrate import kai, kueue, volcano, yunikorn
+from vcsched.cli.migrate.files import source_of
+from vcsched.cli.migrate.model import Difference, InputError, Obj, Source
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError, LoginError
+from vcsched.kube.http.kubeconfig import default_paths
+from vcsched.kube.http.login import Login
+
+MOST_WORKLOADS = 5_000
+"""Pods and Jobs are only counted, so no more than this many of a kind are read."""
+
+_CUSTOM: dict[str, dict[str, tuple[str, ...]]] = {
+    "volcano": {volcano.GROUP: ("Queue",), "shard.volcano.sh": ("NodeShard",)},
+    "kueue": {
+        kueue.GROUP: (
+            "ClusterQueue", "Cohort", "LocalQueue", "ResourceFlavor", "WorkloadPriorityClass", "AdmissionCheck",
+            "MultiKueueCluster", "Topology",
+        )
+    },
+    "kai": {kai.GROUP: ("Queue",)},
+}  # fmt: skip
+_SCHEDULERS = {"volcano": volcano.SCHEDULER, "kai": kai.SCHEDULER, "yunikorn": yunikorn.SCHEDULER}
+
+
+def read(kubeconfig: str, context: str, systems: Collection[str]) -> tuple[list[Source], list[Difference]]:
+    """Return the objects of these systems, and what could not be read. Raises `InputError`."""
+    try:
+        return asyncio.run(_Reader(Client(Login.load(kubeconfig or default_paths(), context=context))).run(systems))
+    except (LoginError, ApiError) as error:
+        raise InputError(f"the cluster cannot be read: {error}; give --kubeconfig, or manifests with -f") from None
+
+
+class _Reader:
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._sources: list[Source] = []
+        self._gaps: list[Difference] = []
+
+    async def run(self, systems: Collection[str]) -> tuple[list[Source], list[Difference]]:
+        await self._client.open()
+        try:
+            groups = {group["name"]: group for group in json.loads(await self._client.get("/apis"))["groups"]}
+            for system in systems:
+                for name, kinds in _CUSTOM.get(system, {}).items():
+                    if name in groups:
+                        await self._custom(groups[name], set(kinds))
+                await self._built_in(system)
+        finally:
+            await self._client.close()
+        return self._sources, self._gaps
+
+    async def _custom(self, group: Obj, kinds: set[str]) -> None:
+        """List each kind in the most preferred version of its group that serves it."""
+        for version in (each["groupVersion"] for each in (group["preferredVersion"], *group["versions"])):
+            for resource in (await self._get(f"/apis/{version}", {})).get("resources", ()):
+                if resource["kind"] in kinds and "/" not in resource["name"]:
+                    kinds.remove(resource["kind"])
+                    await self._list(version, resource["kind"], resource["name"])
+
+    async def _built_in(self, system: str) -> None:
+        if system in _SCHEDULERS:
+            await self._list("v1", "Pod", "pods", fieldSelector=f"spec.schedulerName={_SCHEDULERS[system]}")
+        if system == "kueue":
+            await self._list("batch/v1", "Job", "jobs", labelSelector=kueue.QUEUE_LABEL)
+        elif system == "yunikorn":
+            for name in yunikorn.CONFIG_MAPS:
+                await self._list("v1", "ConfigMap", "configmaps", fieldSelector=f"metadata.name={name}")
+        elif system == "volcano":
+            for scheduler in await self._list(
+                "apps/v1", "Deployment", "deployments", labelSelector="app=volcano-scheduler"
+            ):
+                volumes = scheduler.pod_field("spec", "volumes") or ()
+                names = [volume["configMap"]["name"] for volume in volumes if "configMap" in volume]
+                for name in (*names, f"{scheduler.name.removesuffix('-scheduler')}-controller-configmap"):
+                    if found := await self._get(f"/api/v1/namespaces/{scheduler.namespace}/configmaps/{name}", {}):
+                        self._sources.append(source_of(found))
+
+    async def _list(self, version: str, kind: str, plural: str, **selector: str) -> list[Source]:
+        path, params = f"/{'apis' if '/' in version else 'api'}/{version}/{plural}", {"limit": "500", **selector}
+        found: list[Source] = []
+        while page := await self._get(path, params):
+            found += [source_of(item | {"apiVersion": version, "kind": kind}) for item in page["items"] or ()]
+            params["continue"] = page["metadata"].get("continue")
+            if not params["continue"]:
+                break
+            if kind in ("Pod", "Job") and len(found) >= MOST_WORKLOADS:
+                self._gaps.append(Difference(plural, f"only the first {len(found):,} were read"))
+                break
+        self._sources += found
+        return found
+
+    async def _get(self, path: str, params: dict[str, str]) -> Obj:
+        """Return the answer, or {} for what does not exist or is forbidden; the latter is recorded."""
+        try:
+            answer: Obj = json.loads(await self._client.get(path, params))
+        except ApiError as error:
+            if error.status not in (403, 404):
+                raise
+            gap = Difference(path, "could not be read (forbidden), so this result may be incomplete")
+            if error.status == 403 and gap not in self._gaps:
+                self._gaps.append(gap)
+            return {}
+        return answer

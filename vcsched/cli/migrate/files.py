@@ -1,0 +1,101 @@
+"""Reads objects from manifests: YAML or JSON, several documents or a List, in files, folders or standard input."""
+
+from __future__ import annotations
+
+import codecs
+import sys
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from vcsched.cli.migrate.model import InputError, Obj, Source
+
+SUFFIXES = (".yaml", ".yml", ".json", ".conf")
+LARGEST_BYTES = 64 << 20
+_DEEPEST = 100
+_MOST_ALIASED = 100_000  # values that the aliases of one text may expand to
+
+
+def read(paths: Iterable[Path]) -> list[Source]:
+    """Return the objects of all paths; of two with one name the later counts, as with `kubectl apply`."""
+    found = {}
+    for path in paths:
+        for file in sorted(each for each in path.rglob("*") if each.suffix in SUFFIXES) if path.is_dir() else [path]:
+            text = _text(file)
+            for document in documents(text, str(file)):
+                found.update({source[:4]: source for source in _sources(document, file, text)})
+    return list(found.values())
+
+
+def source_of(obj: Obj) -> Source:
+    """Wrap a Kubernetes object."""
+    bare = Source("", "", "", "", obj)
+    group = str(obj.get("apiVersion", "")).rpartition("/")[0]
+    name = bare.at("metadata", "name") or bare.at("metadata", "generateName") or ""
+    return Source(group, str(obj.get("kind")), str(bare.at("metadata", "namespace") or ""), str(name), obj)
+
+
+def documents(text: str, where: str) -> Iterator[Any]:
+    """Yield the documents of a YAML text that are not empty. Raises `InputError`."""
+    try:
+        _check_size(text, where)
+        yield from filter(None, yaml.load_all(text, yaml.CSafeLoader))
+    except yaml.MarkedYAMLError as error:
+        line = error.problem_mark.line + 1 if error.problem_mark is not None else 1
+        raise InputError(f"{where}: line {line}: not YAML: {error.problem}") from None
+    except (yaml.YAMLError, ValueError) as error:
+        raise InputError(f"{where}: not YAML: {' '.join(str(error).split())}") from None
+
+
+def _check_size(text: str, where: str) -> None:
+    """Refuse deep nesting and aliases that multiply, before anything is built from them."""
+    sizes: dict[str | None, int] = {}
+    opened: list[tuple[str | None, int]] = []
+    values = aliased = 0
+    for event in yaml.parse(text, yaml.CSafeLoader):
+        if isinstance(event, yaml.AliasEvent):
+            size = sizes.get(event.anchor, 1)
+            values, aliased = values + size, aliased + size
+        elif isinstance(event, yaml.CollectionStartEvent):
+            opened.append((event.anchor, values))
+            sizes[event.anchor] = _MOST_ALIASED + 1  # an alias inside its own anchor never ends
+        elif isinstance(event, yaml.CollectionEndEvent):
+            anchor, before = opened.pop()
+            sizes[anchor] = values - before + 1
+        values += 1
+        if aliased > _MOST_ALIASED or len(opened) > _DEEPEST:
+            raise InputError(
+                f"{where}: nested over {_DEEPEST} deep, or aliases expand to over {_MOST_ALIASED:,} values"
+            )
+
+
+def _text(file: Path) -> str:
+    try:
+        with sys.stdin.buffer if str(file) == "-" else file.open("rb") as stream:
+            data = stream.read(LARGEST_BYTES + 1)
+        if len(data) > LARGEST_BYTES:
+            raise InputError(f"{file}: larger than {LARGEST_BYTES >> 20} MiB; leave out pods, or split it")
+        text = data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+    except OSError as error:
+        raise InputError(f"{file}: {error.strerror}") from None
+    except UnicodeDecodeError:
+        raise InputError(f"{file}: not text in UTF-8 or UTF-16") from None
+    return text.replace("\r\n", "\n")
+
+
+def _sources(document: Any, file: Path, text: str) -> Iterator[Source]:
+    if isinstance(document, dict) and str(document.get("kind")).endswith("List"):
+        document = document.get("items") or []
+    if isinstance(document, list):
+        for item in document:
+            yield from _sources(item, file, text)
+    elif isinstance(document, dict) and "kind" in document:
+        source = source_of(document)
+        if source.name:
+            yield source
+        elif source.kind.endswith(("Queue", "Cohort", "PriorityClass")):
+            raise InputError(f"{file}: a {source.kind} has no metadata.name")
+    elif isinstance(document, dict):
+        yield Source("", "file", "", str(file), document | {"text": text})

@@ -1,0 +1,187 @@
+"""Kueue (v1beta1, v1beta2): a ClusterQueue becomes a queue, and its cohort the parent."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from fractions import Fraction
+
+import msgspec
+
+from vcsched.cli.migrate import tree
+from vcsched.cli.migrate.model import Amounts, Migration, Quantity, Source, amount, configuration, of_kind
+from vcsched.kube.keys import GROUP_MIN_MEMBER, QUEUE_NAME
+
+GROUP = "kueue.x-k8s.io"
+QUEUE_LABEL = f"{GROUP}/queue-name"
+
+_HANDLED = (
+    "resourceGroups", "cohort", "cohortName", "parent", "parentName", "queueingStrategy", "preemption", "stopPolicy",
+    "flavorFungibility", "namespaceSelector",
+)  # fmt: skip
+_ADVICE = {
+    "fairSharing": "unused quota is shared by usage relative to `deserved`, without a weight",
+    "admissionChecks": "jobs start without such checks",
+    "admissionChecksStrategy": "jobs start without such checks",
+}
+_OTHER_KINDS = {
+    "AdmissionCheck": "has no counterpart; jobs start without it",
+    "MultiKueueCluster": "has no counterpart; vcsched schedules one cluster",
+    "Topology": "is not carried over; describe the levels with HyperNodes",
+}
+
+
+class _Quota(msgspec.Struct, rename="camel"):
+    name: str
+    nominal_quota: Quantity = 0
+    borrowing_limit: Quantity | None = None
+    lending_limit: Quantity | None = None
+
+
+class _Flavor(msgspec.Struct):
+    name: str
+    resources: tuple[_Quota, ...] = ()
+
+
+class _Group(msgspec.Struct):
+    flavors: tuple[_Flavor, ...] = ()
+
+
+class _Preemption(msgspec.Struct, rename="camel", frozen=True):
+    reclaim_within_cohort: str = "Never"
+    within_cluster_queue: str = "Never"
+
+
+class _Spec(msgspec.Struct, rename="camel"):
+    """The spec of a ClusterQueue, a Cohort or a LocalQueue."""
+
+    resource_groups: tuple[_Group, ...] = ()
+    cohort: str = ""
+    cohort_name: str = ""
+    parent: str = ""
+    parent_name: str = ""
+    cluster_queue: str = ""
+    queueing_strategy: str = ""
+    stop_policy: str = "None"
+    preemption: _Preemption = _Preemption()
+
+    @property
+    def above(self) -> str:
+        return self.cohort_name or self.cohort or self.parent_name or self.parent
+
+
+class _Priority(msgspec.Struct):
+    value: int
+    description: str = ""
+
+
+def is_present(sources: Sequence[Source]) -> bool:
+    """Return whether there is an object of Kueue."""
+    return any(source.group == GROUP for source in sources)
+
+
+def translate(sources: Sequence[Source]) -> Migration:
+    """Return the queues, priority classes and configuration that come closest to Kueue's."""
+    migration = Migration()
+    queues = [(each, each.read(_Spec, "spec")) for each in of_kind(sources, GROUP, "ClusterQueue")]
+    cohorts = [(each, each.read(_Spec, "spec")) for each in of_kind(sources, GROUP, "Cohort")]
+    nodes = _queues(queues, cohorts, migration)
+
+    preempt = any(spec.preemption.within_cluster_queue != "Never" for _, spec in queues)
+    reclaim = any(spec.preemption.reclaim_within_cohort != "Never" for _, spec in queues)
+    migration.configuration = configuration(preempt=preempt, reclaim=reclaim)
+    for source, spec in queues:
+        _note_policies(source, spec, preempt, reclaim, migration)
+    for source in of_kind(sources, GROUP, "LocalQueue"):
+        target = source.read(_Spec, "spec").cluster_queue
+        if target in nodes:
+            migration.note(source, f"its jobs need the pod annotation {QUEUE_NAME}: {nodes[target].name}")
+        else:
+            migration.note(source, f"its ClusterQueue {target} is not in the input, so it has no queue")
+    for source in of_kind(sources, GROUP, "WorkloadPriorityClass"):
+        migration.priority_classes.append(
+            {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": source.name}}
+            | msgspec.to_builtins(source.read(_Priority))
+        )
+        migration.note(source, "becomes a PriorityClass; name it in the pods' priorityClassName, where it also counts "
+                       "for node-pressure eviction")  # fmt: skip
+    _note_the_rest(sources, migration)
+    return migration
+
+
+def _queues(
+    queues: Sequence[tuple[Source, _Spec]], cohorts: Sequence[tuple[Source, _Spec]], migration: Migration
+) -> dict[str, tree.Node]:
+    """Add the Queues; returns those of the ClusterQueues by their old name."""
+    names = sorted({source.name for source, _ in cohorts} | {spec.above for _, spec in (*queues, *cohorts)} - {""})
+    parents = {name: tree.Node(f"Cohort {name}", name, f"{name}-cohort") for name in names}
+    leaves = {source.name: tree.Node(str(source), source.name) for source, _ in queues}
+    borrowing: dict[tree.Node, Amounts] = {}
+    for source, spec in (*cohorts, *queues):
+        node = (parents if source.kind == "Cohort" else leaves)[source.name]
+        node.parent = parents.get(spec.above)
+        borrowing[node] = _take_quotas(source, spec, node, migration)
+        migration.note_dropped(source, source.at("spec") or {}, _HANDLED, _ADVICE)
+    ordered = tree.link([*parents.values(), *leaves.values()])
+    for node in reversed(ordered):  # a cohort's quota comes on top of its members', and nothing borrows beyond the top
+        node.deserved = tree.total([node.deserved, *(child.deserved for child in node.children)])
+        limits = borrowing.get(node, {}) if node.parent is not None else dict.fromkeys(node.deserved, Fraction())
+        node.capability = {name: node.deserved[name] + limit for name, limit in limits.items()}
+    tree.add_queues(ordered, migration)
+    return leaves
+
+
+def _take_quotas(source: Source, spec: _Spec, node: tree.Node, migration: Migration) -> Amounts:
+    """Sum the quotas over the flavors; returns the borrowing limits of the resources that have one in every flavor."""
+    borrowing: Amounts = {}
+    unlimited = set()
+    for group in spec.resource_groups:
+        if len(group.flavors) > 1:
+            names = ", ".join(flavor.name for flavor in group.flavors)
+            migration.note(source, f"the quotas of the flavors {names} are added up; a job may use the sum on any")
+        for quota in (quota for flavor in group.flavors for quota in flavor.resources):
+            name, where = quota.name, f"{source}: {quota.name}"
+            nominal = amount(quota.nominal_quota, f"{where} nominalQuota")
+            node.deserved = tree.total([node.deserved, {name: nominal}])
+            if quota.lending_limit is not None:
+                kept = max(nominal - amount(quota.lending_limit, f"{where} lendingLimit"), Fraction())
+                node.guarantee = tree.total([node.guarantee, {name: kept}])
+            if quota.borrowing_limit is None:
+                unlimited.add(name)
+            else:
+                borrowing = tree.total([borrowing, {name: amount(quota.borrowing_limit, f"{where} borrowingLimit")}])
+    return {name: limit for name, limit in borrowing.items() if name not in unlimited}
+
+
+def _note_policies(source: Source, spec: _Spec, preempt: bool, reclaim: bool, migration: Migration) -> None:
+    within, across = spec.preemption.within_cluster_queue, spec.preemption.reclaim_within_cohort
+    if preempt and within != "LowerPriority":
+        migration.note(source, f"withinClusterQueue is {within}; it will preempt lower priorities, like every queue")
+    if reclaim and spec.above and across != "Any":
+        migration.note(source, f"reclaimWithinCohort is {across}; it will reclaim its quota from any priority")
+    if source.at("spec", "preemption", "borrowWithinCohort", "policy") not in (None, "Never"):
+        migration.note(source, "borrowWithinCohort is not carried over: a queue evicts only up to what it deserves")
+    if spec.queueing_strategy == "StrictFIFO":
+        migration.note(source, "StrictFIFO is not carried over: later jobs pass one that does not fit, until the "
+                       "plugin reservation holds nodes for it")  # fmt: skip
+    if spec.stop_policy != "None":
+        migration.note(source, f"stopPolicy is {spec.stop_policy}, but the new queue is open; close it")
+    if source.at("spec", "namespaceSelector") != {}:
+        migration.note(source, "admits only some namespaces, or none; every namespace may use the new queue")
+
+
+def _note_the_rest(sources: Sequence[Source], migration: Migration) -> None:
+    for source in of_kind(sources, GROUP, "ResourceFlavor"):
+        if source.at("spec", "nodeLabels") or source.at("spec", "tolerations"):
+            migration.note(source, "its node labels and tolerations are no longer added; put them in the pod templates")
+    for kind, text in _OTHER_KINDS.items():
+        for source in of_kind(sources, GROUP, kind):
+            migration.note(source, text)
+    migration.note_workloads(
+        sources,
+        lambda source: source.at("metadata", "labels", QUEUE_LABEL),
+        f"remove the label {QUEUE_LABEL} and spec.suspend; in the pod template set schedulerName: volcano and the "
+        f"annotations {QUEUE_NAME} and {GROUP_MIN_MEMBER}",
+    )
+    migration.note("all jobs", "a waiting batch/v1 Job has Pending pods instead of being suspended, and a preempted "
+                   "one needs a podFailurePolicy that ignores DisruptionTarget")  # fmt: skip
+    migration.note("all queues", "a resource without a quota is unlimited, where Kueue would not admit the job")

@@ -1,0 +1,145 @@
+"""What every translation reads and produces."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field
+from fractions import Fraction
+from typing import Any, NamedTuple, TypeVar
+
+import click
+import msgspec
+
+from vcsched.model.amounts.quantity import QuantityError, exact
+
+T = TypeVar("T")
+Obj = dict[str, Any]
+Quantity = str | int | float
+Amounts = dict[str, Fraction]
+
+
+class InputError(click.ClickException):
+    """Input that cannot be read or translated."""
+
+    exit_code = 2
+
+
+class Source(NamedTuple):
+    """One object of the old system. A configuration file outside a ConfigMap has the kind "file"."""
+
+    group: str
+    kind: str
+    namespace: str
+    name: str
+    body: Obj
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
+
+    def read(self, shape: type[T], *path: str) -> T:
+        """Return the part of the object at `path` as a `shape`. Raises `InputError` naming the field."""
+        return convert(self.at(*path) or {}, shape, f"{self}: {'.'.join(path)}")
+
+    def at(self, *path: str) -> Any:
+        """Return the raw value at `path`, or None."""
+        value: Any = self.body
+        for key in path:
+            value = value.get(key) if isinstance(value, dict) else None
+        return value
+
+    def pod_field(self, *path: str) -> Any:
+        """Return a field of the object if it is a pod, or else of its pod template."""
+        return self.at(*path) if self.kind == "Pod" else self.at("spec", "template", *path)
+
+
+class Difference(NamedTuple):
+    """Something that behaves differently after the migration, or needs a change by hand."""
+
+    about: str
+    text: str
+
+
+@dataclass(slots=True)
+class Migration:
+    """The result for one system: objects to apply, the text of scheduler.conf ("" for none), and the differences."""
+
+    queues: list[Obj] = field(default_factory=list)
+    priority_classes: list[Obj] = field(default_factory=list)
+    configuration: str = ""
+    differences: list[Difference] = field(default_factory=list)
+
+    def note(self, about: object, text: str) -> None:
+        """Record a difference."""
+        self.differences.append(Difference(str(about), text))
+
+    def note_dropped(self, about: object, fields: Obj, handled: Collection[str], advice: Mapping[str, str]) -> None:
+        """Record every field that is set but not `handled`, so that a field of a newer version is not lost silently."""
+        for name, value in fields.items():
+            if name not in handled and value:
+                self.note(about, f"{name} is not carried over" + (f": {advice[name]}" if name in advice else ""))
+
+    def note_workloads(self, sources: Iterable[Source], matches: Callable[[Source], object], text: str) -> None:
+        """Record one difference for all workloads that match, with their number by kind."""
+        kinds = Counter(source.kind for source in sources if matches(source))
+        if kinds:
+            self.note(", ".join(f"{n:,} {kind}{'s' * (n > 1)}" for kind, n in sorted(kinds.items())), text)
+
+
+def convert(value: Any, shape: type[T], where: str) -> T:
+    """Return plain data as a `shape`; nulls count as absent. Raises `InputError`."""
+    try:
+        return msgspec.convert(_without_nulls(value), shape, strict=False)
+    except msgspec.ValidationError as error:
+        raise InputError(f"{where}: {error}") from None
+
+
+def amount(quantity: Quantity, where: str) -> Fraction:
+    """Return a quantity that is not negative. Raises `InputError`."""
+    try:
+        value = exact(quantity)
+    except QuantityError as error:
+        raise InputError(f"{where}: {error}") from None
+    if value < 0:
+        raise InputError(f"{where} is {quantity}; it must be 0 or more")
+    return value
+
+
+def of_kind(sources: Iterable[Source], group: str, kind: str) -> list[Source]:
+    """Return the objects of one kind, by namespace and name."""
+    return sorted((each for each in sources if (each.group, each.kind) == (group, kind)), key=lambda each: each[:4])
+
+
+def configuration(*, preempt: bool, reclaim: bool) -> str:
+    """Return the shipped scheduler.conf with a tree of queues (`capacity`) and these evicting actions.
+
+    `gang` does not protect running gangs, since the other systems evict whole jobs.
+    """
+    actions = ["enqueue", "allocate", *["preempt"] * preempt, *["reclaim"] * reclaim, "backfill"]
+    return f"""\
+actions: "{", ".join(actions)}"
+tiers:
+- plugins:
+  - name: priority
+  - name: gang
+    enablePreemptable: false
+    enableReclaimable: false
+  - name: conformance
+  - name: reservation
+- plugins:
+  - name: overcommit
+  - name: drf
+    enablePreemptable: false
+  - name: predicates
+  - name: capacity
+    enableHierarchy: true
+  - name: nodeorder
+  - name: binpack
+  - name: fragmentation
+"""
+
+
+def _without_nulls(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {key: _without_nulls(each) for key, each in value.items() if each is not None}
+    return [_without_nulls(each) for each in value] if isinstance(value, list) else value

@@ -1,0 +1,148 @@
+"""Turns another system's tree of quotas into Queues that admission accepts (spec 08 §3.3).
+
+There, guarantee <= deserved <= capability in each queue, children's amounts sum to at most their parent's, and no
+capability exceeds an ancestor's. The other systems demand less, so amounts are adjusted, and each adjustment that
+changes a stated amount is reported.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from fractions import Fraction
+from math import floor
+
+from vcsched.cli.migrate.model import Amounts, InputError, Migration, Obj
+from vcsched.kube.keys import SCHEDULING_API
+
+DEEPEST = 5
+"""The levels below root that admission allows by default."""
+
+
+@dataclass(slots=True, eq=False)
+class Node:
+    """A queue to be. `origin` names its source; `longer_name` is tried if `name` is not unique."""
+
+    origin: str
+    name: str
+    longer_name: str = ""
+    parent: Node | None = None
+    deserved: Amounts = field(default_factory=dict)
+    guarantee: Amounts = field(default_factory=dict)
+    capability: Amounts = field(default_factory=dict)
+    more: Obj = field(default_factory=dict)  # further fields of the spec
+    children: list[Node] = field(default_factory=list)
+
+
+def link(nodes: Sequence[Node]) -> list[Node]:
+    """Fill in `children` and return the nodes with parents first. Raises `InputError` for a cycle."""
+    for node in nodes:
+        if node.parent is not None:
+            node.parent.children.append(node)
+    ordered = [node for node in nodes if node.parent is None]
+    for node in ordered:
+        ordered += node.children
+    if cyclic := set(nodes) - set(ordered):
+        raise InputError(f"{min(node.origin for node in cyclic)}: its parents form a cycle; remove one of the links")
+    return ordered
+
+
+def add_queues(ordered: Sequence[Node], migration: Migration) -> None:
+    """Add a Queue for each of the linked nodes, which get their final names and amounts."""
+    _rename(ordered, migration)
+    stated = {node: dict(node.deserved) for node in ordered}
+    for node in reversed(ordered):
+        for name, needed in total(child.deserved for child in node.children).items():
+            node.deserved[name] = max(node.deserved.get(name, needed), needed)
+    limits: dict[Node | None, Amounts] = {None: {}}
+    depths: dict[Node | None, int] = {None: 0}
+    for node in ordered:
+        limits[node] = _fit(node, limits[node.parent], migration)
+        depths[node] = depths[node.parent] + 1
+        if depths[node] == DEEPEST + 1:
+            migration.note(node.origin, f"is {DEEPEST + 1} levels deep; raise the controllers' --max-queue-depth")
+        for name, before in stated[node].items():
+            if (after := node.deserved[name]) != before:
+                why = "to cover its children" if after > before else "to fit its own and its ancestors' limits"
+                migration.note(node.origin, f"deserves {name} {spell(name, after)}, not {spell(name, before)}, {why}")
+    for node in reversed(ordered):
+        wanted = total([node.guarantee, *(child.guarantee for child in node.children)])
+        node.guarantee = {name: min(value, node.deserved[name]) for name, value in wanted.items() if value}
+    migration.queues += map(_queue, ordered)
+
+
+def total(amounts: Iterable[Amounts]) -> Amounts:
+    """Return the sum for each resource."""
+    summed: Amounts = {}
+    for each in amounts:
+        for name, value in each.items():
+            summed[name] = summed.get(name, Fraction()) + value
+    return summed
+
+
+def spell(resource: str, value: Fraction) -> str:
+    """Write an amount as a Kubernetes quantity, without rounding to a larger unit."""
+    if value.denominator != 1:
+        return f"{floor(value * 1000)}m"
+    if value and resource.endswith(("memory", "storage")):
+        units = {"Ti": 2**40, "T": 10**12, "Gi": 2**30, "G": 10**9, "Mi": 2**20, "M": 10**6}
+        return next((f"{value // size}{unit}" for unit, size in units.items() if not value % size), str(value))
+    return str(value)
+
+
+def _fit(node: Node, above: Amounts, migration: Migration) -> Amounts:
+    """Lower a node's and its children's amounts to the limits that hold for it; returns those limits."""
+    for name in ("cpu", "memory"):
+        if node.capability.get(name) == 0:
+            del node.capability[name]
+            migration.note(node.origin, f"a {name} limit of 0 would mean no limit; close the queue to stop its jobs")
+    node.capability = {name: min(value, above.get(name, value)) for name, value in node.capability.items()}
+    limits = above | node.capability
+    node.deserved = {name: min(value, limits.get(name, value)) for name, value in node.deserved.items()}
+    for name, needed in total(child.deserved for child in node.children).items():
+        if needed > node.deserved[name]:
+            step = Fraction(1, 1000) if name == "cpu" else Fraction(1)
+            for child in node.children:
+                if name in child.deserved:
+                    child.deserved[name] = child.deserved[name] * node.deserved[name] / needed // step * step
+    return limits
+
+
+def _rename(nodes: Sequence[Node], migration: Migration) -> None:
+    uses = Counter(_dns_name(node.name) for node in nodes)
+    taken = {"root"}
+    for node in nodes:
+        name = _dns_name(node.name)
+        if uses[name] > 1 and node.longer_name:
+            name = _dns_name(node.longer_name)
+        if name == "default" and node.children:  # jobs without a queue go to `default`, and only leaves take jobs
+            name = "default-parent"
+        unique, number = name, 1
+        while unique in taken:
+            number += 1
+            unique = f"{name}-{number}"
+        taken.add(unique)
+        if unique != node.name:
+            migration.note(node.origin, f"becomes queue {unique}")
+        node.name = unique
+
+
+def _dns_name(text: str) -> str:
+    labels = (re.sub(r"[^a-z0-9-]+", "-", label).strip("-") for label in text.lower()[:240].split("."))
+    return ".".join(filter(None, labels)) or "queue"
+
+
+def _queue(node: Node) -> Obj:
+    def spelled(amounts: Amounts) -> Obj:
+        return {name: spell(name, value) for name, value in sorted(amounts.items())}
+
+    spec: Obj = {
+        "parent": node.parent.name if node.parent is not None else "root",
+        "deserved": spelled(node.deserved),
+        "guarantee": {"resource": spelled(node.guarantee)} if node.guarantee else None,
+        "capability": spelled(node.capability),
+    }
+    spec = {key: value for key, value in spec.items() if value} | node.more
+    return {"apiVersion": SCHEDULING_API, "kind": "Queue", "metadata": {"name": node.name}, "spec": spec}

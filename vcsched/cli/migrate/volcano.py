@@ -1,0 +1,124 @@
+"""Volcano: queues and scheduler.conf stay as they are, so the work is to say what of them acts differently."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import msgspec
+
+from vcsched.cli.check_conf import check
+from vcsched.cli.migrate.model import Migration, Obj, Source, of_kind
+from vcsched.conf import compat
+from vcsched.conf.findings import NOT_YET
+from vcsched.daemon.options.flags import doubts, parse_options
+from vcsched.daemon.options.pflag import FlagError, HelpWanted
+from vcsched.framework.registry import Registry
+
+GROUP = "scheduling.volcano.sh"
+SCHEDULER = "volcano"
+
+_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+_SHARED_DEVICES = ("volcano.sh/vgpu-", "volcano.sh/gpu-")
+
+
+class _Resources(msgspec.Struct):
+    limits: Obj = {}
+
+
+class _Container(msgspec.Struct):
+    args: list[str] = []
+    resources: _Resources = msgspec.field(default_factory=_Resources)
+
+
+class _PodSpec(msgspec.Struct):
+    containers: list[_Container] = []
+
+
+def is_present(sources: Sequence[Source]) -> bool:
+    """Return whether there is a queue or a scheduler configuration of Volcano."""
+    return bool(of_kind(sources, GROUP, "Queue") or _configurations(sources))
+
+
+def translate(sources: Sequence[Source]) -> Migration:
+    """Return Volcano's own queues and configuration, with what vcsched does differently."""
+    migration = Migration()
+    migration.queues = [_copy(queue) for queue in of_kind(sources, GROUP, "Queue") if queue.name != "root"]
+    _take_configuration(sources, migration)
+    for source in of_kind(sources, "apps", "Deployment"):
+        if source.at("metadata", "labels", "app") == "volcano-scheduler":
+            _note_flags(source, migration)
+    for source in of_kind(sources, "", "ConfigMap"):
+        if "source: ufm" in str(source.at("data", "volcano-controller.conf")):
+            migration.note(source, "vcsched's controllers discover HyperNodes from node labels only, not from ufm")
+    migration.note_workloads(sources, lambda each: each.kind == "NodeShard", "ignored; the scheduler uses all nodes")
+    if "deviceshare" in NOT_YET:
+        text = "shared devices and resource claims are not supported; such pods stay Pending with that reason"
+        migration.note_workloads(sources, _needs_devices, text)
+    return migration
+
+
+def _configurations(sources: Sequence[Source]) -> list[tuple[Source, str]]:
+    found = []
+    for source in sources:
+        if source.kind == "file" and (source.at("actions") or source.at("tiers")):
+            found.append((source, source.at("text")))
+        elif source.kind == "ConfigMap":
+            data = source.read(Obj, "data")
+            found += [(source, str(data[key])) for key in data if key.endswith(".conf") and "scheduler" in key]
+    return found
+
+
+def _take_configuration(sources: Sequence[Source], migration: Migration) -> None:
+    found = _configurations(sources)
+    if not found:
+        migration.note("scheduler.conf", "is not in the input, so it is neither checked nor written")
+        return
+    (source, migration.configuration), *others = found
+    for other, _ in others:
+        migration.note(other, f"is left out; {source} is used")
+    report = check(migration.configuration, Registry())
+    for finding in report.findings:
+        refusal = "; vcsched refuses the file until this is corrected" if finding.refuses else ""
+        migration.note(source, f"line {finding.line}: {finding.message}{refusal}")
+    if report.configuration is not None and report.configuration.compatibility.profile != "reference":
+        migration.note(source, f"up to {len(compat.SWITCHES)} rules decide differently on purpose "
+                       "(docs/differences.md); `compatibility: {profile: reference}` gives Volcano's")  # fmt: skip
+
+
+def _note_flags(source: Source, migration: Migration) -> None:
+    for container in source.read(_PodSpec, "spec", "template", "spec").containers[:1]:
+        try:
+            options, _ = parse_options(container.args)
+        except (FlagError, HelpWanted) as error:
+            migration.note(source, f"vcsched would not start with its arguments: {error}")
+            return
+        for doubt in doubts(options):
+            migration.note(source, doubt)
+        if not options.leader_elect:
+            migration.note(source, "runs without a lease, so it must be stopped before vcsched starts")
+        if options.plugins_dir:
+            migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/plugins.md)")
+        if limit := container.resources.limits.get("memory"):
+            migration.note(source, f"its memory limit of {limit} may be too small (docs/install.md#sizes)")
+
+
+def _needs_devices(source: Source) -> bool:
+    if source.pod_field("spec", "schedulerName") != SCHEDULER:
+        return False
+    path = ("spec",) if source.kind == "Pod" else ("spec", "template", "spec")
+    limits = [name for container in source.read(_PodSpec, *path).containers for name in container.resources.limits]
+    return bool(source.pod_field("spec", "resourceClaims")) or any(name.startswith(_SHARED_DEVICES) for name in limits)
+
+
+def _copy(queue: Source) -> Obj:
+    """The queue without what the API server added."""
+    annotations = {
+        key: text for key, text in queue.read(Obj, "metadata", "annotations").items() if key != _LAST_APPLIED
+    }
+    metadata = {"name": queue.name, "labels": queue.read(Obj, "metadata", "labels"), "annotations": annotations}
+    return {
+        "apiVersion": queue.body["apiVersion"],
+        "kind": "Queue",
+        "metadata": {key: value for key, value in metadata.items() if value},
+        "spec": queue.read(Obj, "spec"),
+    }

@@ -32,6 +32,7 @@ from vcsched.kube.watch.reflector import Reflector
 
 log = logging.getLogger(__name__)
 
+_IDENTITY: Any = "vcsched"  # kopf's default needs a user name, which the image's user does not have
 _RESYNC_S = 300.0
 _AFTER_RELIST_S = 10.0
 
@@ -61,7 +62,12 @@ class Watches:
     async def run(self) -> None:
         """Run kopf until cancelled. It installs its signal handlers before it sets `started`."""
         await kopf.operator(
-            registry=self.registry, settings=self.settings, clusterwide=True, standalone=True, ready_flag=self.started
+            registry=self.registry,
+            settings=self.settings,
+            clusterwide=True,
+            standalone=True,
+            ready_flag=self.started,
+            identity=_IDENTITY,
         )
 
     async def reconcile_stores(self) -> None:

@@ -46,7 +46,6 @@ spec:
             - --schedule-period=1s
             # Not a flag of the scheduler it replaces: a gang starts a moment after its last pod was made.
             - --schedule-at-once
-            - --node-worker-threads=20
             - -v=3
           env:
             - name: DEBUG_SOCKET_DIR
@@ -61,17 +60,26 @@ spec:
               containerPort: 8080
             - name: healthz
               containerPort: 11251
+          startupProbe: # on a busy node the start alone can take a minute
+            httpGet:
+              path: /healthz
+              port: healthz
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
           livenessProbe:
             httpGet:
               path: /healthz
               port: healthz
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
             httpGet:
               path: /readyz
               port: healthz
             periodSeconds: 5
+            timeoutSeconds: 5
           # No limits: the whole cluster waits while a scheduler is throttled or killed for memory.
           resources:
             requests:

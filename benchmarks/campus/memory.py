@@ -22,7 +22,7 @@ RUNNING_S = 60.0
 
 def memory() -> list[Figure]:
     """5,000 nodes, 900 teams in a tree of queues, 87,000 jobs with 140,000 pods."""
-    with served(_full) as (_, config):
+    with served(full) as (_, config):
         daemon = MeasuredDaemon(config, "--schedule-period=1s", configuration=evicting(configuration()))
         try:
             wait(lambda: daemon.answers("/readyz"), daemon)
@@ -37,9 +37,9 @@ def memory() -> list[Figure]:
     ]
 
 
-def _full() -> list[Obj]:
+def full(scale: float = 1.0) -> list[Obj]:
     """The objects of a campus whose pods run, as far as there is room."""
-    life = Life(1.0)
+    life = Life(scale)
     life.session()
     life.settle()
     found = []

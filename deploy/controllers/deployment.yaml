@@ -9,6 +9,8 @@ metadata:
     app.kubernetes.io/component: controllers
 spec:
   replicas: 1
+  strategy:
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
   selector:
     matchLabels: *labels
   template:
@@ -31,11 +33,19 @@ spec:
             - --controllers=*
             - --leader-elect=true
             - --leader-elect-resource-namespace=volcano-system
+          terminationMessagePolicy: FallbackToLogsOnError
           ports:
             - name: metrics
               containerPort: 8081
             - name: healthz
               containerPort: 11251
+          startupProbe: # on a busy node the start alone can take a minute
+            httpGet:
+              path: /healthz
+              port: healthz
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
           livenessProbe:
             httpGet:
               path: /healthz

@@ -113,6 +113,10 @@ class Daemon:
         """None while it runs."""
         return self._process.poll()
 
+    @property
+    def metrics_url(self) -> str:
+        return self._metrics
+
     def metrics(self, timeout_s: float = 60) -> str:
         """The page /metrics."""
         with urllib.request.urlopen(self._metrics, timeout=timeout_s) as reply:

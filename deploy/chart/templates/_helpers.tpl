@@ -1,0 +1,246 @@
+{{/*
+Templates that concern one component take a dict: `root` (the chart's context), `component` (scheduler or controllers,
+as in object names) and `prefix` (scheduler or controller, as in the names of values).
+*/}}
+
+{{- define "vcsched.selector" -}}
+app.kubernetes.io/name: vcsched
+app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
+{{- with .component }}
+app.kubernetes.io/component: {{ . }}
+{{- end }}
+{{- end }}
+
+{{/* All labels of an object; `extra` adds to them. The selector's labels cannot be overridden. */}}
+{{- define "vcsched.labels" -}}
+{{- $labels := include "vcsched.selector" . | fromYaml }}
+{{- $labels = merge $labels (.extra | default dict) (.root.Values.custom.common_labels | default dict) }}
+{{- $_ := set $labels "app.kubernetes.io/managed-by" .root.Release.Service }}
+{{- toYaml $labels }}
+{{- end }}
+
+{{/* The metadata of the object RELEASE-COMPONENT, followed by `suffix`. `cluster`: it has no namespace. */}}
+{{- define "vcsched.metadata" -}}
+metadata:
+  name: {{ printf "%s-%s%s" .root.Release.Name .component (.suffix | default "") | quote }}
+  {{- if not .cluster }}
+  namespace: {{ .root.Release.Namespace | quote }}
+  {{- end }}
+  labels:
+    {{- include "vcsched.labels" . | nindent 4 }}
+{{- end }}
+
+{{- define "vcsched.schedulerNames" -}}
+{{- $names := .Values.custom.scheduler_name | default list }}
+{{- toJson (kindIs "string" $names | ternary (list $names) $names) }}
+{{- end }}
+
+{{- define "vcsched.schedulerConf" -}}
+{{- .Values.custom.scheduler_config_override | default (.Files.Get "files/volcano-scheduler.conf") }}
+{{- end }}
+
+{{/* "true" or "": `value`, or `otherwise` if that is null. */}}
+{{- define "vcsched.isOn" -}}
+{{- if kindIs "invalid" .value | ternary .otherwise .value }}true{{ end }}
+{{- end }}
+
+{{/* The same for a value under `monitoring`. */}}
+{{- define "vcsched.monitors" -}}
+{{- $operator := .root.Capabilities.APIVersions.Has "monitoring.coreos.com/v1" }}
+{{- include "vcsched.isOn" (dict "value" (index .root.Values.monitoring .key) "otherwise" $operator) }}
+{{- end }}
+
+{{/* A Deployment, down to the pod's fields that all components share. The caller adds containers and volumes. */}}
+{{- define "vcsched.deployment" -}}
+{{- $custom := .root.Values.custom }}
+{{- $replicas := index $custom (print .prefix "_replicas") | int }}
+{{- if and (gt $replicas 1) (not $custom.leader_elect_enable) }}
+{{- fail (printf "custom.%s_replicas is %d; without custom.leader_elect_enable it must be 1" .prefix $replicas) }}
+{{- end }}
+{{- $app := eq .component "scheduler" | ternary (dict "app" "volcano-scheduler") dict }}
+{{- $labels := merge dict $app (index $custom (print .prefix "_labels") | default dict) }}
+{{- $podLabels := merge dict $app (index $custom (print .prefix "_podLabels") | default dict) -}}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "vcsched.metadata" (merge (dict "extra" $labels) .) }}
+spec:
+  replicas: {{ $replicas }}
+  strategy:
+    {{- if $custom.leader_elect_enable }}
+    rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
+    {{- else }}
+    type: Recreate
+    {{- end }}
+  selector:
+    matchLabels:
+      {{- include "vcsched.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "vcsched.labels" (merge (dict "extra" $podLabels) .) | nindent 8 }}
+    spec:
+      serviceAccountName: {{ printf "%s-%s" .root.Release.Name .component | quote }}
+      {{- with $custom.priority_class_name }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      {{- with .root.Values.basic.image_pull_secret }}
+      imagePullSecrets: [{ name: {{ quote . }} }]
+      {{- end }}
+      {{- range $field, $key := dict "securityContext" "sc" "nodeSelector" "ns" "tolerations" "tolerations" }}
+      {{- with index $custom (print $.prefix "_" $key) | default (index $custom (print "default_" $key)) }}
+      {{ $field }}:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      affinity:
+        {{- with index $custom (print .prefix "_affinity") | default $custom.default_affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    {{- include "vcsched.selector" . | nindent 20 }}
+        {{- end }}
+{{- end }}
+
+{{/* The container's fields that all components share. */}}
+{{- define "vcsched.container" -}}
+{{- $basic := .root.Values.basic }}
+{{- $custom := .root.Values.custom }}
+{{- $name := index $basic (print .prefix "_image_name") | default $basic.scheduler_image_name }}
+{{- $repository := list (trimSuffix "/" $basic.image_registry) $name | compact | join "/" }}
+{{- $size := index (.root.Files.Get "files/sizes.yaml" | fromYaml) $custom.cluster_size .prefix -}}
+name: {{ .component }}
+image: {{ print $repository ":" ($basic.image_tag_version | default .root.Chart.AppVersion) | quote }}
+imagePullPolicy: {{ $basic.image_pull_policy }}
+terminationMessagePolicy: FallbackToLogsOnError
+startupProbe: # on a busy node the start alone can take a minute
+  httpGet: { path: /healthz, port: healthz }
+  periodSeconds: 2
+  timeoutSeconds: 5
+  failureThreshold: 150
+livenessProbe:
+  httpGet: { path: /healthz, port: healthz }
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: { path: /readyz, port: healthz }
+  periodSeconds: 5
+  timeoutSeconds: 5
+resources:
+  {{- index $custom (print .prefix "_resources") | default $size | toYaml | nindent 2 }}
+securityContext:
+  {{- index $custom (print .prefix "_main_csc") | default $custom.default_csc | toYaml | nindent 2 }}
+{{- end }}
+
+{{/* ServiceAccount, ClusterRole with `rules`, Role (named with `roleSuffix`) with `localRules`, and their bindings. */}}
+{{- define "vcsched.rbac" -}}
+{{- $name := printf "%s-%s" .root.Release.Name .component }}
+{{- $subjects := list (dict "kind" "ServiceAccount" "name" $name "namespace" .root.Release.Namespace) -}}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "vcsched.metadata" . }}
+{{- range $kind, $rules := dict "ClusterRole" .rules "Role" .localRules }}
+{{- if $rules }}
+{{- $suffix := eq $kind "Role" | ternary ($.roleSuffix | default "") "" }}
+{{- $metadata := include "vcsched.metadata" (merge (dict "cluster" (ne $kind "Role") "suffix" $suffix) $) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}
+{{ $metadata }}
+rules:
+  {{- toYaml $rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+{{ $metadata }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ print $name $suffix | quote }} }
+subjects: {{ toJson $subjects }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The rules for the lease with this name, as JSON. The right to create cannot be limited to a name. */}}
+{{- define "vcsched.leaseRules" -}}
+{{- $leases := dict "apiGroups" (list "coordination.k8s.io") "resources" (list "leases") }}
+{{- $own := merge (dict "resourceNames" (list .) "verbs" (list "get" "update")) $leases }}
+{{- toJson (list (merge (dict "verbs" (list "create")) $leases) $own) }}
+{{- end }}
+
+{{/* Service, ServiceMonitor, PodDisruptionBudget and NetworkPolicy. `port`: of the metrics; `ingress`: more rules. */}}
+{{- define "vcsched.surroundings" -}}
+{{- $values := .root.Values }}
+{{- $metrics := index $values.custom (print .prefix "_metrics_enable") }}
+{{- $app := eq .component "scheduler" | ternary (dict "app" "volcano-scheduler") dict }}
+{{- if $metrics }}
+---
+apiVersion: v1
+kind: Service
+{{ include "vcsched.metadata" (merge (dict "suffix" "-service" "extra" $app) .) }}
+  annotations:
+    prometheus.io/scrape: "true"
+    prometheus.io/path: /metrics
+    prometheus.io/port: {{ quote .port }}
+spec:
+  {{- with $values.service.ipFamilyPolicy }}
+  ipFamilyPolicy: {{ . }}
+  {{- end }}
+  {{- with $values.service.ipFamilies }}
+  ipFamilies: {{ toJson . }}
+  {{- end }}
+  selector:
+    {{- include "vcsched.selector" . | nindent 4 }}
+  ports:
+    - { name: metrics, port: {{ .port }}, targetPort: metrics }
+{{- if include "vcsched.monitors" (dict "root" .root "key" "service_monitor_enable") }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+{{ include "vcsched.metadata" (merge (dict "extra" $values.monitoring.labels) .) }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "vcsched.selector" . | nindent 6 }}
+  endpoints:
+    - { port: metrics, path: /metrics, interval: {{ quote $values.monitoring.interval }} }
+{{- end }}
+{{- end }}
+{{- if and $values.pod_disruption_budget.enable (gt (index $values.custom (print .prefix "_replicas") | int) 1) }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+{{ include "vcsched.metadata" . }}
+spec:
+  minAvailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "vcsched.selector" . | nindent 6 }}
+{{- end }}
+{{- if $values.network_policy.enable }}
+{{- $ingress := .ingress | default list }}
+{{- if and $metrics $values.network_policy.metrics_from }}
+{{- $ingress = append $ingress (dict "from" $values.network_policy.metrics_from "ports" (list (dict "port" .port))) }}
+{{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "vcsched.metadata" . }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "vcsched.selector" . | nindent 6 }}
+  ingress: {{ toJson $ingress }}
+  {{- with $values.network_policy.egress }}
+  egress: {{ toJson . }}
+  policyTypes: [Ingress, Egress]
+  {{- else }}
+  policyTypes: [Ingress]
+  {{- end }}
+{{- end }}
+{{- end }}

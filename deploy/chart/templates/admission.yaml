@@ -1,0 +1,17 @@
+{{- /* The ValidatingAdmissionPolicies of deploy/admission, named after the release and for its scheduler names. */}}
+{{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
+{{- $names := include "vcsched.schedulerNames" . | fromJsonArray | default (list "volcano") }}
+{{- $labels := include "vcsched.labels" (dict "root" . "component" "admission") | fromYaml }}
+{{- range $file := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
+{{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
+{{- range splitList "\n---\n" $text }}
+{{- $object := fromYaml . }}
+{{- $_ := set $object "metadata" (dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" $labels) }}
+{{- with $object.spec.policyName }}
+{{- $_ := set $object.spec "policyName" (print $.Release.Name (trimPrefix "vcsched" .)) }}
+{{- end }}
+---
+{{ toYaml $object }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,92 @@
+{{- /* Each alert has a section in docs/runbook.md. `job` is the Service's name, as the Prometheus operator sets it. */}}
+{{- define "vcsched.alerts" -}}
+{{- $scheduler := printf "namespace=%q,job=\"%s-scheduler-service\"" .Release.Namespace .Release.Name }}
+{{- $controllers := printf "namespace=%q,job=\"%s-controllers-service\"" .Release.Namespace .Release.Name }}
+{{- if and .Values.custom.scheduler_enable .Values.custom.scheduler_metrics_enable }}
+- alert: VcschedSchedulerDown
+  expr: absent(up{ {{- $scheduler -}} } == 1)
+  for: 5m
+  severity: critical
+  summary: No replica of the scheduler can be scraped.
+- alert: VcschedNotScheduling
+  expr: sum(rate(volcano_e2e_scheduling_latency_milliseconds_count{ {{- $scheduler -}} }[5m])) == 0
+  for: 5m
+  severity: critical
+  summary: The scheduler is up, but no replica runs sessions.
+- alert: VcschedSchedulerRestarting
+  expr: changes(process_start_time_seconds{ {{- $scheduler -}} }[30m]) > 2
+  for: 1m
+  severity: warning
+  summary: Scheduler pod {{ "{{ $labels.pod }}" }} restarted more than twice in 30 minutes.
+- alert: VcschedConfigurationRefused
+  expr: min(vcsched_configuration_valid{ {{- $scheduler -}} }) == 0
+  for: 5m
+  severity: warning
+  summary: scheduler.conf is invalid and not in force.
+- alert: VcschedSlowSessions
+  expr: >-
+    sum(rate(volcano_e2e_scheduling_latency_milliseconds_sum{ {{- $scheduler -}} }[10m]))
+    / sum(rate(volcano_e2e_scheduling_latency_milliseconds_count{ {{- $scheduler -}} }[10m])) > 5000
+  for: 15m
+  severity: warning
+  summary: Sessions take more than 5 seconds on average.
+- alert: VcschedApiErrors
+  expr: >-
+    sum(rate(rest_client_requests_total{ {{- $scheduler -}} ,code=~"401|403|429|5..|<error>"}[5m]))
+    / sum(rate(rest_client_requests_total{ {{- $scheduler -}} }[5m])) > 0.1
+  for: 10m
+  severity: warning
+  summary: More than a tenth of the scheduler's API requests fail.
+- alert: VcschedBindsFailing
+  expr: sum(rate(volcano_schedule_attempts_total{ {{- $scheduler -}} ,result="error"}[5m])) > 0
+  for: 15m
+  severity: warning
+  summary: The API server keeps refusing binds.
+- alert: VcschedEvictionsRefused
+  expr: sum by (queue) (rate(vcsched_evictions_total{ {{- $scheduler -}} ,outcome="refused"}[5m])) > 0
+  for: 15m
+  severity: warning
+  summary: The API server keeps refusing evictions in queue {{ "{{ $labels.queue }}" }}.
+- alert: VcschedObjectsRefused
+  expr: max by (kind) (vcsched_refused_objects{ {{- $scheduler -}} }) > 0
+  for: 15m
+  severity: info
+  summary: The scheduler cannot use some objects of kind {{ "{{ $labels.kind }}" }}.
+- alert: VcschedGangWaitingLong
+  expr: max by (queue) (vcsched_longest_wait_seconds{ {{- $scheduler -}} }) > {{ int .Values.monitoring.longest_wait_seconds }}
+  for: 5m
+  severity: info
+  summary: A gang in queue {{ "{{ $labels.queue }}" }} has waited for {{ "{{ $value | humanizeDuration }}" }}.
+{{- end }}
+{{- if and .Values.custom.controller_enable .Values.custom.controller_metrics_enable }}
+- alert: VcschedControllersDown
+  expr: absent(up{ {{- $controllers -}} } == 1)
+  for: 5m
+  severity: critical
+  summary: No replica of the controllers can be scraped.
+{{- end }}
+{{- end }}
+
+{{- $alerts := include "vcsched.alerts" . | fromYamlArray }}
+{{- if and $alerts (include "vcsched.monitors" (dict "root" . "key" "alerts_enable")) }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+{{ include "vcsched.metadata" (dict "root" . "component" "alerts" "extra" .Values.monitoring.labels) }}
+spec:
+  groups:
+    - name: vcsched
+      rules:
+        {{- range $alerts }}
+        - alert: {{ .alert }}
+          expr: {{ quote .expr }}
+          for: {{ .for }}
+          labels:
+            severity: {{ .severity }}
+            namespace: {{ quote $.Release.Namespace }}
+          annotations:
+            summary: {{ quote .summary }}
+            {{- if $.Values.monitoring.runbook_url }}
+            runbook_url: {{ print $.Values.monitoring.runbook_url "#" (lower .alert) | quote }}
+            {{- end }}
+        {{- end }}
+{{- end }}

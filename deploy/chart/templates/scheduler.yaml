@@ -1,0 +1,84 @@
+{{- if .Values.custom.scheduler_enable }}
+{{- $custom := .Values.custom }}
+{{- $this := dict "root" . "component" "scheduler" "prefix" "scheduler" }}
+{{- $names := include "vcsched.schedulerNames" . | fromJsonArray }}
+{{- if and $custom.scheduler_plugins_configmap (not $custom.scheduler_plugins_dir) }}
+{{- fail "custom.scheduler_plugins_configmap is set; set custom.scheduler_plugins_dir to where it is to be mounted" }}
+{{- end }}
+
+{{- /* Volcano's chart runs its scheduler without a lease, and two schedulers of one name would overfill nodes. */}}
+{{- if has "volcano" ($names | default (list "volcano")) }}
+{{- range $namespace := list .Release.Namespace "volcano-system" | uniq }}
+{{- range (lookup "apps/v1" "Deployment" $namespace "").items }}
+{{- $args := (first .spec.template.spec.containers).args | default list }}
+{{- $isVolcano := eq (dig "metadata" "labels" "app" "" .) "volcano-scheduler" }}
+{{- $isOurs := eq .metadata.name (print $.Release.Name "-scheduler") }}
+{{- $renamed := and (contains "--scheduler-name" (join " " $args)) (not (has "--scheduler-name=volcano" $args)) }}
+{{- if and $isVolcano (not $isOurs) (not $renamed) .spec.replicas (has "--leader-elect=false" $args) }}
+{{- fail (printf "Deployment %s/%s schedules without a lease; scale it to 0 first (docs/upgrade.md)" $namespace .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+{{ include "vcsched.metadata" (merge (dict "suffix" "-configmap") $this) }}
+data:
+  {{- dict "volcano-scheduler.conf" (include "vcsched.schedulerConf" .) | toYaml | nindent 2 }}
+---
+{{ include "vcsched.deployment" $this }}
+      containers:
+        - {{ include "vcsched.container" $this | indent 10 | trim }}
+          args:
+            - --logtostderr
+            - --scheduler-conf=/volcano.scheduler/volcano-scheduler.conf
+            {{- range $names }}
+            - {{ print "--scheduler-name=" . | quote }}
+            {{- end }}
+            - --enable-healthz=true
+            - --enable-metrics={{ $custom.scheduler_metrics_enable }}
+            {{- if $custom.scheduler_pprof_enable }}
+            - --enable-pprof=true
+            {{- end }}
+            - --page-address=127.0.0.1:8090
+            - --leader-elect={{ $custom.leader_elect_enable }}
+            - --leader-elect-resource-namespace={{ .Release.Namespace }}
+            - --kube-api-qps={{ int $custom.scheduler_kube_api_qps }}
+            - --kube-api-burst={{ int $custom.scheduler_kube_api_burst }}
+            - {{ print "--schedule-period=" $custom.scheduler_schedule_period | quote }}
+            - --schedule-at-once
+            {{- range $flag, $key := dict "plugins-dir" "scheduler_plugins_dir" "feature-gates" "scheduler_feature_gates" "ignored-provisioners" "ignored_provisioners" }}
+            {{- with index $custom $key }}
+            - {{ printf "--%s=%s" $flag . | quote }}
+            {{- end }}
+            {{- end }}
+            - -v={{ int $custom.scheduler_log_level }}
+            {{- range $custom.scheduler_extra_args }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - { name: DEBUG_SOCKET_DIR, value: /tmp/klog-socks }
+            - { name: POD_NAME, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.name } } }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.namespace } } }
+            - { name: POD_UID, valueFrom: { fieldRef: { apiVersion: v1, fieldPath: metadata.uid } } }
+          ports:
+            - { name: metrics, containerPort: 8080 }
+            - { name: healthz, containerPort: 11251 }
+          volumeMounts:
+            - { name: config, mountPath: /volcano.scheduler }
+            - { name: tmp, mountPath: /tmp }
+            {{- if $custom.scheduler_plugins_configmap }}
+            - { name: plugins, mountPath: {{ quote $custom.scheduler_plugins_dir }} }
+            {{- end }}
+      volumes:
+        - { name: config, configMap: { name: {{ print .Release.Name "-scheduler-configmap" | quote }} } }
+        - { name: tmp, emptyDir: {} }
+        {{- with $custom.scheduler_plugins_configmap }}
+        - { name: plugins, configMap: { name: {{ quote . }} } }
+        {{- end }}
+{{- $ingress := list }}
+{{- with .Values.network_policy.questions_from }}
+{{- $ingress = list (dict "from" . "ports" (list (dict "port" 11251))) }}
+{{- end }}
+{{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
+{{- end }}

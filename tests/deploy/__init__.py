@@ -1,0 +1,1 @@
+"""The chart and the kustomizations, rendered with helm and kubectl; a test is skipped without its program."""

@@ -1,0 +1,208 @@
+"""What the chart renders, and that it is what the kustomizations install."""
+
+import json
+import re
+import subprocess
+
+import pytest
+import yaml
+
+from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, program, rights
+from vcsched.cli.controllers import controllers
+from vcsched.controllers.settings import CONTROLLERS, JOB_PLUGINS, enabled_controllers
+from vcsched.daemon.options.flags import parse_options
+
+SCHEDULER, THE_CONTROLLERS = "Deployment/vcsched-scheduler", "Deployment/vcsched-controllers"
+CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
+MONITORING = "--api-versions=monitoring.coreos.com/v1"
+
+
+def container(deployment):
+    return deployment["spec"]["template"]["spec"]["containers"][0]
+
+
+def controllers_rights(**custom):
+    return rights(chart(custom=custom)["ClusterRole/vcsched-controllers"])
+
+
+def comparable(value):
+    """An object without what differs by design: Helm's labels, and what only matters with a second replica."""
+    if isinstance(value, list):
+        return [comparable(each) for each in value]
+    if not isinstance(value, dict):
+        return re.sub(r"\n+", "\n", value).rstrip() if isinstance(value, str) else value
+    if value.get("kind") in ("Role", "ClusterRole") and "rules" in value:
+        return rights(value)
+    ignored = {"app.kubernetes.io/instance", "app.kubernetes.io/managed-by", "affinity", "imagePullPolicy"}
+    if value.get("kind") not in (None, "Deployment") and "metadata" in value:
+        value = value | {"metadata": {key: each for key, each in value["metadata"].items() if key != "labels"}}
+    return {key: comparable(each) for key, each in value.items() if key not in ignored}
+
+
+def test_helm_finds_nothing_to_complain_of():
+    subprocess.run([program("helm"), "lint", "--strict", "--kube-version=1.34.0", CHART], check=True)
+
+
+@pytest.mark.parametrize("webhook", [False, True])
+def test_the_chart_installs_what_the_kustomizations_do(webhook):
+    expected = kustomization("first", ".", "admission", "admission/webhook" if webhook else "controllers")
+    del expected["Namespace/volcano-system"]
+    custom = {
+        "scheduler_replicas": 1,
+        "controller_replicas": 1,
+        "webhook_enable": webhook,
+        "webhook_cert_manager": True,
+        "scheduler_resources": container(expected[SCHEDULER])["resources"],
+        "controller_resources": container(expected[THE_CONTROLLERS])["resources"],
+    }
+    rendered = chart(custom=custom, network_policy={"enable": False})
+    numa = {"scheduler_config_override": CONFIGURATION + "  - name: numa-aware\n"}
+    rendered["ClusterRole/vcsched-scheduler"] = chart(custom=numa)["ClusterRole/vcsched-scheduler"]
+
+    assert rendered.keys() - expected.keys() == {"Service/vcsched-controllers-service"}
+    for name, obj in expected.items():
+        assert comparable(rendered[name]) == comparable(obj), name
+
+
+def test_one_value_gives_the_scheduler_alone():
+    names = {name for name in chart(custom={"controller_enable": False}) if "CustomResourceDefinition" not in name}
+
+    assert SCHEDULER in names
+    assert [name for name in names if "/vcsched-scheduler" not in name] == []
+
+
+def test_no_tool_deletes_the_crds():
+    crds = [obj for name, obj in chart().items() if name.startswith("CustomResourceDefinition/")]
+
+    assert len(crds) >= 9
+    for obj in [*crds, *kustomization("first").values()]:
+        annotations = obj["metadata"]["annotations"]
+        assert annotations["helm.sh/resource-policy"] == "keep"
+        assert annotations["argocd.argoproj.io/sync-options"] == "Prune=false,Delete=false"
+        assert annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
+
+
+@pytest.mark.parametrize("name", ["vcsched-scheduler", "vcsched-controllers"])
+def test_two_replicas_are_guarded_by_a_budget_and_a_network_policy(name):
+    objects = chart()
+    deployment = objects[f"Deployment/{name}"]["spec"]
+    policy = objects[f"NetworkPolicy/{name}"]["spec"]
+
+    assert deployment["replicas"] == 2
+    assert objects[f"PodDisruptionBudget/{name}"]["spec"]["selector"] == deployment["selector"] == policy["podSelector"]
+    (metrics,) = objects[f"Service/{name}-service"]["spec"]["ports"]
+    assert [rule["ports"] for rule in policy["ingress"]] == [[{"port": metrics["port"]}]]
+
+
+def test_values_reach_the_programs_as_flags_that_they_accept():
+    custom = {
+        "scheduler_name": "batch",
+        "scheduler_kube_api_qps": 1_000_000,
+        "scheduler_feature_gates": "PriorityClass=false",
+        "scheduler_plugins_dir": "/plugins",
+        "scheduler_plugins_configmap": "mine",
+        "ignored_provisioners": "a,b",
+        "controller_enabled_controllers": "*,-pg-controller",
+        "controller_disabled_job_plugins": ["ssh", "mpi"],
+        "controller_config_override": "networkTopologyDiscovery: []",
+        "controller_log_level": 0,
+        "controller_worker_threads": 3,
+        "controller_metrics_enable": False,
+    }
+    objects = chart(release="b", namespace="ns", custom=custom, basic={"image_registry": "r.example/"})
+
+    options, _ = parse_options(container(objects["Deployment/b-scheduler"])["args"])
+    flags = controllers.make_context("controllers", container(objects["Deployment/b-controllers"])["args"]).params
+
+    assert container(objects["Deployment/b-scheduler"])["image"] == "r.example/vcsched:0.1.0"
+    assert (options.scheduler_name, options.kube_api_qps, options.plugins_dir) == (("batch",), 1_000_000, "/plugins")
+    assert ("coordination.k8s.io", "leases", "update", "batch") in rights(objects["Role/b-scheduler-lease"])
+    assert (flags["disable_job_plugins"], flags["verbosity"], flags["listen_address"]) == ({"ssh", "mpi"}, "0", None)
+    assert f"ConfigMap/{flags['configmap']}" in objects
+    assert ("", "configmaps", "get", flags["configmap"]) in rights(objects["Role/b-controllers"])
+    assert "in ['batch']" in json.dumps(objects["ValidatingAdmissionPolicy/b-pods"])
+    assert objects["ValidatingAdmissionPolicyBinding/b-pods"]["spec"]["policyName"] == "b-pods"
+    assert {obj["metadata"].get("namespace", "ns") for obj in objects.values()} == {"ns"}
+
+
+def test_the_scheduler_may_read_a_plugin_s_kinds_only_if_the_plugin_is_configured():
+    def groups(configuration):
+        role = chart(custom={"scheduler_config_override": configuration})["ClusterRole/vcsched-scheduler"]
+        return {group for group, *_ in rights(role)}
+
+    assert groups(CONFIGURATION) - groups("actions: allocate") == {"batch.volcano.sh"}
+    assert groups("tiers: [{plugins: [{name: numa-aware}]}]") - groups("actions: allocate") == {"nodeinfo.volcano.sh"}
+
+
+def test_the_controllers_role_follows_what_is_enabled():
+    queue_only = controllers_rights(controller_enabled_controllers="queue")
+    no_ssh = controllers_rights(controller_disabled_job_plugins=["ssh"])
+
+    assert {resource for _, resource, verb, _ in queue_only if verb in ("create", "delete")} == {
+        "events", "subjectaccessreviews", "commands",
+    }  # fmt: skip
+    assert {resource for _, resource, _, _ in controllers_rights() - no_ssh} == {"secrets"}
+    assert controllers_rights(controller_disabled_job_plugins=["svc"]) == controllers_rights()  # ray needs the same
+
+
+@pytest.mark.parametrize("text", ["-job, -Gc-controller", "+pg-controller,queue", "*,-sharding-controller,-hypernode"])
+def test_the_chart_reads_the_list_of_controllers_as_the_program_does(text):
+    spelled_out = ",".join(sorted(enabled_controllers(text)))
+
+    assert controllers_rights(controller_enabled_controllers=text) == controllers_rights(
+        controller_enabled_controllers=spelled_out
+    )
+
+
+def test_every_comment_above_a_rule_of_the_controllers_names_who_needs_it():
+    text = (DEPLOY / "controllers" / "rbac.yaml").read_text()
+    template = (CHART / "templates" / "controllers-rbac.yaml").read_text()
+    known = {"all", "webhook", "plugin", "plugins", "and", *CONTROLLERS, *JOB_PLUGINS}
+
+    for comment in re.findall(r"(?m)^(?!  #).*\n  # ([^:\n]*)", text):
+        assert set(re.findall(r"\w+", comment)) <= known, comment
+    assert " ".join(f'"{name}"' for name in CONTROLLERS) in template
+
+
+@pytest.mark.parametrize(
+    ("custom", "complaint"),
+    [
+        ({"scheduler_replica": 3}, "scheduler_replica"),
+        ({"cluster_size": "huge"}, "cluster_size"),
+        ({"leader_elect_enable": False}, "without custom.leader_elect_enable it must be 1"),
+        ({"controller_enabled_controllers": "jobs"}, 'there is no controller "jobs"'),
+        ({"scheduler_config_override": "actions: ["}, "scheduler_config_override is not YAML"),
+    ],
+)
+def test_wrong_values_are_refused_by_name(custom, complaint):
+    with pytest.raises(RenderError, match=complaint):
+        chart(custom=custom)
+
+
+def test_without_a_lease_the_old_pod_ends_before_the_new_one_starts():
+    objects = chart(custom={"leader_elect_enable": False, "scheduler_replicas": 1, "controller_replicas": 1})
+
+    assert objects[SCHEDULER]["spec"]["strategy"] == {"type": "Recreate"}
+    assert "leases" not in json.dumps(objects)
+
+
+def test_monitoring_is_installed_where_the_operator_is():
+    added = chart(MONITORING).keys() - chart().keys()
+
+    assert added == {
+        "ServiceMonitor/vcsched-scheduler", "ServiceMonitor/vcsched-controllers", "PrometheusRule/vcsched-alerts",
+        "ConfigMap/vcsched-dashboards",
+    }  # fmt: skip
+
+
+def test_the_schema_and_the_manual_know_every_value():
+    values = yaml.safe_load((CHART / "values.yaml").read_text())
+    schema = json.loads((CHART / "values.schema.json").read_text())["properties"]
+    named = re.findall(
+        r"\b(basic|custom|monitoring|network_policy)\.(\w+)", (DEPLOY.parent / "docs/install.md").read_text()
+    )
+
+    assert {name: set(section) for name, section in values.items()} == {
+        name: set(schema[name]["properties"]) for name in values
+    }
+    assert [(section, key) for section, key in named if key not in values[section]] == []

@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled e2e page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs format clean
+.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -55,6 +55,9 @@ compiled: native ## Run the session tests on that wheel
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
 	$(BIN)/python -m tests.controlplane.build
 	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz" --timeout 600
+
+cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
+	tests/cluster/run.sh $(ARGS)
 
 page: $(READY) ## Look at the page in a real browser (Chromium)
 	$(BIN)/pytest tests/page -m browser

@@ -1,0 +1,1 @@
+"""Tests on a cluster with real kubelets; see README.md here."""

@@ -1,0 +1,132 @@
+"""From an empty cluster to a finished PyTorch-style vcjob with one `helm install`; then upgrade and uninstall."""
+
+import pytest
+
+from tests.cluster.kubectl import (
+    IMAGE,
+    ROOT,
+    SYSTEM,
+    VCSCHED,
+    apply,
+    container,
+    get,
+    kubectl,
+    leader,
+    live,
+    name_of,
+    rolled_out,
+    run,
+    wait,
+)
+
+DEPLOYMENTS = "vcsched-scheduler", "vcsched-controllers"
+
+ALL_REDUCE = """
+import os, socket, time
+rank, size = int(os.environ["RANK"]), int(os.environ["WORLD_SIZE"])
+address = os.environ["MASTER_ADDR"], int(os.environ["MASTER_PORT"])
+if rank == 0:
+    server = socket.create_server(("", address[1]))
+    workers = [server.accept()[0] for _ in range(size - 1)]
+    total = sum(int(worker.recv(9)) for worker in workers)
+    for worker in workers:
+        worker.sendall(b"%d" % total)
+else:
+    while True:
+        try:
+            master = socket.create_connection(address, 5)
+            break
+        except OSError:
+            time.sleep(1)
+    master.settimeout(None)
+    master.sendall(b"%d" % rank)
+    total = int(master.recv(9))
+hosts = open("/etc/volcano/worker.host").read().split()
+print(f"rank {rank} of {size}: sum {total}, {len(hosts)} workers")
+"""
+
+
+def helm(*arguments, **options):
+    return run("helm", "-n", SYSTEM, *arguments, **options)
+
+
+def install(*flags):
+    name, _, tag = IMAGE.rpartition(":")
+    values = f"basic.scheduler_image_name={name},basic.image_tag_version={tag},custom.cluster_size=small"
+    helm("install", "vcsched", ROOT / "deploy" / "chart", "--set-string", values, "--wait", "--timeout=5m", *flags)
+
+
+@pytest.fixture(autouse=True)
+def _uninstalled(empty_cluster):
+    yield
+    helm("uninstall", "vcsched", "--ignore-not-found")
+
+
+def vcjob(name, work):
+    template = {"spec": {"restartPolicy": "Never", "containers": [work]}}
+    tasks = [{"name": task, "replicas": count, "template": template} for task, count in (("master", 1), ("worker", 2))]
+    plugins = {"pytorch": ["--master=master", "--worker=worker", "--port=23456"], "svc": []}
+    spec = {"schedulerName": "volcano", "minAvailable": 3, "plugins": plugins, "tasks": tasks}
+    return {"apiVersion": "batch.volcano.sh/v1alpha1", "kind": "Job", "metadata": {"name": name}, "spec": spec}
+
+
+def phase(name):
+    return get("vcjob", name).get("status", {}).get("state", {}).get("phase")
+
+
+def trains(name):
+    apply(vcjob(name, container(ALL_REDUCE)))
+    wait(lambda: phase(name) == "Completed")
+    said = kubectl("logs", "-l", f"volcano.sh/job-name={name}").splitlines()
+    assert sorted(said) == [f"rank {rank} of 3: sum 3, 2 workers" for rank in range(3)]
+
+
+def test_install_train_upgrade_and_uninstall():
+    def pods_of_long():
+        pods = live("volcano.sh/job-name=long")
+        return {pod["metadata"]["uid"] for pod in pods if pod["status"]["phase"] == "Running"}
+
+    install()
+    trains("first")
+    assert get("queue", "default")["status"]["state"] == "Open"
+    with pytest.raises(AssertionError, match="ValidatingAdmissionPolicy"):
+        kubectl("delete", "queue", "default")
+    apply(vcjob("long", container()))
+    wait(lambda: len(pods_of_long()) == 3)
+    before, old_leader = pods_of_long(), leader()
+
+    changes = "custom.scheduler_log_level=4,custom.webhook_enable=true"
+    helm("upgrade", "vcsched", ROOT / "deploy" / "chart", "--reuse-values", "--set", changes, "--wait", "--timeout=5m")
+    rolled_out(*DEPLOYMENTS)
+    assert leader() != old_leader
+    trains("second")
+    lost = vcjob("lost", container())
+    lost["spec"]["queue"] = "missing"
+    with pytest.raises(AssertionError, match=r"admission webhook .* denied"):
+        apply(lost)
+    assert pods_of_long() == before
+    ours = live("app.kubernetes.io/name=vcsched", SYSTEM)
+    assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in ours] == [0] * 4
+
+    helm("uninstall", "vcsched", "--wait")
+    wait(lambda: not get("pods", namespace=SYSTEM))
+    assert pods_of_long() == before
+    assert {name_of(job) for job in get("vcjobs")} == {"first", "second", "long"}
+    assert get("clusterroles,validatingadmissionpolicies", "-l", "app.kubernetes.io/name=vcsched") == []
+
+    install()  # a new release finds the CRDs and the running job again
+    trains("third")
+    assert pods_of_long() == before
+
+
+def test_the_files_of_migrate_install_and_its_queues_are_admitted(tmp_path):
+    run(VCSCHED, "migrate", "-f", ROOT / "tests" / "cli" / "migrate" / "kueue.yaml", "--out", tmp_path)
+    replicas = "custom.scheduler_replicas=1,custom.controller_replicas=1"
+    install("-f", tmp_path / "values.yaml", "--set", f"custom.webhook_enable=true,{replicas}")
+
+    wait(lambda: kubectl("apply", "-f", tmp_path / "queues.yaml", ok=False).count("\n") == 4)
+    job = vcjob("migrated", container("pass"))
+    job["spec"]["queue"] = "vision"
+    apply(job)
+
+    wait(lambda: phase("migrated") == "Completed")

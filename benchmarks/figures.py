@@ -46,7 +46,7 @@ class Gate:
         return (self.at_least is None or value >= self.at_least) and (self.at_most is None or value <= self.at_most)
 
     def __str__(self) -> str:
-        return f"≥ {self.at_least:,g}" if self.at_least is not None else f"≤ {self.at_most:,g}"
+        return f"≥ {self.at_least:,g}" if self.at_least is not None else f"≤ {round(self.at_most or 0, 3):,g}"
 
 
 @dataclass

@@ -270,3 +270,22 @@ def test_a_job_that_comes_again_under_its_name_has_won_nothing() -> None:
     world.play(5)
 
     assert [each.beneficiary for each in world.evictions()] == ["default/b", "default/c"]
+
+
+@pytest.mark.parametrize("action", ["preempt", "reclaim"])
+def test_nothing_is_evicted_for_a_job_that_allocate_refuses(action: str) -> None:
+    world = LiveWorld(
+        f"actions: enqueue, allocate, {action}\ntiers: [{{plugins: [{{name: priority}}, {{name: gang}}]}}]"
+    )
+    world.priority_class("high", 1)
+    world.queue("other")
+    world.nodes(1, cpu=2)
+    world.running("low", on="n-0", pods=2, min_member=1, cpu=1, queue="default" if action == "preempt" else "other")
+    for name in ("hard", "plain"):
+        gang = world.gang(name, cpu=1, priority_class="high", min_resources=None)
+        if name == "hard":
+            gang.group["spec"]["networkTopology"] = {"mode": "hard", "highestTierAllowed": 1}
+
+    world.play(2)
+
+    assert [gone.beneficiary for each in world.rounds for gone in each.evictions] == ["default/plain"]

@@ -9,7 +9,7 @@ from tests.actions.situations import SHIPPED, TOPOLOGY_AWARE
 from vcsched.actions.shuffle import Shuffle
 from vcsched.cache.dumper.beyond import beyond
 from vcsched.cache.dumper.values import Resources
-from vcsched.eviction.freeable import Freeable
+from vcsched.eviction.lower_jobs import JobVictims
 from vcsched.framework.combining import Registered
 from vcsched.kube.link import Evict
 
@@ -65,19 +65,21 @@ def test_jobs_that_are_alike_are_tried_once_and_not_again_while_nothing_happens(
     assert tried(world) <= settled + 4
 
 
-def test_the_bound_still_counts_who_was_evicted_in_a_trial() -> None:
+def test_the_index_follows_an_eviction_that_is_undone() -> None:
     world = full(2)
+    world.gang("urgent", cpu=2)
     ssn = world.open()
-    jobs = list(ssn.jobs.values())
-    before = Freeable(ssn, jobs).amounts
+    index, request, found = JobVictims(ssn, {world.job("low"): None}), world.task("urgent-0").request, []
     trial = ssn.statement()
     trial.evict(world.task("low-0"), "preempt")
+    trial.evict(world.task("low-2"), "preempt")
 
-    during = Freeable(ssn, jobs).amounts
+    for _ in range(2):
+        index.read_all()
+        found.append(sorted(index.rows_that_could_fit(request, 1).tolist()))
+        trial.rollback()
 
-    trial.rollback()
-    ssn.close()
-    assert before == during
+    assert found == [[1], [0, 1]]
 
 
 @pytest.mark.parametrize("conf", [SHIPPED, TOPOLOGY_AWARE], ids=["normal", "topology-aware"])

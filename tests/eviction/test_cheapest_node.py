@@ -9,110 +9,60 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CONFIGURATIONS, Gang, Situation, situations
 from tests.eviction.test_failed_searches import PREEMPT
 from tests.generators.effort import examples, play_until
-from vcsched.actions.preempt import ENOUGH_NODES, Preempt
-from vcsched.actions.reclaim import Reclaim
-from vcsched.columns.journal import EVICT
-from vcsched.columns.table import IntArray
-from vcsched.eviction.freeable import EvictionCost, Freeable
-from vcsched.eviction.offers import Offers
-from vcsched.eviction.on_node import Eviction
-from vcsched.eviction.victims import PreemptionContext
-from vcsched.framework.statement import Statement
-from vcsched.model.task import Task
-from vcsched.search.rules import Ask
-
-Cost = tuple[bool, int, int, int, int]
+from vcsched.eviction.index import Candidate
+from vcsched.eviction.search import ENOUGH_NODES, VictimSearch
 
 
-class Asked(Offers):
-    """Lets reclaim search also where it is known that nobody could go; `was_none` has what it would have been told."""
+class Judged(VictimSearch):
+    """Makes a dry run on every node before it searches; `worse` lists the searches that an exhaustive one beats."""
 
-    was_none = False
+    def __init__(self) -> None:
+        super().__init__()
+        self.searches = 0
+        self.worse: list[str] = []
 
-    def are_none(self, ask: Ask) -> bool:
-        self.was_none = super().are_none(ask)
+    def could_help(self, task) -> bool:
+        """Check that no node works for a task that the index rules out."""
+        if super().could_help(task):
+            return True
+        ask = self.ssn.search.ask(task)
+        if self.rules.limit_victims(ask) is None and self.free_node(ask) is None:
+            self.searches += 1
+            if self._costs(self.rules.context(ask), self.ssn.search.openable(ask)):
+                self.worse.append(f"{task} would not have been tried")
         return False
 
-
-class Judged(Reclaim):
-    """Works out what the slow form would find before it looks itself; `worse` has where that was better."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._offers: Asked = Asked()
-        self.searches = 0
-        self.worse: list[str] = []
-
-    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, parent: Statement) -> bool:
-        kinds = {
-            task.uid: self._offers.kinds.of(task.job, task.request)
-            for node in ctx.ssn.nodes.values()
-            for task in node.tasks.values()
-            if task.job is not None and task.job.queue is not None
-        }
-        least = min((cost for row in rows if (cost := self._tried(ctx, int(row), kinds)) is not None), default=None)
-        # Asked about all pods of a node, plugins that count let the first go, and perhaps not the one that is enough.
-        tasks = [task for node in ctx.ssn.nodes.values() for task in ctx.candidates(node)] if least is None else []
-        alone = [[task] for task in tasks if ctx.allowed([task])]
-        before = len(parent.ops)
-        found = super()._on_cheapest_node(ctx, rows, parent)
+    def _cheapest(self, ctx, rows, parent, limit=None, best=None) -> bool:
+        if limit is not None:
+            return super()._cheapest(ctx, rows, parent, limit, best)
+        costs, trial = self._costs(ctx, self.ssn.search.openable(ctx.ask)), self.ssn.statement()
+        found = super()._cheapest(ctx, rows, trial)
         self.searches += 1
-        was_none, self._offers.was_none = self._offers.was_none, False
-        if was_none and found:
-            self.worse.append(f"{ctx.ask.task} would not have been tried")
-        gone = [op.task for op in parent.ops[before:] if op.kind == EVICT]
-        priorities = [task.job.priority for task in gone if task.job is not None]
-        cost = (len(gone), _alone(gone, kinds), max(priorities, default=0), sum(priorities))
-        if found != (least is not None or gone in alone) or (least is not None and not least[0] and cost > least[1:]):
-            self.worse.append(f"{ctx.ask.task} takes {gone or 'nobody'}, at least {least}")
+        if found != bool(costs) or (found and costs[trial.ops[-1].node.row][:4] > min(costs.values())[:4]):
+            self.worse.append(f"{ctx.ask.task} takes {trial.ops}, but the nodes cost {costs}")
+        parent.absorb(trial)
         return found
 
-    def _tried(self, ctx: PreemptionContext, row: int, kinds: dict[str, int]) -> Cost | None:
-        trial = ctx.ssn.statement()
-        found = self._on_node(ctx, row, trial)
-        trial.rollback()
-        if found is None:
-            return None
-        pods, *importance = found.cost
-        below = found.broken[1] > 0 and ctx.goes_below_share(found.victims)
-        return (below, pods, _alone(found.victims, kinds), *importance)
+    def _costs(self, ctx, rows):
+        index, costs, attempt = self.rules.index(ctx.ask)[0], {}, ctx.ask.task.attempt
+        for row in rows.tolist():
+            node, trial = self.ssn.cluster_state.node_at[row], self.ssn.statement()
+            kinds = dict(index.victims_on(node))
+            victims = [(task, kinds.get(task, 0)) for task in node.tasks.values() if task in kinds or ctx.wanted(task)]
+            found = self._dry_run(ctx, Candidate(node, (), 0.0, victims), trial, None)
+            trial.rollback()
+            if found is not None and found.victims:
+                costs[row] = self.rules.cost(ctx, found)
+        ctx.ask.task.attempt = attempt
+        return costs
 
 
-def _alone(victims: list[Task], kinds: dict[str, int]) -> int:
-    """What a pod that goes alone is to its queue; of several that does not count."""
-    return kinds[victims[0].uid] if len(victims) == 1 else 0
-
-
-class JudgedPreempt(Preempt):
-    """The same for preempt."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.searches = 0
-        self.worse: list[str] = []
-
-    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, victims: Freeable, parent: Statement) -> bool:
-        least = min((price for row in rows if (price := self._tried(ctx, int(row), victims)) is not None), default=None)
-        before = len(parent.ops)
-        found = super()._on_cheapest_node(ctx, rows, victims, parent)
-        self.searches += 1
-        gone = [op.task for op in parent.ops[before:] if op.kind == EVICT]
-        price = Eviction(ctx.ssn.nodes["n0"], [[task] for task in gone]).price
-        if found != (least is not None) or (least is not None and not least[0] and price > least):
-            self.worse.append(f"{ctx.ask.task} takes {gone or 'nobody'}, at least {least}")
-        return found
-
-    def _tried(self, ctx: PreemptionContext, row: int, victims: Freeable) -> EvictionCost | None:
-        trial = ctx.ssn.statement()
-        found = self._on_node(ctx, row, victims, trial)
-        trial.rollback()
-        return None if found is None else found.price
-
-
-def judged(situation: Situation, judge: Judged | JudgedPreempt) -> int:
+def judged(situation: Situation, action: str) -> int:
     """Play a situation; returns in how many searches nothing better was found."""
-    world = situation.world()
-    world.scheduler.actions = [judge if action.name == judge.name else action for action in world.scheduler.actions]
+    world, judge = situation.world(), Judged()
+    for each in world.scheduler.actions:
+        if each.name == action:
+            each._search = judge
     world.play(8)
     assert not judge.worse
     return judge.searches
@@ -123,7 +73,7 @@ def test_the_best_node_is_still_there_when_others_have_been_tried() -> None:
     queue = {"weight": 1, "deserved": {"cpu": 1, "memory": "1Gi"}}
     waiting = [gang(0, 1), gang(0, 1), gang(1, 3, least=3)]
     gangs = (gang(0, 1, on=(0,)), gang(0, 3, least=2, on=(0, 0, 1)), *waiting)
-    assert judged(Situation("no shares", ((3, 4), (3, 4)), (queue, queue), gangs, 0, 0, 0), Judged())
+    assert judged(Situation("no shares", ((3, 4), (3, 4)), (queue, queue), gangs, 0, 0, 0), "reclaim")
 
 
 def gang(queue: int, pods: int, *, least: int = 1, on: tuple[int, ...] = ()) -> Gang:
@@ -131,16 +81,16 @@ def gang(queue: int, pods: int, *, least: int = 1, on: tuple[int, ...] = ()) -> 
 
 
 @pytest.mark.inside
-@pytest.mark.parametrize("judge_of", [Judged, JudgedPreempt], ids=["reclaim", "preempt"])
+@pytest.mark.parametrize("action", ["reclaim", "preempt"])
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
-def test_no_node_would_have_cost_less(conf: str, judge_of: type[Judged | JudgedPreempt]) -> None:
+def test_no_node_would_have_cost_less(conf: str, action: str) -> None:
     @settings(examples(25), suppress_health_check=[HealthCheck.too_slow])
     @given(situations(conf))
     def play(situation: Situation) -> None:
-        searches.append(judged(situation, judge_of()))
+        searches.append(judged(situation, action))
 
     searches: list[int] = []
-    is_judged = judge_of.name in CONFIGURATIONS[conf] and conf != "topology-aware"
+    is_judged = action in CONFIGURATIONS[conf]
     play_until(play, lambda: sum(searches) or not is_judged)
 
 

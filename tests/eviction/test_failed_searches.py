@@ -10,7 +10,8 @@ import pytest
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY_ONE_TIER
 from vcsched.conf.arguments import Arguments
-from vcsched.eviction.failed_searches import AGAIN_S, FailedSearches
+from vcsched.eviction.failures import MAX_AGE_S, FailedAttempts
+from vcsched.eviction.lower_jobs import JobVictims
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.session import Session
 from vcsched.model.task import Task
@@ -73,11 +74,12 @@ def test_all_nodes_are_looked_at_again_after_a_while_however_often_some_were() -
     world = LiveWorld(CAPACITY_ONE_TIER)
     world.nodes(2, cpu=1)
     world.gang("wants", cpu=1)
-    ssn, failed, looked_at = world.open(), FailedSearches(), []
-    ask = ssn.search.ask(world.task("wants-0"))
+    ssn, failed, looked_at = world.open(), FailedAttempts(), []
+    index, queue = JobVictims(ssn, {}), ssn.queues["default"]
     for _ in range(4):
-        looked_at.append(len(failed.left(ssn, ask, np.arange(2))))
-        failed.note(ssn, ask)
-        ssn.steady += 0.6 * AGAIN_S
+        failed.begin(ssn)
+        looked_at.append(len(failed.rows_to_repeat(ssn, "key", index, queue, np.arange(2))))
+        failed.add(ssn, "key", index, queue)
+        ssn.steady += 0.6 * MAX_AGE_S
 
     assert looked_at == [2, 0, 2, 0]

@@ -11,7 +11,7 @@ from tests.actions.laws import Laws
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED, TOPOLOGY_AWARE, TREE
 from vcsched.columns.journal import EVICT
-from vcsched.eviction.limits import AT_ONCE, Counted
+from vcsched.eviction.limits import AT_ONCE, LimitVictims
 from vcsched.eviction.victims import PreemptionContext
 
 CONFS = {"capacity": CAPACITY, "proportion": SHIPPED, "topology-aware": TOPOLOGY_AWARE}
@@ -77,6 +77,30 @@ def test_in_a_full_cluster_those_go_who_leave_room_and_nobody_besides() -> None:
     world.play(2)
 
     assert sorted(name.partition("-")[0] for name in world.victims()) == ["there", "there"]
+
+
+def test_a_victim_that_frees_both_node_and_limit_is_the_only_one() -> None:
+    world = limited(CAPACITY, nodes=3, cpu=2)
+    world.running("theirs", on=["n-0", "n-1"], cpu=1, queue="other", priority_class="high")
+    world.running("lowest", on=["n-0", "n-1"], min_member=1, cpu=1, queue="small", priority_class="low")
+    world.running("large", on="n-2", cpu=2, queue="small", priority_class="middle")
+    world.gang("urgent", cpu=2, queue="small", priority_class="high", min_resources=None)
+
+    assert asked_to_go(world, "preempt") == {"lowest", "large"}
+    assert world.cache.evictor.sent == 1
+    assert [gone.pod for gone in world.cache.evictor.ledger.latest] == ["default/large-0"]
+
+
+def test_a_gang_that_loses_a_pod_for_the_node_and_the_rest_for_the_limit_goes_whole() -> None:
+    world = limited(CAPACITY, nodes=3, cpu=3)
+    world.running("theirs", on=["n-1", "n-1", "n-2", "n-2"], cpu=1, queue="other", priority_class="high")
+    world.running("mine", on="n-0", cpu=1, queue="small", priority_class="low")
+    world.running("gang", on=["n-0", "n-1", "n-2"], min_member=2, cpu=1, queue="small", priority_class="low")
+    world.gang("urgent", cpu=3, queue="small", priority_class="high", min_resources=None)
+
+    Laws(world).play()
+
+    assert sorted(world.victims()) == ["gang-0", "gang-1", "gang-2", "mine-0"]
 
 
 def test_a_limit_that_queues_share_is_made_way_for_by_the_one_that_holds_too_much() -> None:
@@ -167,8 +191,10 @@ def test_pods_under_a_limit_come_as_if_all_were_sorted_however_far_others_have_l
     tasks = list(world.cache.cluster_state.tasks.values())
     for task in tasks:
         task.created = float(rng.randrange(3))
-    rng.shuffle(tasks)
-    counted, expected = Counted(), sorted(tasks, key=lambda task: (task.job.priority, -task.created, task.uid))
+    counted, expected = (
+        LimitVictims(world.cache.cluster_state.jobs.values, None),
+        sorted(tasks, key=lambda task: (task.job.priority, -task.created, task.uid)),
+    )
 
     for count in (3, 20, 1, 50):
-        assert list(islice(counted.among("small", [tasks[:9], tasks[9:]], None), count)) == expected[:count]
+        assert list(islice(counted, count)) == expected[:count]

@@ -1,110 +1,90 @@
-"""Who could get room by an eviction is kept from session to session, and is who is found among all jobs that wait."""
+"""Pending jobs are judged by equivalence class, and a class is tried only while evictions could help it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-
-import pytest
-from hypothesis import HealthCheck, given, settings
-
 from tests.actions.playing import LiveWorld
-from tests.actions.situations import CAPACITY, CONFIGURATIONS, Situation, situations
-from tests.generators.effort import examples, play_until
-from vcsched.actions import preempt, reclaim
+from tests.actions.situations import CAPACITY, SHIPPED
+from vcsched.conf.arguments import Arguments
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.outcome import outcome
-from vcsched.eviction.waiting.attempts import Signatures
-from vcsched.eviction.waiting.equivalence import EquivalenceClass
-from vcsched.eviction.waiting.preemptors import EligibleJobs, claims_rest_on, reclaimers, waiting
-from vcsched.framework.session import Session
-from vcsched.model.job import Job
+from vcsched.eviction.preemptors import Preemptors, by_queue
+from vcsched.framework.api import Plugin, Session
+from vcsched.framework.signatures import job_signature
 
 
-def jobs_of(found: Iterable[EquivalenceClass]) -> list[Job]:
-    return [job for equals in found for job in equals.jobs]
+def classes_of(ssn: Session, preemptors: Preemptors | None = None):
+    return (preemptors or Preemptors()).find(ssn, lambda queue: True, lambda queue, jobs: jobs)
 
 
-class Checked(EligibleJobs):
-    """Asks about every job that waits, too; `kept` counts the answers that were not found again."""
-
-    kept = 0
-    wrong: list[str] = []  # noqa: RUF012 (collected over all sessions of a test)
-
-    def find(self, ssn: Session, rests_on: Iterable[object] = ()) -> Iterator[EquivalenceClass]:
-        before = self._found.copy()
-        kept = list(super().find(ssn, rests_on))
-        found = jobs_of(kept)
-        anew = [job for job in waiting(ssn) if job in self._judge(ssn, job.queue, [job])]  # type: ignore[arg-type]
-
-        if sorted(job.key for job in found) != sorted(job.key for job in anew):
-            Checked.wrong.append(f"{found}, not {anew}")
-        for equals in kept:
-            if equals.task is not None:
-                tasks = [equals.task, *[task for job in equals.jobs for task in job.tasks.values()]]
-                if len({(t.job.priority, t.priority, t.status, ssn.search.shapes.of(t)) for t in tasks}) > 1:
-                    Checked.wrong.append(f"{equals} are not equivalent")
-        for job in found:
-            if self.signatures.of(ssn, job, ssn.reclaimable) != Signatures().of(ssn, job, ssn.reclaimable):
-                Checked.wrong.append(f"{job} asks for something else")
-        Checked.kept += sum(len(jobs) for queue, jobs in before.items() if self._found.get(queue) is jobs)
-        return iter(kept)
+def names(classes) -> list[list[str]]:
+    return [[job.name for job in jobs] for jobs in classes]
 
 
-@pytest.mark.inside
-@pytest.mark.parametrize("conf", CONFIGURATIONS)
-def test_who_is_kept_is_who_is_found_among_all(conf: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reclaim, "EligibleJobs", Checked)
-    monkeypatch.setattr(preempt, "EligibleJobs", Checked)
-    monkeypatch.setattr(Checked, "kept", 0)
-    monkeypatch.setattr(Checked, "wrong", [])
+def test_a_class_that_can_be_helped_later_takes_part_unless_its_turn_is_over() -> None:
+    world = LiveWorld(SHIPPED)
+    world.nodes(1, cpu=8)
+    for name, cpu in (("a", 2), ("b", 1), ("c", 2), ("d", 1)):
+        world.gang(name, cpu=cpu, phase="Inqueue")
+    ssn, helped = world.open(), {1000}
+    [queue] = by_queue(ssn, classes_of(ssn), lambda task: task.request.get("cpu") in helped).values()
+    jobs = iter(queue)
+    assert next(jobs).name == "b"
 
-    @settings(examples(10), suppress_health_check=[HealthCheck.too_slow])
-    @given(situations(conf))
-    def play(situation: Situation) -> None:
-        situation.world().play(6)
+    helped.add(2000)
+    ssn.statement().pipeline(world.task("b-0"), ssn.nodes["n-0"])
 
-        assert not Checked.wrong
-
-    play_until(play, lambda: Checked.kept)
+    assert [job.name for job in jobs] == ["c", "d"]
 
 
-def test_what_changes_after_a_look_counts_in_the_next_session() -> None:
+class ByName(Plugin):
+    """Tells equal jobs apart, and does not say how."""
+
+    name = "by-name"
+
+    def open(self, ssn: Session) -> None:
+        ssn.allocatable.add(self, lambda queue, task: task.name == "a-0", lack=lambda queue, task: None)
+
+
+def test_no_job_is_skipped_where_a_plugin_may_tell_equal_ones_apart() -> None:
+    world = LiveWorld(SHIPPED)
+    plugins = world.scheduler.plugins
+    plugins.append((plugins[-1][0]._replace(plugin="by-name"), ByName(Arguments())))
+    world.gang("a", cpu=1, phase="Inqueue")
+    world.gang("b", cpu=1, phase="Inqueue")
+    ssn = world.open()
+
+    [queue] = by_queue(ssn, classes_of(ssn), lambda task: False).values()
+
+    assert [job.name for job in queue] == ["a", "b"]
+
+
+def test_what_changes_after_the_action_has_run_counts_in_the_next_session() -> None:
     world = LiveWorld(CAPACITY)
     world.nodes(1, cpu=2)
-    world.queue("ours", deserved={"cpu": 1})
-    world.gang("first", cpu=1, queue="ours", min_resources=None)
-    world.gang("second", cpu=1, queue="ours", min_resources=None)
-    eligible, found = EligibleJobs(reclaimers), []
-    for number in range(2):
-        ssn = world.open()
-        world.scheduler.actions[0].execute(ssn)
-        found.append([job.name for job in jobs_of(eligible.find(ssn, claims_rest_on(ssn)))])
-        if not number:
-            statement = ssn.statement()
-            statement.allocate(world.task("first-0"), ssn.nodes["n-0"])
-            statement.commit()
-        ssn.close()
+    world.gang("first", cpu=1, phase="Inqueue")
+    world.gang("second", cpu=1, phase="Inqueue")
+    preemptors, ssn = Preemptors(), world.open()
+    assert names(classes_of(ssn, preemptors)) == [["first", "second"]]
+    statement = ssn.statement()
+    statement.allocate(world.task("first-0"), ssn.nodes["n-0"])
+    statement.commit()
+    ssn.close()
 
-    assert found == [["first", "second"], []]
+    assert names(classes_of(world.open(), preemptors)) == [["second"]]
 
 
-@pytest.mark.parametrize("are_all_asked", [False, True])
-def test_what_a_job_asks_for_follows_its_pods(are_all_asked: bool) -> None:
+def test_the_signature_of_a_job_follows_its_pods() -> None:
     world = LiveWorld(CAPACITY)
-    world.nodes(1, cpu=2)
-    world.queue("ours", deserved={"cpu": 2})
-    world.gang("first", pods=2, min_member=1, cpu=1, queue="ours", min_resources=None)
-    eligible, asked = EligibleJobs(reclaimers), []
-    for _ in range(2):
-        ssn = world.open()
-        world.scheduler.actions[0].execute(ssn)
-        jobs = eligible.everybody(ssn) if are_all_asked else eligible.find(ssn, claims_rest_on(ssn))
-        asked += [eligible.signatures.of(ssn, job, ssn.reclaimable) for job in jobs_of(jobs)]
-        ssn.close()
-        if len(asked) == 1:
-            world.delete(next(pod for pod in world.of("Pod") if pod["metadata"]["name"] == "first-1"))
+    world.gang("first", pods=2, min_member=1, cpu=1, phase="Inqueue")
+    world.gang("second", pods=2, min_member=1, cpu=1, phase="Inqueue")
+    preemptors, ssn = Preemptors(), world.open()
+    assert job_signature(ssn, world.job("first")) == job_signature(ssn, world.job("second"))
+    assert len(classes_of(ssn, preemptors)) == 1
+    ssn.close()
 
-    assert len(set(asked)) == len(asked) == 2
+    world.delete(world.get("Pod", "first-1"))
+
+    assert len(classes_of(world.open(), preemptors)) == 2
 
 
 def test_in_a_trial_nobody_goes_for_those_who_are_kept_waiting() -> None:

@@ -1,7 +1,8 @@
-"""preempt: a starving job evicts pods of other jobs in its queue, then its own tasks of lower priority (spec 04 §6).
+"""preempt: a starving job evicts less important pods of its own queue (spec 04 §6).
 
-Evictions are committed only when the job is promised all the room it needs; a task that finds no node is skipped, and
-evictions for a job that does not get enough room are undone.
+Queues take turns in queue order. In each, the starving jobs first evict pods of other jobs, in job order. Then each job
+that has pods on nodes exchanges its less important pods for its more important pending ones. `eviction.search` finds
+the victims; this module says which pods they may be, and that the least important ones are the cheapest.
 """
 
 from __future__ import annotations
@@ -11,231 +12,163 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
-from vcsched.eviction.freeable import Freeable, Nobody
-from vcsched.eviction.limits import is_at_limit, make_way
-from vcsched.eviction.on_node import make_room
-from vcsched.eviction.outcome import Outcome
+from vcsched.eviction.limits import LimitVictims
+from vcsched.eviction.lower_jobs import JobVictims, LowerJobs
+from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
+from vcsched.eviction.reference import preempt_search
+from vcsched.eviction.search import Cost, VictimRules, VictimSearch
 from vcsched.eviction.shares import under_limit
-from vcsched.eviction.topology_aware import TopologyAware
-from vcsched.eviction.victims import PreemptionContext, closed_for_good, rows_to_try
-from vcsched.eviction.waiting.attempts import Memory, claim, stage, task_signature
-from vcsched.eviction.waiting.equivalence import preemptors_by_queue
-from vcsched.eviction.waiting.lower import LowerJobs
-from vcsched.eviction.waiting.preemptors import EligibleJobs, Preemptors, is_starving, pre_filters_pass
-from vcsched.eviction.waiting.rights import Right, has_lower_sibling, is_lower, is_rival, is_sibling, may_preempt
+from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
-from vcsched.model.status import PIPELINED
-from vcsched.placement.fit import fit_test, has_room
-from vcsched.placement.nominations import free_node
-from vcsched.placement.role_errors import RoleErrors
+from vcsched.model.status import EVICTABLE
+from vcsched.placement.fit import may_hold
 
 if TYPE_CHECKING:
-    from vcsched.columns.table import IntArray
-    from vcsched.eviction.on_node import Eviction
-    from vcsched.eviction.victims import TaskTest
+    from collections.abc import Hashable, Iterable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.eviction.dry_run import Eviction
+    from vcsched.eviction.index import Bounds
     from vcsched.framework.session import Session
-    from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.search.rules import Ask
-
-ENOUGH_NODES = 16
-"""How many nodes are compared where it takes more than it might; more would take time and seldom be better."""
 
 
 class Preempt:
     name: ClassVar = "preempt"
 
     def __init__(self) -> None:
-        self._memory = Memory()
         self._preemptors = Preemptors()
-        self._eligible = EligibleJobs(self._preemptors, self._preemptors.hear)
-        self._lower = LowerJobs(self._preemptors)
+        self._lower_jobs = LowerJobs()
+        self._search: VictimSearch | None = None
 
     def execute(self, ssn: Session) -> None:
-        arguments = ssn.configuration.arguments_of(self.name)
-        aware = arguments.bool("enableTopologyAwarePreemption", False)
-        self._dry_run = TopologyAware(ssn, arguments) if aware else None
-        self._errors = RoleErrors() if RoleErrors.are_kept(ssn, self.name) else None
-        self._lower.begin(ssn)
-        self._nobody = Nobody(ssn)
-        self._losing = None if ssn.eviction_policy.protects else ssn.preemptable.losing_queues()
-        self._outcome = Outcome(ssn, self.name)
-        eligible = self._eligible.find(ssn) if ssn.eviction_policy.protects else self._eligible.everybody(ssn)
-        has_hope = partial(self._has_hope, ssn) if ssn.eviction_policy.preempt_spares else None
-        jobs_of = preemptors_by_queue(ssn, eligible, partial(_takes_part, ssn), has_hope)
+        search = self._search = self._search or preempt_search(ssn)
+        lower_jobs = self._lower_jobs
+        lower_jobs.begin(ssn)
+        search.begin(BetweenJobs(ssn, lower_jobs))
+
+        if ssn.eviction_policy.protects:
+            classes = self._preemptors.find(
+                ssn, lower_jobs.has_losers, lower_jobs.possible_preemptors, lower_jobs.version
+            )
+        else:  # the plugins may allow a victim of any priority
+            classes = [[job] for job in pending_jobs(ssn)]
+        # A job with a network topology does not preempt: the victims would be chosen without regard to it.
+        classes = [jobs for jobs in classes if not _has_topology(jobs[0])]
+        jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None)
+
         queues = queue_of_queues(ssn, jobs_of)
         while queues:
-            jobs = jobs_of.pop(queues.pop())
-            jobs.review()
-            while jobs:
-                job = jobs.pop()
+            jobs = jobs_of[queues.pop()]
+            for job in jobs:
                 with ssn.guard(job):
-                    self._between_jobs(ssn, job)
-                if job.counts[PIPELINED]:
-                    jobs.review()
-            for job in jobs.listed:  # twins hold nothing
+                    search.make_room_for(job)
+            for job in jobs.members:
                 with ssn.guard(job):
-                    self._inside(ssn, job)
-        self._outcome.close()
+                    _within_job(ssn, search, lower_jobs, job)
+        search.end()
 
-    # ------------------------------------------------------------------ the two stages
 
-    def _between_jobs(self, ssn: Session, job: Job) -> None:
-        victims = self._victims(ssn, job)
-        remembers = ssn.eviction_policy.preempt_spares
-        if remembers and not any(self._has_hope(ssn, task) for task in job.pending.values()):
-            return  # the room that is free is allocate's business
-        like = self._eligible.signatures.of(ssn, job, ssn.preemptable) if remembers else None
-        if remembers and self._memory.has(ssn, like):
+def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: Job) -> None:
+    """Exchange the job's running pods for its pending ones, one at a time, until an exchange fails."""
+    if search.skips_jobs and job.is_all_pending():
+        return
+    rules = WithinJob(ssn, lower_jobs)
+    for task in waiting_tasks(ssn, job):
+        if search.skips_jobs and not any(
+            rules.is_victim(task, own) and _is_lower(own, task) for own in job.tasks.values()
+        ):
             return
-        tasks = waiting_tasks(ssn, job)
-        right = claim(ssn, job, ssn.preemptable) if remembers else None
-        statement = ssn.statement()
-        is_in_need = ssn.job_starving(job)
-        for task in tasks:
-            if not is_in_need:
-                break
-            key = (stage(right, job, statement), task_signature(ssn, task)) if remembers else None
-            if remembers and self._memory.has(ssn, key):
-                continue
-            if self._attempt(ssn, task, statement, is_rival, victims):
-                is_in_need = ssn.job_starving(job)
-            elif remembers:
-                self._memory.add(ssn, key)
-        if not self._outcome.settle(statement, job) and remembers:
-            self._memory.add(ssn, like)
+        if not search.exchange(task, rules):
+            return
 
-    def _inside(self, ssn: Session, job: Job) -> None:
-        if ssn.eviction_policy.preempt_spares and job.is_all_pending():
-            return  # it holds nothing, as most
-        for task in waiting_tasks(ssn, job):
-            statement = ssn.statement()
-            if ssn.eviction_policy.preempt_spares and not has_lower_sibling(task, job):
-                return
-            could_lose = not job.is_all_pending() and ssn.preemptable.who_could_lose([job])
-            victims = Freeable(ssn, [job]) if could_lose else self._nobody
-            done = self._attempt(ssn, task, statement, is_sibling, victims)
-            if done and not ssn.eviction_policy.preempt_spares:
-                self._outcome.commit(statement, job)
-            elif not done or not self._outcome.settle(statement, job):
-                statement.rollback()
-                return
 
-    # ------------------------------------------------------------------ one task
+def _has_topology(job: Job) -> bool:
+    return job.topology is not None or (bool(job.policies) and any(sub.topology for sub in job.subjobs.values()))
 
-    def _has_hope(self, ssn: Session, task: Task) -> bool:
-        """Whether the task could get room from lower jobs, or a part of its queue's limit where room is free."""
-        return task.job is not None and self._victims(ssn, task.job).could_help(ssn, ssn.search.ask(task))
 
-    def _attempt(self, ssn: Session, task: Task, parent: Statement, may_take: Right, victims: Freeable) -> bool:
-        """Find a node for the task, with evictions if necessary; the operations are added to `parent`."""
-        ask = ssn.search.ask(task)
-        if not may_preempt(ssn, ask) or not pre_filters_pass(ssn, task):
-            return False
-        if ssn.eviction_policy.preempt_spares:
-            if (node := free_node(ssn, ask)) is not None:
-                return not parent.pipeline(task, node)
-            if not victims.tasks:
-                return False
-        if not victims.tasks and self._nobody.cannot_help(ssn, ask):
-            if self._errors is not None and task.role:
-                self._rows(ssn, ask)  # for the next ones of its role
-            else:
-                ssn.search.pass_over(ask)
-            return False
-        return self._with_evictions(ssn, ask, parent, partial(may_take, task), victims)
+class BetweenJobs(VictimRules):
+    """The victims are pods of less important jobs in the same queue."""
 
-    def _with_evictions(self, ssn: Session, ask: Ask, parent: Statement, wanted: TaskTest, victims: Freeable) -> bool:
-        task = ask.task
+    action: ClassVar[str] = "preempt"
 
-        def lower(victim: Task) -> bool:
-            return is_lower(victim, task) and wanted(victim)
+    def __init__(self, ssn: Session, lower_jobs: LowerJobs) -> None:
+        super().__init__(ssn, ssn.preemptable)
+        self._lower_jobs = lower_jobs
+        self._limit_victims: dict[Hashable, LimitVictims] = {}
 
-        ctx = PreemptionContext(ssn, ask, self.name, lower if ssn.eviction_policy.protects else wanted, ssn.preemptable)
-        rows = self._rows(ssn, ask)
-        if not len(rows):
-            return False
-        if not ssn.eviction_policy.preempt_spares or not is_at_limit(ctx):
-            return self._on_some_node(ctx, rows, victims, parent)
-        statement = ssn.statement()
-        lower_tasks = victims.counting_in(under_limit(ssn, ask))
-        if make_way(ctx, lower_tasks, statement):
-            if (node := free_node(ssn, ask)) is not None:
-                found = not statement.pipeline(task, node, after_eviction=True)
-            else:
-                found = self._on_some_node(ctx, rows, victims, statement)
-            if found:
-                parent.absorb(statement)
-                return True
-        statement.rollback()
-        return False
+    def may_evict_for(self, task: Task) -> bool:
+        return not task.never_preempts
 
-    def _on_some_node(self, ctx: PreemptionContext, rows: IntArray, victims: Freeable, parent: Statement) -> bool:
-        if self._dry_run is not None:
-            return self._dry_run.attempt(ctx, rows, parent)
-        could_fit = victims.could_fit(ctx.ask.request, rows)
-        if not len(could_fit):
-            return False
-        ranked = ctx.ssn.search.ranked(ctx.ask, rows, could_fit)
-        if ctx.ssn.eviction_policy.preempt_spares:
-            return self._on_cheapest_node(ctx, ranked, victims, parent)
-        return any(self._on_node(ctx, row, victims, parent) for row in ranked.tolist())
-
-    def _on_cheapest_node(self, ctx: PreemptionContext, rows: IntArray, victims: Freeable, parent: Statement) -> bool:
-        """Of all nodes the one where the least important pods go, of equals the fewest, then the first of the rows. A
-        more important one would come back and push these out in turn."""
-        ssn = ctx.ssn
-        best: Eviction | None = None
-        seen = 0
-        for row, least in victims.cheapest_first(ctx.ask.request, rows):
-            if best is not None and (seen == ENOUGH_NODES or best.price <= least):
-                break
-            trial = ssn.statement()
-            found = self._on_node(ctx, row, victims, trial)
-            if found is None:
-                continue
-            if found.price <= least:
-                parent.absorb(trial)
-                return True
-            trial.rollback()
-            seen += 1
-            if best is None or found.price < best.price:
-                best = found
-        return best is not None and self._on_node(ctx, best.node.row, victims, parent) is not None
-
-    def _victims(self, ssn: Session, job: Job) -> Freeable:
-        """What the jobs hold that could be victims of this one."""
-        queue = job.queue
-        assert queue is not None
-        if self._losing is not None and queue not in self._losing:
-            return self._nobody
-        return self._lower.of(ssn, queue, job.priority)
-
-    def _rows(self, ssn: Session, ask: Ask) -> IntArray:
-        """Rows to try."""
-        rows = rows_to_try(ssn, ask, are_all=ssn.eviction_policy.preempt_spares)
-        if self._errors is None or not ask.task.role:
-            return rows
-        looked_at = ssn.node_table.alive[: ssn.node_table.n] & ~closed_for_good(ssn, ask.task)
-        passing = np.zeros_like(looked_at)
-        passing[rows] = True
-        closed = self._errors.stand_against(ask.task, looked_at, passing)
-        return rows[~closed[rows]]
-
-    def _on_node(self, ctx: PreemptionContext, row: int, victims: Freeable, parent: Statement) -> Eviction | None:
-        ssn, ask, node = ctx.ssn, ctx.ask, ctx.ssn.cluster_state.node_at[row]
-        assert node is not None
+    def index(self, ask: Ask) -> tuple[JobVictims, int]:
+        assert ask.job is not None
         assert ask.queue is not None
-        allowed = ctx.allowed([task for task in victims.tasks.get(row, ()) if ctx.may_look_at(task)])
-        ssn.metrics.preemption_tried(len(allowed))
-        if not has_room(ssn, ask.task, node, allowed):
+        return self._lower_jobs.index(self.ssn, ask.queue, ask.job.priority), 1
+
+    def context(self, ask: Ask) -> PreemptionContext:
+        return PreemptionContext(self.ssn, ask, self.action, partial(self._wants, ask.task), self.voters)
+
+    def _wants(self, preemptor: Task, victim: Task) -> bool:
+        return self.is_victim(preemptor, victim) and (
+            _is_lower(victim, preemptor) or not self.ssn.eviction_policy.protects
+        )
+
+    def is_victim(self, preemptor: Task, victim: Task) -> bool:
+        """Return whether a pod belongs to the jobs from which these rules evict, and may be evicted for the task."""
+        job, other = preemptor.job, victim.job
+        is_rival = job is not None and other is not None and other is not job and other.queue is job.queue
+        return is_rival and _may_be_evicted(victim, preemptor)
+
+    def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
+        assert ask.queue is not None
+        if may_hold(self.ssn, ask.queue, ask.task):
             return None
-        enough = fit_test(ssn, ask, node, ask.queue)
-        return make_room(ctx, node, allowed, parent, enough, keep_all=not ssn.eviction_policy.preempt_spares)
+        index, limit = self.index(ask)[0], under_limit(self.ssn, ask)
+        key = index, frozenset(limit.columns) if limit is not None else None
+        if key not in self._limit_victims:
+            self._limit_victims[key] = LimitVictims(index.jobs, limit)
+        return self._limit_victims[key]
+
+    def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
+        """Prefer to break no gang, then the least important victims, then the fewest. A more important victim would
+        return and evict the less important pods in turn."""
+        return eviction.breaks_a_gang, max(eviction.priorities, default=-np.inf), len(eviction.victims)
+
+    def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
+        level = bounds.level_of_several()
+        breaks = level == bounds.levels
+        priority = np.where(breaks, bounds.gang_priority, bounds.priority(level))
+        return [breaks.astype(np.float64), priority, np.where(breaks, bounds.gang_size, bounds.pods(level))]
+
+    def count_attempt(self, victims: int) -> None:
+        self.ssn.metrics.preemption_tried(victims)
 
 
-def _takes_part(ssn: Session, job: Job) -> bool:
-    if not is_starving(ssn, job) or job.topology is not None:
+class WithinJob(BetweenJobs):
+    """The victims are less important pods of the task's own job."""
+
+    def index(self, ask: Ask) -> tuple[JobVictims, int]:
+        assert ask.job is not None
+        return self._lower_jobs.index_of_own_pods(self.ssn, ask.job), 1
+
+    def is_victim(self, preemptor: Task, victim: Task) -> bool:
+        return victim.job is preemptor.job and _may_be_evicted(victim, preemptor)
+
+
+def _may_be_evicted(victim: Task, preemptor: Task) -> bool:
+    """A best-effort pod evicts only best-effort pods."""
+    return victim.status in EVICTABLE and victim.preemptable and (victim.best_effort or not preemptor.best_effort)
+
+
+def _is_lower(victim: Task, preemptor: Task) -> bool:
+    """Return whether the victim is less important: within a job by pod priority, between jobs by job priority. A pod
+    whose own priority class is as high as the preemptor's is safe even if its job's is not."""
+    job, other = preemptor.job, victim.job
+    if job is None or other is None:
         return False
-    return not job.policies or all(sub.topology is None for sub in job.subjobs.values())
+    if other is job:
+        return victim.priority < preemptor.priority
+    mine = max(job.priority, preemptor.pod.spec.priority or job.priority)
+    return other.priority < job.priority and (victim.pod.spec.priority or other.priority) < mine

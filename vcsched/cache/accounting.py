@@ -196,9 +196,12 @@ class Accounting:
 
     def touch(self, job: Job) -> None:
         """Mark a job as changed, so that its status, reason and reservations are computed again."""
+        cluster_state = self.cluster_state
+        cluster_state.job_log.latest[job] = None
+        if job.queue is not None:
+            cluster_state.queue_log.latest[job.queue] = None
         if self.quiet:
             return
-        cluster_state = self.cluster_state
         if not self.tentative:
             cluster_state.untried[job] = None
         if job.key in cluster_state.stale_contributions and job.key in cluster_state.touched:
@@ -271,6 +274,7 @@ class Accounting:
         self.cluster_state.passed_over.changed(job)
         if contribution == job.contribution or (queue := job.queue) is None:
             return
+        self.cluster_state.queue_log.latest[queue] = None
         self._contribute(queue.row, job.contribution or (), -1.0)
         self._contribute(queue.row, contribution or (), 1.0)
         job.contribution = contribution

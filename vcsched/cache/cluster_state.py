@@ -15,6 +15,7 @@ from mypy_extensions import mypyc_attr
 
 from vcsched.cache.numa import NumaNodes
 from vcsched.cache.tables import JobTable, NodeTable, QueueTable
+from vcsched.columns.change_log import ChangeLog
 from vcsched.columns.distinct_rows import DistinctRows
 from vcsched.columns.intern import InternColumn
 from vcsched.columns.rowlog import RowLog
@@ -111,11 +112,16 @@ class ClusterState:
         self.room_log = RowLog()  # rows whose room, pods or view changed
         self.node_log = RowLog()  # rows whose node object changed
         self.freed_log = RowLog()  # rows that a pod has left for good, or whose node object changed
+        self.job_log: ChangeLog[Job] = ChangeLog()  # jobs whose pods, phase, queue or PodGroup changed
+        self.queue_log: ChangeLog[Queue] = ChangeLog()  # queues whose jobs or sums changed
         self.distinct = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
         self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
         self.epoch = 0  # counts renumberings of rows
         self.changes = 0  # counts everything that came in from outside and everything committed
         self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows
+
+        self.budgets_version = 0  # counts changes of PodDisruptionBudgets
+        self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
         self.numa = NumaNodes(self)
         self.label_columns: dict[str, InternColumn[str | None]] = {}
@@ -200,6 +206,8 @@ class ClusterState:
         at them once more in the next."""
         self.pending_jobs()
         self.earlier = self.touched, self.touched_queues
+        self.job_log.end_session()
+        self.queue_log.end_session()
         self.touched, self.touched_queues = {}, {}
         shrink(self.waiting_admission, self.placeable, self.best_effort, self._waiting, self.passed_over.jobs)
 

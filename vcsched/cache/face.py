@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology
     from vcsched.cache.affinity.terms import Relations
     from vcsched.cache.volumes.storage import Storage
+    from vcsched.columns.change_log import ChangeLog
     from vcsched.columns.rowlog import RowLog
     from vcsched.kube.objects import PodDisruptionBudget, PriorityClass, ResourceQuota
     from vcsched.model.form import Form
@@ -120,6 +121,14 @@ class ClusterView(Cluster, Protocol):
     def queues_since(self, seen: object) -> Collection[Queue]:
         """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that
         was earlier."""
+
+    @property
+    def job_log(self) -> ChangeLog[Job]:
+        """The jobs that changed. Follow it with a `Cursor`."""
+
+    @property
+    def queue_log(self) -> ChangeLog[Queue]:
+        """The queues whose jobs or sums changed. Follow it with a `Cursor`."""
 
     @property
     def node_log(self) -> RowLog:

@@ -1,8 +1,8 @@
-"""Gang sense: what a gang loses when one of its pods is evicted (design-notes §7 row 26).
+"""What a gang loses when one of its pods is evicted.
 
-Evicting a pod above the minimum of its gang affects only that pod. Without a pod that the minimum needs, the others
-are of no use, so such a gang is evicted as a whole or not at all. Minima are those of the job, of the pod's role and
-of its sub-groups.
+Evicting a pod above the gang's minimum affects only that pod. Without a pod that the minimum needs the others are
+useless, so such a gang is evicted as a whole or not at all. The minimums are those of the job, of the pod's role and of
+its sub-groups.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 def breaks(task: Task) -> bool:
-    """Whether the rest of the gang is of no use without this task. A partially bound gang goes whole, too: what one pod
-    less would leave of it holds room for nothing. A single pod is no gang."""
+    """Return whether the rest of the gang is useless without this pod. That is true of every pod of a partially bound
+    gang, and never of a job whose minimum is one."""
     job = task.job
     if job is None or job.min_available < 2:
         return False
@@ -34,18 +34,18 @@ def breaks(task: Task) -> bool:
 
 
 def spare(job: Job) -> int:
-    """How many pods a gang that is whole can lose, as far as the job's own minimum goes."""
+    """Return how many pods a gang has above the job's minimum; negative if it is below."""
     return readiness.counted(job.counts) - job.min_available
 
 
 def others(task: Task) -> list[Task]:
-    """The rest of the gang that holds room."""
+    """Return the other pods of the task's gang that hold resources."""
     assert task.job is not None
     return [other for other in task.job.tasks.values() if other is not task and other.status in HOLDING]
 
 
 def loss(task: Task) -> int:
-    """How many pods are lost with this one, itself included."""
+    """Return how many pods are evicted with this one, itself included."""
     return readiness.holding(task.job.counts) if task.job is not None and breaks(task) else 1
 
 

@@ -1,8 +1,8 @@
-"""Victims that a job does not need after all (design-notes §7 row 10).
+"""The reprieve of a whole job's victims, before its evictions are committed.
 
-On a single node no unnecessary pod is evicted. But a later pod of the job may have evicted a whole gang or a large
-pod, and so freed more than it needed, also on nodes where pods were evicted earlier. Before the job's evictions are
-committed, each is undone once to see whether all promises still hold.
+The search for one task evicts no unnecessary pod. But a later task of the job may evict a gang or a large pod, and so
+free resources where pods were evicted for an earlier task. Each eviction is therefore undone once, to see whether all
+pipelined tasks still fit.
 """
 
 from __future__ import annotations
@@ -28,26 +28,26 @@ class _Pipelined(NamedTuple):
 
 
 def give_back_needless(ssn: Session, statement: Statement, action: str) -> None:
-    """Undo evictions that no promise of the statement needs: gangs first, then pods of the highest priority."""
+    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority."""
     if sum(op.kind == EVICT for op in statement.ops) < 2:
         return
     units = _units(statement, action)
-    promises = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
+    pipelined = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
     units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
     for unit in units:
         nodes = {task.node.name for task, _ in unit if task.node is not None}
-        near = [promise for promise in promises if promise.node.name in nodes]
-        if not _is_room_left(ssn, unit, {promise.node.name for promise in near}):
+        near = [placement for placement in pipelined if placement.node.name in nodes]
+        if not _is_room_left(ssn, unit, {placement.node.name for placement in near}):
             continue
         for task, _ in unit:
             statement.spare(task)
-        if not all(_holds(ssn, statement, promise) for promise in promises):
+        if not all(_holds(ssn, statement, placement) for placement in pipelined):
             for task, reason in unit:
                 statement.evict(task, reason)
 
 
 def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
-    """Evicted pods with the reasons: those of a gang that goes whole belong together."""
+    """Return the evicted pods with their reasons, grouped so that a gang that goes as a whole is one unit."""
     evictions = [op for op in statement.ops if op.kind == EVICT]
     whole = {op.task.job_key for op in evictions if op.reason != action}
     units: dict[str, list[tuple[Task, str]]] = {}
@@ -57,26 +57,26 @@ def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
     return list(units.values())
 
 
-def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], promised: set[str]) -> bool:
-    """Whether the nodes on which something is promised have room for these pods besides."""
+def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], nodes: set[str]) -> bool:
+    """Return whether the nodes with pipelined tasks would also have the resources for these pods."""
     future = ssn.node_table.cells.future
     asked: dict[tuple[int, int], float] = {}
     for task, _ in unit:
-        if task.node is not None and task.node.name in promised:
+        if task.node is not None and task.node.name in nodes:
             for column, amount in task.request.items:
                 at = (column, task.node.row)
                 asked[at] = asked.get(at, 0.0) + amount
     return all(future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
 
 
-def _holds(ssn: Session, statement: Statement, promise: _Pipelined) -> bool:
-    """Whether the promise could be made as things stand: queue share, room, all filters."""
-    task, node = promise.task, promise.node
+def _holds(ssn: Session, statement: Statement, placement: _Pipelined) -> bool:
+    """Return whether a pipelined task still fits its node and its queue's limit."""
+    task, node = placement.task, placement.node
     ask = ssn.search.ask(task)
     assert ask.queue is not None
     statement.withdraw(task)
     with WithoutLeaving(ssn, node):
         holds = fit_test(ssn, ask, node, ask.queue)()
-    refusal = statement.pipeline(task, node, after_eviction=promise.after_eviction)
-    assert not refusal, refusal  # the same promise was made before
+    refusal = statement.pipeline(task, node, after_eviction=placement.after_eviction)
+    assert not refusal, refusal  # the same task was pipelined there before
     return holds

@@ -1,4 +1,4 @@
-"""The result of an eviction action for a job: committed evictions, and promises as nominated nodes."""
+"""The result of an eviction action for a job: evictions are committed, and pipelined tasks are nominated."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ if TYPE_CHECKING:
 
 
 class Outcome:
-    """Keeps or takes back what one action did for job after job; `close` when it is done with all."""
+    """Commits or undoes what one action did for each job. Call `close` when the action ends."""
 
-    def __init__(self, ssn: Session, action: str) -> None:
+    def __init__(self, ssn: Session, action: str, *, reprieves: bool) -> None:
         self._ssn = ssn
         self._action = action
         self._needless: list[Statement] = []
-        self._spares = ssn.eviction_policy.preempt_spares if action == "preempt" else ssn.eviction_policy.reclaim_spares
+        self._reprieves = reprieves
 
     def settle(self, statement: Statement, job: Job) -> bool:
-        """Keep what was done for a job if that is now promised all it needs; whether it is.
+        """Keep the statement if the job can start with its pipelined tasks, else undo it. Returns whether it is kept.
 
-        A job that needs no eviction is placed by allocate. It only holds its room until the action ends, so that no
-        other job uses it.
+        A job that needs no eviction is left to `allocate`. It holds its nodes until the action ends, so that no other
+        job counts on them.
         """
         ssn = self._ssn
         if not statement or not ssn.job_pipelined(job):
             statement.rollback()
             return False
-        if self._spares:
+        if self._reprieves:
             give_back_needless(ssn, statement, self._action)
         if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             self._needless.append(statement)
@@ -41,8 +41,8 @@ class Outcome:
         return True
 
     def commit(self, statement: Statement, job: Job) -> None:
-        """Commit what was done for a job. Where pods were evicted, all its promises become nominations, also those
-        of room that was free: without it the evictions would be in vain."""
+        """Commit a job's statement. If it evicts, every pipelined task is nominated, also to a node that was free:
+        without that node the job would not start, and the evictions would be unnecessary."""
         ssn, action = self._ssn, self._action
         if statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             for op in statement.ops:
@@ -57,6 +57,6 @@ class Outcome:
         statement.commit()
 
     def close(self) -> None:
-        """Release room that was held without evictions."""
+        """Release the nodes that jobs held without evicting."""
         for statement in self._needless:
             statement.rollback()

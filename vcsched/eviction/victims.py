@@ -1,13 +1,12 @@
-"""Victims: who may be evicted from a node for a task, in which order, and how many it takes (spec 03 §7.4-7.6).
+"""Which pods may be evicted for a task, and in which order (spec 03 §7.4-7.6).
 
-Some rules hold whatever the tiers of plugins answer (design-notes §7 rows 7 and 26): critical pods are not evicted, a
-queue keeps what it deserves, and a gang is evicted as a whole or keeps its minimum.
+Some rules hold whatever the plugins vote: critical pods are not evicted, a queue keeps what it deserves, and a gang
+either keeps its minimum or is evicted as a whole.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
 from functools import cmp_to_key
 from operator import attrgetter
 from typing import TYPE_CHECKING
@@ -27,23 +26,24 @@ if TYPE_CHECKING:
     from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
-    from vcsched.model.task import Task
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
 
 TaskTest = Callable[["Task"], bool]
-Unit = list["Task"]  # who goes together: one pod, or a gang whose first member would have broken it
+Unit = list["Task"]  # pods that are evicted together: one pod, or a gang that cannot spare its first member
 
 _CRITICAL = frozenset({"system-cluster-critical", "system-node-critical"})
 _SYSTEM_NAMESPACE = "kube-system"
 
 
 def is_critical(task: Task) -> bool:
-    """Whether the cluster itself may need this pod."""
+    """Return whether the cluster itself may need this pod."""
     return task.namespace == _SYSTEM_NAMESPACE or task.pod.spec.priority_class_name in _CRITICAL
 
 
 def is_refused(ssn: Session, task: Task) -> bool:
-    """Whether the API server would not let this pod go a moment ago; the session that may ask again comes by itself."""
+    """Return whether the API server recently refused to evict this pod. If so, wake up when it may be asked again."""
     until = ssn.cache.evictor.ledger.refused_until(task)
     if until <= ssn.steady:
         return False
@@ -51,27 +51,50 @@ def is_refused(ssn: Session, task: Task) -> bool:
     return True
 
 
-@dataclass(slots=True)
 class PreemptionContext:
-    """A task that needs room, and the rules of the action that makes room for it.
+    """A task that needs resources, and the filter for its victims.
 
-    `wanted` tells which tasks the action considers, `vote` is `ssn.preemptable` or `ssn.reclaimable`.
+    `wanted` says which pods the action considers. `vote` is `ssn.preemptable` or `ssn.reclaimable`.
     """
 
-    ssn: Session
-    ask: Ask
-    action: str
-    wanted: TaskTest
-    vote: Victims
-    between_queues: bool = False
+    def __init__(
+        self, ssn: Session, ask: Ask, action: str, wanted: TaskTest, vote: Victims, *, between_queues: bool = False
+    ) -> None:
+        self.ssn = ssn
+        self.ask = ask
+        self.action = action
+        self.wanted = wanted
+        self.vote = vote
+        self.between_queues = between_queues
+        self._excluded: set[tuple[Queue | None, Request]] = set()
+
+    def exclude_pods_like(self, task: Task) -> None:
+        """Stop considering pods with the same queue and request as this one."""
+        assert task.job is not None
+        self._excluded.add((task.job.queue, task.request))
 
     def candidates(self, node: Node) -> list[Task]:
-        """Tasks of a node that the action may look at."""
+        """Return the pods of a node that the action considers."""
         return [task for task in node.tasks.values() if self.may_look_at(task)]
 
+    def allowed_alone(self, tasks: list[Task]) -> Iterator[Task]:
+        """Yield, in eviction order, the pods that the plugins would allow as the only victim."""
+        left = [task for task in tasks if self.may_look_at(task)]
+        if left and not all(self.vote.traits(entry).judges_each for entry in self.vote.registered):
+            left = self.allowed(left)
+        less = least_first(self.ssn, self.ask.task)
+        while left:  # the first one usually suffices, so they are not sorted
+            first = left[0]
+            for task in left[1:]:
+                if less(task, first):
+                    first = task
+            left.remove(first)
+            if self.may_look_at(first) and self.vote(self.ask.task, [first]):
+                yield first
+
     def allowed(self, tasks: Iterable[Task]) -> list[Task]:
-        """Those of the tasks that the plugins let go. Plugins that count let go as many as may go of those that they
-        see first, so they are asked in the order in which the tasks would go."""
+        """Return the pods that the plugins allow as victims together. A plugin that counts, such as `pdb`, allows the
+        first ones that it sees, so the pods are passed in eviction order."""
         candidates = (
             self._sparing(self._sorted(tasks))
             if self.ssn.eviction_policy.whole_gangs
@@ -80,7 +103,7 @@ class PreemptionContext:
         return self.vote(self.ask.task, candidates)
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
-        """In the order of eviction as things stand."""
+        """Return the pods in their current eviction order."""
         tasks = list(tasks)
         if self.ssn.eviction_policy.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
             by_keys = losing.first_to_last(self.ssn, self.ask.task, tasks)
@@ -94,7 +117,7 @@ class PreemptionContext:
         return sorted(tasks, key=cmp_to_key(compare))
 
     def unit(self, victim: Task) -> Unit:
-        """All pods that are evicted together with this one; none if it or a member of its gang may not be evicted."""
+        """Return this pod and all that must be evicted with it; nothing if one of them may not be evicted."""
         ssn = self.ssn
         if victim.status not in EVICTABLE or not self._is_beyond_share(victim):
             return []
@@ -104,7 +127,7 @@ class PreemptionContext:
         return gang if self._may_go_whole(gang) else []
 
     def reason(self, unit: Unit) -> str:
-        """Why these pods go: the action, and for a gang what became of it."""
+        """Return the reason to record for the eviction of a unit: the action, and why a gang goes as a whole."""
         job = unit[0].job
         if len(unit) == 1 or job is None:
             return self.action
@@ -112,8 +135,8 @@ class PreemptionContext:
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
-        """Pods that their gangs cannot spare: those whose queue keeps its share without the gang first, then the
-        least important gang, then the one that loses least (design-notes §7 row 26)."""
+        """Sort pods that their gangs cannot spare. Gangs whose queue keeps its share without them come first, then
+        the least important gang, then the smallest."""
         first_of = {task.job_key: task for task in tasks}
         below = {}
         if self.between_queues and len(first_of) > 1:
@@ -121,11 +144,11 @@ class PreemptionContext:
         return sorted(tasks, key=lambda task: (below.get(task.job_key, False), _loss(task, self.ask.task)))
 
     def goes_below_share(self, victims: Sequence[Task]) -> bool:
-        """Whether a queue would hold no more than it deserves before the last of these pods goes."""
+        """Return whether a queue would be down to its share before the last of these pods is evicted."""
         return not all_go(self.ssn, knows_shares, self.ask.task, victims)
 
     def _sparing(self, tasks: list[Task]) -> list[Task]:
-        """The same tasks; those that their gangs can spare, one after the other, stand before the others."""
+        """Return the pods with those first that their gangs can spare, counting the ones before them."""
         left: dict[str, int] = {}
         spared: list[Task] = []
         needed: list[Task] = []
@@ -140,8 +163,8 @@ class PreemptionContext:
         return spared + self.by_loss(needed) if needed else spared
 
     def _may_go_whole(self, gang: Unit) -> bool:
-        """Whether every member may go, and all of them together. That its first member is beyond what its queue
-        deserves decides for all, so the plugins that reckon with shares are asked about each member alone."""
+        """Return whether a whole gang may be evicted. It is enough that its first member exceeds the queue's share,
+        so the plugins that count are asked about each member alone, and the others about all together."""
         task = self.ask.task
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
@@ -154,22 +177,24 @@ class PreemptionContext:
                     return False
         return self._keeps_guarantee(gang)
 
-    # ------------------------------------------------------------------ what nobody may overrule
+    # ------------------------------------------------------------------ rules that no plugin overrules
 
     def may_look_at(self, task: Task) -> bool:
-        """Whether the action may ask for this one, and the API server would let it go."""
+        """Return whether the action considers this pod as a victim, and the API server would evict it."""
         if self.ssn.eviction_policy.protects and is_critical(task):
+            return False
+        if self._excluded and task.job is not None and (task.job.queue, task.request) in self._excluded:
             return False
         return self.wanted(task) and not is_refused(self.ssn, task)
 
     def _is_beyond_share(self, victim: Task) -> bool:
-        """Whether its queue holds more than it deserves after the evictions so far."""
+        """Return whether the victim's queue still exceeds its share after the evictions so far."""
         if not self.between_queues or not self.ssn.eviction_policy.protects:
             return True
         return share_lets_go(self.ssn, self.ask.task, victim)
 
     def _keeps_guarantee(self, gang: Unit) -> bool:
-        """Whether the queue of a gang that goes whole still has what it is guaranteed."""
+        """Return whether the gang's queue keeps its guarantee without the gang."""
         queue = gang[0].job.queue if gang[0].job is not None else None
         if not self.between_queues or queue is None:
             return True
@@ -194,16 +219,16 @@ def _sum(tasks: Sequence[Task]) -> dict[str, float]:
 
 
 def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
-    """Rows that an eviction could open: without those that this session found to be closed for good. `are_all`: also
-    where searches are sampled, as who remembers what was in vain must have looked everywhere."""
+    """Return the rows that an eviction could open for a task. With `are_all`, node sampling is ignored, because a
+    failure may only be recorded after all nodes were tried."""
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
     return rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
 
 
 def closed_for_good(ssn: Session, task: Task) -> BoolArray:
-    """Rows that this session found to refuse the task whoever goes. What an earlier one found does not count: nodes may
-    have opened while the job was passed over."""
+    """Return a mask of the rows that refused the task as unresolvable in this session. Earlier sessions do not count,
+    because nodes may have changed while the job was blocked."""
     closed = np.zeros(ssn.node_table.n, dtype=np.bool_)
     record = ssn.refusals.fits.get(task.uid)
     if record is not None and record.unresolvable is not None:
@@ -215,8 +240,8 @@ def closed_for_good(ssn: Session, task: Task) -> BoolArray:
 
 
 def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """`less(a, b)` as the plugins have it. But of one queue the least important goes first also where no plugin looks
-    at priorities: a more important one would come back and push it out."""
+    """Return the plugins' victim order as `less(a, b)`. Within a queue the lowest priority comes first even if no
+    plugin compares priorities, because a more important victim would return and evict the other."""
     less = orders.victim_less(ssn, preemptor)
 
     def by_priority(a: Task, b: Task) -> bool:
@@ -229,8 +254,8 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
 
 
 def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """`less(a, b)`: a is evicted before b. Pods that their gangs can spare go before all others, and of gangs
-    that must go whole the least important one, which loses least (design-notes §7 row 26)."""
+    """Return the eviction order as `less(a, b)`. Pods that their gangs can spare come first. Among gangs that must go
+    as a whole, the least important and then the smallest comes first."""
     less = least_first(ssn, preemptor)
 
     def sparing(a: Task, b: Task) -> bool:
@@ -241,7 +266,7 @@ def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
 
 
 def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
-    """(its gang falls apart, priority of that gang, pods lost). Of the preemptor's own job pods are exchanged."""
+    """Return (whether the pod's gang breaks, its priority, the pods lost). The preemptor's own gang never breaks."""
     job = task.job
     if job is None or job is preemptor.job or not gangs.breaks(task):
         return (0, 0, 0)
@@ -249,7 +274,7 @@ def _loss(task: Task, preemptor: Task) -> tuple[int, int, int]:
 
 
 def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Iterable[Task]:
-    """The tasks in the order of eviction, while none of them goes."""
+    """Return the pods in their current eviction order, which may change as they are evicted."""
     if not ssn.eviction_policy.protects and not ssn.eviction_policy.whole_gangs:
         ordered = losing.first_to_last(ssn, preemptor, tasks)
         if ordered is not None:
@@ -258,22 +283,8 @@ def as_things_stand(ssn: Session, preemptor: Task, tasks: Sequence[Task]) -> Ite
     return [queue.pop() for _ in tasks]
 
 
-def one_by_one(ctx: PreemptionContext, tasks: Sequence[Task]) -> Iterator[Task]:
-    """The tasks in the order of eviction as it is when the next is asked for; most often the first is all."""
-    if len(tasks) < 2:
-        yield from tasks
-        return
-    less, left = least_first(ctx.ssn, ctx.ask.task), list(tasks)
-    while left:
-        first = 0
-        for place in range(1, len(left)):
-            if less(left[place], left[first]):
-                first = place
-        yield left.pop(first)
-
-
 def in_order(ctx: PreemptionContext, victims: Sequence[Task]) -> Iterator[Task]:
-    """Victims in the order of eviction, which follows what has been evicted meanwhile."""
+    """Yield the victims in eviction order. The order takes the evictions between two steps into account."""
     if len(victims) == 1:
         yield victims[0]
         return

@@ -6,6 +6,7 @@
 `framework.plugin` describes the arguments of the functions. `examples/plugins/` has three examples.
 """
 
+from vcsched.columns.change_log import Cursor
 from vcsched.columns.journal import ALLOCATE, EVICT, PIPELINE, Ledger, Op, Refused
 from vcsched.conf.arguments import Arguments
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
@@ -45,6 +46,7 @@ __all__ = [
     "UNSCHEDULABLE",
     "Arguments",
     "Ask",
+    "Cursor",
     "EvictionContext",
     "Fit",
     "Form",

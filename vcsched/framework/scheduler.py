@@ -100,10 +100,23 @@ class Scheduler:
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
         )
-        sampling = Sampling(self.sampling, adaptive=configuration.compatibility.node_sampling)
-        by_chance = configuration.compatibility.equal_nodes == "chance"
-        self.search = NodeSearch(self.cache.cluster_state, self.cache.shapes, self.rng, sampling, by_chance=by_chance)
+        self._sampling = Sampling(self.sampling, adaptive=configuration.compatibility.node_sampling)
+        self.search = self._new_search()
         self.cache.cluster_state.renew()
+
+    def _new_search(self) -> NodeSearch:
+        by_chance = self.configuration.compatibility.equal_nodes == "chance"
+        return NodeSearch(self.cache.cluster_state, self.cache.shapes, self.rng, self._sampling, by_chance=by_chance)
+
+    def _drop_caches(self) -> None:
+        """Make the next session compute everything again, for tests that turn `ClusterState.uses_caches` off."""
+        state = self.cache.cluster_state
+        state.changes += 1
+        state.global_version += 1
+        state.job_log.invalidate()
+        state.queue_log.invalidate()
+        self.search = self._new_search()
+        self.actions = [self.registry.build_action(name) for name in self.configuration.actions]
 
     def _key_failed(self, key: ShapeKey, error: BaseException) -> str:
         name = next((opening.plugin for opening, plugin in self.plugins if plugin.shape_key == key), "")
@@ -143,6 +156,8 @@ class Scheduler:
             cache.cluster_state.changes += 1
             cache.cluster_state.global_version += 1
             self.wake = None
+        if not cache.cluster_state.uses_caches:
+            self._drop_caches()
         ssn = self.open_session()
         try:
             for action in self.actions:

@@ -30,7 +30,9 @@ def delete_quota(cache: SchedulerCache, key: str, uid: str) -> None:
 
 def upsert_budget(cache: SchedulerCache, obj: PodDisruptionBudget) -> None:
     cache.cluster_state.budgets[f"{obj.metadata.namespace}/{obj.metadata.name}"] = obj
+    cache.cluster_state.budgets_version += 1
 
 
 def delete_budget(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.budgets.pop(key, None)
+    cache.cluster_state.budgets_version += 1

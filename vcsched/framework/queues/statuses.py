@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import MEMORY
 from vcsched.columns.tree_sums import TreeSums
 from vcsched.model.amounts import resources
@@ -25,7 +26,7 @@ from vcsched.model.amounts.quantity_text import Unit, render
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Collection, Mapping
 
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
@@ -54,7 +55,7 @@ class QueueStatuses:
         self._at: list[_Status | None] = []  # by row
         self._sums = TreeSums({}, np.zeros((0, 0)))
         self._columns: list[tuple[int, str, Unit]] = []  # in the order in which they are written
-        self._seen: object = None  # the queues that had changed when this was last written
+        self._cursor: Cursor[Queue] = Cursor()
         self._resting: deque[_Status] = deque()
 
     def write(self, ssn: Session) -> None:
@@ -83,10 +84,10 @@ class QueueStatuses:
     def _changed(self, ssn: Session) -> list[int]:
         """Bring the sums up to date; returns the rows where they may be others."""
         table, cluster_state = ssn.queue_table, ssn.cluster_state
-        seen, self._seen = self._seen, cluster_state.touched_queues
+        changed = self._cursor.take(cluster_state.queue_log)
         made_for = (cluster_state.global_version, table.n, ssn.space.width)
         if made_for == self._made_for:
-            return list(self._sums.update([queue.row for queue in cluster_state.queues_since(seen)], table.cells.alloc))
+            return list(self._sums.update(rows_of_queues(ssn, changed), table.cells.alloc))
         self._made_for = made_for
         statuses = {queue.row: _Status(queue) for queue in ssn.queues.values()}
         self._at = [statuses.get(row) for row in range(table.n)]
@@ -140,3 +141,9 @@ def _same(shown: Any, names: list[str], held: list[float]) -> bool:
     except ValueError:
         return False
     return {k: v for k, v in known.items() if v} == {k: v for k, v in zip(names, held, strict=True) if v}
+
+
+def rows_of_queues(ssn: Session, changed: Collection[Queue] | None) -> list[int]:
+    """Return the rows of the queues that a cursor of the queue log gave, without those that have been deleted."""
+    queues = ssn.queues
+    return [queue.row for queue in (queues.values() if changed is None else changed) if queues.get(queue.name) is queue]

@@ -11,12 +11,15 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.columns.change_log import Cursor
 from vcsched.columns.table import cells
 from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.framework.queues.statuses import rows_of_queues
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.session import Session
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.plugins.capacity.tree import Tree
 
@@ -39,12 +42,11 @@ class Held(Ledger):
         self.cells: Cells = [cells(column) for column in self.amounts]
         self.claims: Cells = [cells(column) for column in block[1 + width :]]
         self.moved = set(range(table.n))  # rows that may hold or claim something else than when the session opened
-        self._seen: object = None  # the queues that had changed when a session last opened
+        self._cursor: Cursor[Queue] = Cursor()
 
     def begin(self, ssn: Session) -> None:
         """A session opens: only queues that changed since the last one did are added up again."""
-        rows = [queue.row for queue in ssn.cluster.queues_since(self._seen)]
-        self._seen = ssn.cluster.touched_queues
+        rows = rows_of_queues(ssn, self._cursor.take(ssn.cluster.queue_log))
         own, sums, width = ssn.queue_table.cells, self._sums, len(self.cells)
         self.moved.update(sums.update(rows, own.charged + own.inqueue + own.elastic))
         for row in self.moved:

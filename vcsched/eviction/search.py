@@ -1,0 +1,381 @@
+"""The victim search: find a node for a task, and the cheapest pods to evict for it.
+
+For each pending task of a job:
+
+1. If a node has enough free resources, take it.
+2. If the task's queue is at a limit, try evicting the least important pods that count against the limit.
+3. Take candidate nodes from the victim index, by the lower bound on their cost.
+4. On each, make a dry run: evict until the task fits the node and its queue's limit, then reprieve the victims that
+   turn out to be unnecessary.
+5. Stop when no further candidate can be cheaper, and keep the cheapest.
+
+The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
+victim filter and the cost order as `VictimRules`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, ClassVar
+
+import numpy as np
+
+from vcsched.eviction import gangs
+from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
+from vcsched.eviction.failures import FailedAttempts
+from vcsched.eviction.outcome import Outcome
+from vcsched.eviction.preemptors import distinct_tasks
+from vcsched.eviction.victims import rows_to_try
+from vcsched.framework.orders import waiting_tasks
+from vcsched.framework.signatures import job_signature, standing, task_signature
+from vcsched.placement.fit import has_room
+from vcsched.placement.nominations import free_node
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.eviction.index import Bounds, Candidate, Victim, VictimIndex
+    from vcsched.eviction.victims import PreemptionContext
+    from vcsched.framework.rule_points import Victims
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.form import Shape
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Request, Task
+    from vcsched.search.rules import Ask
+
+ENOUGH_NODES = 16
+"""The search stops after this many successful dry runs that cost more than their lower bound."""
+
+Cost = tuple[float, ...]
+
+
+class VictimRules:
+    """What an action supplies to the search for one session: which pods a task may evict, and what they cost."""
+
+    action: ClassVar[str] = ""
+    prefers_one_victim: ClassVar[bool] = False
+    """Whether one large victim is better than several that come earlier in the eviction order."""
+    holds_free_resources: ClassVar[bool] = False
+    """Whether a job that fits without evictions holds its nodes during the action, even if it has no victims."""
+
+    def __init__(self, ssn: Session, voters: Victims) -> None:
+        self.ssn = ssn
+        self.voters = voters
+
+    def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
+        """Return False if the job cannot get enough of these tasks to start, whatever is evicted."""
+        return True
+
+    def may_evict_for(self, task: Task) -> bool:
+        """Return whether the task may evict at all."""
+        raise NotImplementedError
+
+    def context(self, ask: Ask) -> PreemptionContext:
+        """Return the victim filter for a task."""
+        raise NotImplementedError
+
+    def index(self, ask: Ask) -> tuple[VictimIndex, int]:
+        """Return the up-to-date index of the task's possible victims, and how many of its kinds the task may take."""
+        raise NotImplementedError
+
+    def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
+        """Return the pods that count against the limit that holds the task back, the least important first. None if
+        the task's queue is not at a limit that evictions could relieve."""
+        raise NotImplementedError
+
+    def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
+        """Return the cost of an eviction; the lowest wins. One that breaks a gang has been undone by then."""
+        raise NotImplementedError
+
+    def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
+        """Return, for each of some nodes, a lower bound on the first elements of `cost`."""
+        raise NotImplementedError
+
+    def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
+        """Return a victim that must not be evicted after all. It is asked while the dry run is in effect."""
+        return None
+
+    def count_attempt(self, victims: int) -> None:
+        """Record in the metrics that a node was tried, on which the plugins allowed so many victims."""
+
+
+class VictimSearch:
+    """The search of one action. It keeps the table of failed attempts over sessions."""
+
+    skips_jobs: ClassVar[bool] = True
+    """Whether jobs that no eviction can help may be left out without a trace."""
+
+    def __init__(self) -> None:
+        self._failed = FailedAttempts()
+        self._free: dict[Shape, IntArray] = {}
+        self._free_at = -1, -1
+
+    def begin(self, rules: VictimRules) -> None:
+        """Start the action's turn in a session."""
+        self.ssn, self.rules = rules.ssn, rules
+        self._outcome = Outcome(rules.ssn, rules.action, reprieves=self.reprieves())
+        self._failed.begin(rules.ssn)
+
+    def end(self) -> None:
+        """End the action's turn."""
+        self._outcome.close()
+
+    def reprieves(self) -> bool:
+        """Return whether victims that turn out to be unnecessary are spared."""
+        return True
+
+    # ------------------------------------------------------------------ a job
+
+    def make_room_for(self, job: Job) -> None:
+        """Pipeline the pending tasks of a job until it no longer starves. Commit if it can then start, else undo."""
+        ssn = self.ssn
+        signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
+        if self._failed.stands(ssn, signature):
+            return
+        tasks = waiting_tasks(ssn, job)
+        if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
+            return
+        statement = ssn.statement()
+        failed: set[Hashable] = set()  # since the last success, which may have freed more than it needed
+        for task in tasks:
+            if not ssn.job_starving(job):
+                break
+            like = task_signature(ssn, task)
+            if like in failed or not self.rules.may_evict_for(task):
+                continue
+            if self.place(task, statement):
+                failed.clear()
+            elif ssn.cluster_state.uses_caches:
+                failed.add(like)
+        if not self._outcome.settle(statement, job):
+            self._failed.add(ssn, signature)
+
+    def exchange(self, task: Task, rules: VictimRules) -> bool:
+        """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""
+        assert task.job is not None
+        return self._outcome.settle(self._place_under(task, rules), task.job)
+
+    def _place_under(self, task: Task, rules: VictimRules) -> Statement:
+        statement, usual, self.rules = self.ssn.statement(), self.rules, rules
+        try:
+            if rules.may_evict_for(task):
+                self.place(task, statement, remember=False)
+        finally:
+            self.rules = usual
+        return statement
+
+    # ------------------------------------------------------------------ a task
+
+    def could_help(self, task: Task) -> bool:
+        """Return False if the index shows that no eviction helps the task, or any task with its signature."""
+        ssn, rules = self.ssn, self.rules
+        ask = ssn.search.ask(task)
+        index, kinds = rules.index(ask)
+        if index.could_fit(ssn, ask, kinds):
+            return True
+        if not rules.holds_free_resources and index.is_empty():
+            return False
+        if not len(self.free_rows(ask)):
+            return False
+        if rules.limit_victims(ask) is not None:
+            return True
+        return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
+
+    def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:
+        """Pipeline a task on a node, with evictions if necessary. The operations are added to `parent`."""
+        ssn, job = self.ssn, task.job
+        assert job is not None
+        key = None
+        if remember and not parent:  # what the job has evicted so far may still be undone
+            key = standing(job) if self.rules.voters.judges_alike else job, task_signature(ssn, task)
+            if self._failed.stands(ssn, key):
+                return False
+        if not self.pre_filters_pass(task):
+            return False
+        ask = ssn.search.ask(task)
+        node = self.free_node(ask)
+        if node is not None:
+            return not parent.pipeline(task, node)
+
+        ctx, limit = self.rules.context(ask), self.rules.limit_victims(ask)
+        if limit is not None:
+            found = self._at_limit(ctx, limit, parent)
+            if not found and key is not None:
+                self._failed.add(ssn, key)
+            return found
+
+        index, kinds = self.rules.index(ask)
+        if not index.could_fit(ssn, ask, kinds):
+            return False
+        assert ask.queue is not None
+        rows = rows_to_try(ssn, ask, are_all=True)
+        if key is not None:
+            rows = self._failed.rows_to_repeat(ssn, key, index, ask.queue, rows)
+        found = self._cheapest(ctx, rows, parent)
+        if not found and key is not None:
+            is_local = not ssn.search.state(ask).live.filters  # else pods on other nodes count, too
+            self._failed.add(ssn, key, index if is_local else None, ask.queue)
+        return found
+
+    def pre_filters_pass(self, task: Task) -> bool:
+        """Return whether nothing but a node is missing for the task to be placed."""
+        if task.nominated:
+            self.ssn.pre_filtered.add(task.uid)
+        return self.ssn.pre_predicate(task) is None
+
+    def free_node(self, ask: Ask) -> Node | None:
+        """Return a node that takes the task without an eviction, within its queue's limit."""
+        rows = self.free_rows(ask)
+        return free_node(self.ssn, ask, rows) if len(rows) else None
+
+    def free_rows(self, ask: Ask) -> IntArray:
+        """Return the rows with enough free resources for the task, except those that no eviction could open.
+
+        The answer is cached by shape until any node or the cluster state changes.
+        """
+        state = self.ssn.cluster_state
+        if self._free_at != (state.room_log.position, state.changes) or not state.uses_caches:
+            self._free_at = state.room_log.position, state.changes
+            self._free.clear()
+        rows = self._free.get(ask.shape)
+        if rows is None:
+            fits = state.nodes.alive[: state.nodes.n].copy()
+            for column, amount in ask.request.items:
+                fits &= state.nodes.future[column, : state.nodes.n] > amount - EPSILON
+            rows = self.ssn.search.openable(ask) if fits.any() else fits.nonzero()[0]
+            rows = self._free[ask.shape] = rows[fits[rows]]
+        return rows
+
+    # ------------------------------------------------------------------ the candidates
+
+    def _at_limit(self, ctx: PreemptionContext, limit: Iterable[Task], parent: Statement) -> bool:
+        """Evict for a task whose queue is at a limit.
+
+        The least important pods that count against the limit may run anywhere. If a node is free without them, that is
+        one plan. It competes with the plans of the candidate nodes, whose victims count against the limit as well.
+        """
+        ssn = self.ssn
+        has_a_node = len(self.free_rows(ctx.ask)) > 0
+        while True:
+            trial = ssn.statement()
+            units = evict_within_limit(ctx, trial, limit)
+            node = self.free_node(ctx.ask) if units is not None else None
+            if units is None or node is None or trial.pipeline(ctx.ask.task, node, after_eviction=True):
+                trial.rollback()
+                return units is not None and self._cheapest(ctx, rows_to_try(ssn, ctx.ask, are_all=True), parent, limit)
+            plan = Eviction(node, units)
+            rival = self.rules.objection(ctx, plan)
+            if rival is None and has_a_node:
+                parent.absorb(trial)
+                return True
+            trial.rollback()
+            if rival is None:
+                return self._cheapest(ctx, rows_to_try(ssn, ctx.ask, are_all=True), parent, limit, plan)
+            ctx.exclude_pods_like(rival)
+
+    def _cheapest(
+        self,
+        ctx: PreemptionContext,
+        rows: IntArray,
+        parent: Statement,
+        limit: Iterable[Task] | None = None,
+        best: Eviction | None = None,
+    ) -> bool:
+        """Make dry runs on the candidates among the rows and keep the cheapest, or `best` if none is cheaper."""
+        ssn, rules = self.ssn, self.rules
+        least: Cost = (*rules.cost(ctx, best), -np.inf) if best is not None else ()
+        compared = 0
+        tried_gangs: set[Job | None] = set()
+        index, kinds = rules.index(ctx.ask)
+        for candidate in index.cheapest_first(ctx.ask.request, kinds, rows, rules.lower_bound, partial(_scores, ctx)):
+            size = len(candidate.bound)
+            if best is not None and (
+                compared == ENOUGH_NODES or (*least[:size], least[-1]) <= (*candidate.bound, -candidate.score)
+            ):
+                break
+            if tried_gangs and all(task.job in tried_gangs for task, _ in candidate.victims):
+                compared += 1  # the same gang would be evicted for a node with a lower score
+                continue
+            trial = ssn.statement()
+            found = self._dry_run(ctx, candidate, trial, limit)
+            if found is None:
+                continue
+            if found.breaks_a_gang:
+                trial.rollback()  # what the loss of a gang means to its queue is judged on the state before it
+            cost = (*rules.cost(ctx, found), -candidate.score)
+            if trial and cost[:size] <= candidate.bound:
+                parent.absorb(trial)
+                return True
+            trial.rollback()
+            compared += 1
+            if len(found.units) == 1 and found.breaks_a_gang:
+                tried_gangs.add(found.victims[0].job)
+            if best is None or cost < least:
+                best, least = found, cost
+        return best is not None and best.apply(ctx, parent)
+
+    def _dry_run(
+        self, ctx: PreemptionContext, candidate: Candidate, trial: Statement, limit: Iterable[Task] | None
+    ) -> Eviction | None:
+        """Evict on a candidate node until the task fits, and pipeline it. On failure `trial` stays empty."""
+        ssn, task, node = self.ssn, ctx.ask.task, candidate.node
+        for victim, kind in self._lone_victims(ctx, candidate) if self.rules.prefers_one_victim else ():
+            found = self.on_node(ctx, node, [victim], trial, limit)
+            if found is not None:
+                found.kind = kind
+                return found
+        victims = [victim for victim, _ in candidate.victims if ctx.may_look_at(victim)]
+        if not victims or not has_room(ssn, task, node, victims):
+            return None
+        allowed = ctx.allowed(victims)
+        self.rules.count_attempt(len(allowed))
+        return self.on_node(ctx, node, allowed, trial, limit) if has_room(ssn, task, node, allowed) else None
+
+    def on_node(
+        self,
+        ctx: PreemptionContext,
+        node: Node,
+        allowed: Sequence[Task],
+        parent: Statement,
+        limit: Iterable[Task] | None = None,
+    ) -> Eviction | None:
+        """Evict among the allowed pods of a node until the task fits, unless the action objects to a victim."""
+        trial = self.ssn.statement()
+        found = evict_on_node(ctx, node, allowed, trial, limit)
+        rival = self.rules.objection(ctx, found) if found is not None else None
+        if found is not None and rival is not None:
+            trial.rollback()
+            if len(found.victims) == 1:
+                ctx.exclude_pods_like(rival)
+            return None
+        parent.absorb(trial)
+        return found
+
+    def _lone_victims(self, ctx: PreemptionContext, candidate: Candidate) -> Iterator[Victim]:
+        """Yield, for each kind and priority, the first pod that the plugins allow and that frees enough by itself."""
+        ssn, task = self.ssn, ctx.ask.task
+        is_enough: dict[Request, bool] = {}
+        classes: dict[tuple[int, int, bool], list[Task]] = {}
+        for victim, kind in candidate.victims:
+            job = victim.job
+            assert job is not None
+            if victim.request not in is_enough:
+                is_enough[victim.request] = has_room(ssn, task, candidate.node, [victim])
+            if is_enough[victim.request] and not gangs.breaks(victim):
+                classes.setdefault((kind, job.priority, gangs.spare(job) <= 0), []).append(victim)
+        for key in sorted(classes):
+            for victim in ctx.allowed_alone(classes[key]):
+                yield victim, key[0]
+                if ctx.may_look_at(victim):  # else it was excluded just now, and the next pod may differ from it
+                    break
+
+
+def _scores(ctx: PreemptionContext) -> FloatArray:
+    """Return the score of each row for the task, normalised among all the nodes that evictions could open."""
+    ssn = ctx.ssn
+    rows, scores = ssn.search.openable(ctx.ask), np.full(ssn.node_table.n, -np.inf)
+    scores[rows] = np.fmax(ssn.search.scores(ctx.ask, rows), -np.inf)  # NaN comes last
+    return scores

@@ -1,0 +1,52 @@
+"""Signatures: hashable keys that are equal for tasks, or jobs, that the scheduler treats alike.
+
+What failed for one member of such an equivalence class fails for the others as long as the cluster state is unchanged.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from typing import TYPE_CHECKING
+
+from vcsched.framework.orders import waiting_tasks
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+def task_signature(ssn: Session, task: Task) -> Hashable:
+    """Return a key that is equal for tasks of one job which fit the same nodes and may take the same victims.
+
+    The nominated node is not part of it: a node that takes a task without an eviction is found for any equal task.
+    """
+    by_plugins = tuple([alike(task) for alike in ssn.allocatable.alike.values()])
+    return ssn.search.shapes.of(task), task.priority, task.pod.spec.priority, task.never_preempts, by_plugins
+
+
+def job_signature(ssn: Session, job: Job) -> Hashable:
+    """Return a key that is equal for jobs that have the same standing, the same minimum and equal tasks.
+
+    A job with volumes equals only itself, because the shapes of its tasks change with the claims while the job does
+    not.
+    """
+    rights = standing(job)
+    tasks = waiting_tasks(ssn, job)
+    if rights is job or any(task.volume_claims or task.disks for task in tasks):
+        return job
+    return rights, job.min_available, tuple([task_signature(ssn, task) for task in tasks])
+
+
+def standing(job: Job) -> Hashable:
+    """Return the part of a job's signature that decides which victims it may take: its queue and priority.
+
+    A job that holds resources, or has gates, roles, sub-groups or a topology, equals only itself.
+    """
+    is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound) and job.topology is None
+    return (job.queue, job.priority, job.preemptable) if is_plain and job.is_all_pending() else job
+
+
+def signature_version(ssn: Session) -> Hashable:
+    """Return a value that changes when a task that has not changed may have another signature."""
+    return ssn.cluster_state.counters.version, tuple(ssn.allocatable.alike)

@@ -67,6 +67,7 @@ spec:
   replicas: {{ $replicas }}
   strategy:
     {{- if $custom.leader_elect_enable }}
+    type: RollingUpdate
     rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
     {{- else }}
     type: Recreate

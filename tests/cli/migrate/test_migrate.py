@@ -71,6 +71,12 @@ def test_kueue_s_cohorts_become_parents_and_its_limits_amounts():
     assert "alone" not in answer["said"]
 
 
+def test_a_misspelt_kind_is_not_dropped_silently():
+    given = (HERE / "kueue.yaml").read_text().replace("kind: Cohort", "kind: cohort")
+
+    assert "cohort research: is of a kind that is not translated" in migrated("-f", "-", given=given)["said"]
+
+
 def test_kai_s_units_are_converted_and_oversubscribed_quotas_scaled():
     answer = migrated("-f", HERE / "kai.yaml")
 
@@ -188,6 +194,7 @@ def test_a_list_in_utf_16_reads_like_the_documents():
     ("given", "code", "complaint"),
     [
         ("", 1, "found no queues or configuration"),
+        ("{apiVersion: v1, metadata: {name: a}}", 2, "'a' needs both apiVersion and kind"),
         ("a: [", 2, "not YAML"),
         (b"\xff\x00\xfe", 2, "not text"),
         ("a: &a [*a]", 2, "aliases"),

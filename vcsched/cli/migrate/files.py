@@ -14,6 +14,7 @@ from vcsched.cli.migrate.model import InputError, Obj, Source
 
 SUFFIXES = (".yaml", ".yml", ".json", ".conf")
 LARGEST_BYTES = 64 << 20
+_NAMED = ("Queue", "Cohort", "PriorityClass")  # kinds that are translated, and so need a name
 _DEEPEST = 100
 _MOST_ALIASED = 100_000  # values that the aliases of one text may expand to
 
@@ -91,11 +92,15 @@ def _sources(document: Any, file: Path, text: str) -> Iterator[Source]:
     if isinstance(document, list):
         for item in document:
             yield from _sources(item, file, text)
-    elif isinstance(document, dict) and "kind" in document:
+    elif isinstance(document, dict) and "metadata" in document:
+        if not (document.get("kind") and document.get("apiVersion")):
+            raise InputError(f"{file}: the object {source_of(document).name!r} needs both apiVersion and kind")
         source = source_of(document)
         if source.name:
             yield source
-        elif source.kind.endswith(("Queue", "Cohort", "PriorityClass")):
+        elif source.kind.endswith(_NAMED):
             raise InputError(f"{file}: a {source.kind} has no metadata.name")
+    elif isinstance(document, dict) and str(document.get("kind")).endswith(_NAMED):
+        raise InputError(f"{file}: a {document['kind']} has no metadata.name")
     elif isinstance(document, dict):
         yield Source("", "file", "", str(file), document | {"text": text})

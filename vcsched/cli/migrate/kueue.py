@@ -23,6 +23,7 @@ _ADVICE = {
     "admissionChecks": "jobs start without such checks",
     "admissionChecksStrategy": "jobs start without such checks",
 }
+_READ_KINDS = ("ClusterQueue", "Cohort", "LocalQueue", "ResourceFlavor", "WorkloadPriorityClass", "Workload")
 _OTHER_KINDS = {
     "AdmissionCheck": "has no counterpart; jobs start without it",
     "MultiKueueCluster": "has no counterpart; vcsched schedules one cluster",
@@ -173,9 +174,9 @@ def _note_the_rest(sources: Sequence[Source], migration: Migration) -> None:
     for source in of_kind(sources, GROUP, "ResourceFlavor"):
         if source.at("spec", "nodeLabels") or source.at("spec", "tolerations"):
             migration.note(source, "its node labels and tolerations are no longer added; put them in the pod templates")
-    for kind, text in _OTHER_KINDS.items():
-        for source in of_kind(sources, GROUP, kind):
-            migration.note(source, text)
+    for source in sources:
+        if source.group == GROUP and source.kind not in _READ_KINDS:
+            migration.note(source, _OTHER_KINDS.get(source.kind, "is of a kind that is not translated"))
     migration.note_workloads(
         sources,
         lambda source: source.at("metadata", "labels", QUEUE_LABEL),

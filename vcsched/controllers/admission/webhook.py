@@ -127,7 +127,7 @@ class Webhook:
         if not self._files.conf_file:
             return
         try:
-            text = Path(self._files.conf_file).read_text()
+            text = Path(self._files.conf_file).read_text(encoding="utf-8")
             if text != self._conf_text:
                 self._conf_text = text
                 self._groups = pods.read_groups(text)

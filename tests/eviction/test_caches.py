@@ -122,7 +122,7 @@ class History:
 
 @pytest.mark.parametrize("conf", OF_HISTORIES)
 def test_a_cluster_that_keeps_changing_is_decided_the_same_without_caches(conf: str, monkeypatch) -> None:
-    monkeypatch.setattr(index, "BATCH", 2)  # so that some of twelve nodes stay unread
+    monkeypatch.setattr(index, "FEW", 2)  # so that some of twelve nodes stay unread
     evictions = 0
     for seed in range(3):
         cached, uncached = (History(OF_HISTORIES[conf], seed, uses_caches=on) for on in (True, False))

@@ -36,8 +36,8 @@ if TYPE_CHECKING:
 PRIORITY_STEPS = 8
 """The number of priorities that the index tells apart. Where there are more, neighbours count as the lowest of them."""
 
-BATCH = 16
-"""Rows are read at least this many at a time; as arrays they take hardly longer than one."""
+FEW = 8
+"""So many outdated rows are read without asking whether they matter. More are read in growing batches."""
 
 LOGGED = 10_000
 """How many entries of `VictimIndex.log` are kept."""
@@ -175,7 +175,7 @@ class VictimIndex:
     def _lay_out(self) -> None:
         """Make the arrays again, for other priorities or resources."""
         self._steps = _priority_steps(self._state.priorities.counts)
-        self._sums = np.zeros((3, self.kinds * len(self._steps), self._state.space.width, len(self._rows)))
+        self._sums = np.zeros((3, self.kinds * len(self._steps), self._state.space.width, self._least.shape[1]))
         if self._groups:
             self._write(list(self._groups))
 
@@ -184,8 +184,10 @@ class VictimIndex:
         if new := [row for row in rows if row not in self._places]:
             self._places.update(zip(new, range(len(self._rows), len(self._rows) + len(new)), strict=True))
             self._rows = np.concatenate((self._rows, new))
-            self._sums = np.concatenate((self._sums, np.zeros((*self._sums.shape[:3], len(new)))), axis=3)
-            self._least = np.concatenate((self._least, np.zeros((3, len(new)))), axis=1)
+        if len(self._rows) > (capacity := self._least.shape[1]):
+            more = max(len(self._rows) - capacity, capacity)
+            self._sums = np.concatenate((self._sums, np.zeros((*self._sums.shape[:3], more))), axis=3)
+            self._least = np.concatenate((self._least, np.zeros((3, more))), axis=1)
         steps, levels, width = self._steps, self._sums.shape[1], self._sums.shape[2]
         block = np.zeros((len(rows), 3, levels, width))
         flat: memoryview[float] = cells(block.reshape(-1))
@@ -227,10 +229,10 @@ class VictimIndex:
             self._fits_at = self._state.changes
             self._fits.clear()
         fits = self._fits.get((ask.shape, kinds))
-        batch = BATCH
+        batch = 1
         while fits is None:
             places, outdated = self._with_enough(ask.request, kinds), self._outdated_for(ask.request)
-            if len(places) or len(outdated) > BATCH:  # the filters cost more than the sums, so they are asked last
+            if len(places) or len(outdated) > FEW:  # the filters cost more than the sums, so they are asked last
                 allowed = self._mask(ssn.search.openable(ask))
                 places, outdated = places[allowed[self._rows[places]]], outdated[allowed[outdated]]
             if len(places) or not len(outdated):
@@ -257,19 +259,19 @@ class VictimIndex:
         `lower_bound` returns the columns of a lexicographic key. `scores` returns the score of every row; it is called
         only if there is a candidate. The caller must undo its dry run before it asks for the next candidate.
         """
-        left, batch = self._mask(rows), 0
+        left, batch = self._mask(rows), 1
         score: FloatArray | None = None
         while True:
             outdated = self._outdated_for(request)
             outdated = outdated[left[outdated]]
-            if len(outdated) > BATCH:
+            if len(outdated) > FEW:
                 score = scores() if score is None else score
                 outdated = outdated[np.argsort(-score[outdated], kind="stable")]
             else:
-                batch = BATCH
-            if batch and len(outdated):
+                batch = FEW
+            if len(outdated):
                 self._read(outdated[:batch].tolist())
-            unread, batch = outdated[batch:], max(BATCH, 4 * batch)
+            unread, batch = outdated[batch:], 4 * batch
 
             places = self._with_enough(request, kinds)
             places = places[left[self._rows[places]]]
@@ -300,7 +302,7 @@ class VictimIndex:
         """Return the up-to-date places that have a victim, and enough resources without their victims."""
         if not len(self._rows):
             return self._rows
-        held, future = self._sums[_ALL, kinds * len(self._steps) - 1], self._state.nodes.future
+        held, future = self._sums[_ALL, kinds * len(self._steps) - 1, :, : len(self._rows)], self._state.nodes.future
         enough: BoolArray = (held[PODS] > 0) & ~self._outdated[self._rows]
         for column, amount in request.items:
             enough &= held[column] + future[column].take(self._rows) > amount - EPSILON

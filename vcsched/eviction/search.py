@@ -207,9 +207,7 @@ class VictimSearch:
                 self._failed.add(ssn, key)
             return found
 
-        index, kinds = self.rules.index(ask)
-        if not index.could_fit(ssn, ask, kinds):
-            return False
+        index = self.rules.index(ask)[0]
         assert ask.queue is not None
         rows = rows_to_try(ssn, ask, are_all=True)
         if key is not None:

@@ -1,6 +1,7 @@
 """From an empty cluster to a finished PyTorch-style vcjob with one `helm install`; then upgrade and uninstall."""
 
 import pytest
+import yaml
 
 from tests.cluster.kubectl import (
     IMAGE,
@@ -111,7 +112,7 @@ def test_install_train_upgrade_and_uninstall():
     helm("uninstall", "vcsched", "--wait")
     wait(lambda: not get("pods", namespace=SYSTEM))
     assert pods_of_long() == before
-    assert {name_of(job) for job in get("vcjobs")} == {"first", "second", "long"}
+    assert {name_of(job) for job in get("vcjob")} == {"first", "second", "long"}
     assert get("clusterroles,validatingadmissionpolicies", "-l", "app.kubernetes.io/name=vcsched") == []
 
     install()  # a new release finds the CRDs and the running job again
@@ -130,3 +131,24 @@ def test_the_files_of_migrate_install_and_its_queues_are_admitted(tmp_path):
     apply(job)
 
     wait(lambda: phase("migrated") == "Completed")
+
+
+def test_a_swap_waits_for_volcano_s_scheduler_to_stop_and_leaves_its_crds():
+    def rendered():
+        return helm(
+            "install", "swap", ROOT / "deploy" / "chart", "--set=custom.controller_enable=false", "--dry-run=server"
+        )
+
+    kubectl("apply", "-k", ROOT / "deploy" / "first")  # CRDs that this release does not own
+    samples = yaml.safe_load_all((ROOT / "tests" / "cli" / "migrate" / "volcano.yaml").read_text())
+    volcano = next(obj for obj in samples if obj["kind"] == "Deployment")
+    volcano["metadata"]["namespace"], volcano["spec"]["replicas"] = SYSTEM, 1
+    kubectl("apply", "-f", "-", given=yaml.safe_dump(volcano), namespace=SYSTEM)
+
+    with pytest.raises(AssertionError, match="volcano-scheduler schedules without a lease"):
+        rendered()
+    kubectl("scale", "deployment/volcano-scheduler", "--replicas=0", namespace=SYSTEM)
+
+    manifests = rendered()
+    assert "swap-scheduler" in manifests
+    assert "CustomResourceDefinition" not in manifests

@@ -8,18 +8,26 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, TextIO
+from typing import Any
 
 import click
 
 from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.explain.words import counted, listed
+from vcsched.cli.user_files import manifests, read_configuration
 
 SHOWN = 10  # nodes, queues or jobs that are named
 
 
 @click.command(epilog="Example: vcsched plan -f job.yaml   or: vcsched plan --queue research.deserved.cpu=500")
-@click.option("-f", "--filename", type=click.File(), help="A manifest: where its jobs would go now, or why not.")
+@click.option(
+    "-f",
+    "--filename",
+    multiple=True,
+    metavar="FILE",
+    help="A manifest, a directory of them, or -: where its jobs would go now, or why not. May be repeated.",
+)
+@click.option("-R", "--recursive", is_flag=True, help="Also read the subdirectories of a directory given with -f.")
 @click.option("-n", "--namespace", default="default", help="Namespace of objects that name none.")
 @click.option(
     "--conf",
@@ -29,7 +37,8 @@ SHOWN = 10  # nodes, queues or jobs that are named
 @click.option("--queue", metavar="NAME.FIELD.RESOURCE=AMOUNT", help="The same with another share of a queue.")
 @asks
 def plan(
-    filename: TextIO | None,
+    filename: tuple[str, ...],
+    recursive: bool,
     namespace: str,
     conf: Path | None,
     queue: str | None,
@@ -41,16 +50,16 @@ def plan(
 
     Ends with status 0 if every job would start, 1 if not, 2 for what cannot be tried.
     """
-    if sum(given is not None for given in (filename, conf, queue)) != 1:
+    if sum(given is not None for given in (filename or None, conf, queue)) != 1:
         raise click.UsageError("give one of -f, --conf and --queue")
-    if filename is not None:
-        jobs = ask(daemon, token, "/plan", {"namespace": namespace}, filename.read())
+    if filename:
+        jobs = ask(daemon, token, "/plan", {"namespace": namespace}, manifests(filename, recursive=recursive))
         show(jobs, output, _jobs)
         if not all(job["starts"] for job in jobs):
             raise SystemExit(1)
         return
     if conf is not None:
-        answer = ask(daemon, token, "/plan", {"what": "configuration"}, conf.read_text())
+        answer = ask(daemon, token, "/plan", {"what": "configuration"}, read_configuration(conf) or "\n")
     else:
         answer = ask(daemon, token, "/plan", {"what": "queue", **_share(queue or "")})
     show(answer, output, _difference)
@@ -69,10 +78,13 @@ def _share(text: str) -> dict[str, str]:
 def _jobs(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
     most = sys.maxsize if wide else SHOWN
     for job in jobs:
-        name = f"{job['job']}  queue {job['queue']}"
+        name = f"{job['job']}" + (f"  queue {job['queue']}" if job["queue"] else "")
         if not job["starts"]:
             would = "may start" if job["stopped"] else "would wait"
             yield f"{name}  {would}: {(job['why'] or {}).get('sentence', 'its turn has not come')}"
+            continue
+        if job["why"]:
+            yield f"{name}  {job['why']['sentence']}: {counted(job['nodes'], most)}"
             continue
         placed = sum(pods for _, pods in job["nodes"])
         which = "" if placed == job["pods"] else f" with {placed:,} of its {job['pods']:,} pods"

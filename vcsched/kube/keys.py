@@ -96,6 +96,17 @@ TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"  # HyperNode label: which
 RESOURCE_GROUP = "volcano.sh/resource-group"  # pod annotation, read by the webhook
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
+# ---------------------------------------------------------------- what Kubernetes itself puts on pods
+
+TAINT_NOT_READY = "node.kubernetes.io/not-ready"
+TAINT_UNREACHABLE = "node.kubernetes.io/unreachable"
+JOB_CONTROLLER = "kubernetes.io/job-controller"
+BATCH_JOB_NAME = "batch.kubernetes.io/job-name"
+BATCH_CONTROLLER_UID = "batch.kubernetes.io/controller-uid"
+COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
+STATEFUL_POD_NAME = "statefulset.kubernetes.io/pod-name"
+POD_INDEX = "apps.kubernetes.io/pod-index"
+
 # ---------------------------------------------------------------- resource names
 
 CPU = "cpu"

@@ -92,7 +92,7 @@ def test_why_it_would_wait(world: SessionWorld) -> None:
     [
         ("kind: [", "expected"),
         ("just text", "it has no kind"),
-        ("{apiVersion: v1, kind: ConfigMap, metadata: {name: c}}", "ConfigMap c of v1 makes no pods"),
+        ("{apiVersion: v1, kind: ConfigMap, metadata: {name: c}}", "it makes no pods"),
         ("{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{}]}}", "schedulerName is default-sch"),
         ("{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano}}", "containers is missing"),
         (NO_NAME, "Pod p: Expected `str`, got `int` - at `$.spec.containers[0].name`"),

@@ -1,36 +1,33 @@
-"""A manifest as the scheduler would see it: what would be admitted, with the pods that controllers would make of it."""
+"""A manifest as the scheduler would see it: its objects, and the pods that controllers would create for them."""
 
 from __future__ import annotations
 
-import time
+import re
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from itertools import accumulate, islice
-from typing import TYPE_CHECKING, Any
+from itertools import islice
+from typing import Any
 
 import msgspec
 import yaml
 
 from vcsched.conf import go_yaml
-from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TASK_SPEC
-from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, decode
+from vcsched.daemon.trials.defaults import ManifestError, Obj, default_pod, default_spec
+from vcsched.daemon.trials.workloads import CONTROLLERS, why_no_pods
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, PriorityClass, Queue, decode
 
-if TYPE_CHECKING:
-    from vcsched.kube.objects import PriorityClass
-
-Obj = dict[str, Any]
+__all__ = ["Entry", "ManifestError", "read_manifest"]
 
 _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
-    (resource.api_version, resource.kind): kind for kind, resource in KINDS.items() if kind in (Pod, PodGroup)
+    (KINDS[kind].api_version, KINDS[kind].kind): kind for kind in (Pod, PodGroup, Queue, Node, PriorityClass)
 }
-_TEMPLATES = {
-    ("batch/v1", "Job"): "parallelism",
-    ("apps/v1", "Deployment"): "replicas",
-    ("apps/v1", "StatefulSet"): "replicas",
-    ("apps/v1", "ReplicaSet"): "replicas",
-}
-"""Kinds with one template, and the field that says how many pods there are of it at a time."""
-_GANG = ("batch.volcano.sh/v1alpha1", "Job")
+_CLUSTER_SCOPED = ("Queue", "Node", "PriorityClass")
+_KNOWN = "Pod, PodGroup, Job (batch/v1 and Volcano's), Deployment, ReplicaSet, StatefulSet and ReplicationController"
+_INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")
+"""Kinds that create no pods, whatever they contain."""
+_WORKLOAD_KIND = re.compile(r".*(Job|Set|Cluster|Application|[Ff]low|Run|Deployment)|Pod|PodGroup|Queue|PriorityClass")
+_WORKLOAD_FIELDS = frozenset(("containers", "container", "image", "replicas", "schedulerName"))
 MOST_PODS = 10_000
 MOST_VALUES = 200_000
 """In all documents, with every alias written out."""
@@ -38,24 +35,39 @@ MOST_BYTES = 64 << 20
 """Of all pods that the templates would give, as JSON."""
 
 
-class ManifestError(Exception):
-    """What is wrong with a manifest, in one line."""
+@dataclass(slots=True)
+class Entry:
+    """One object of a manifest. `objects` is the object itself, or what its controller creates."""
+
+    given: Obj
+    objects: list[Object] = field(default_factory=list)
+
+    @property
+    def kind(self) -> str:
+        return str(self.given["kind"])
+
+    @property
+    def name(self) -> str:
+        return str(self.given["metadata"]["name"])
+
+    @property
+    def namespace(self) -> str:
+        return str(self.given["metadata"]["namespace"])
+
+    @property
+    def is_workload(self) -> bool:
+        """Whether a controller creates pods for it."""
+        return _kind(self.given) in CONTROLLERS
 
 
 def read_manifest(
     text: str, namespace: str, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass]
-) -> list[Object]:
-    """PodGroups and pods of a manifest. ManifestError if the API server or we would not take them."""
+) -> list[Entry]:
+    """Return the objects of a manifest that scheduling depends on. Raises `ManifestError` if it cannot be tried."""
     try:
-        every = (made for document in _documents(text) for one in _items(document) for made in _pods_of(one, namespace))
-        made = list(islice(every, MOST_PODS + 1))
-        if not made:
-            raise ManifestError("no pods, PodGroups or jobs are in it")
-        if len(made) > MOST_PODS:
-            raise ManifestError(f"more than {MOST_PODS:,} objects come of it; at most {MOST_PODS:,} can be tried")
-        if any(size > MOST_BYTES for size in accumulate(len(msgspec.json.encode(obj)) for obj in made)):
-            raise ManifestError(f"its pods come to more than {MOST_BYTES >> 20} MiB; try fewer or smaller ones")
-        return [_read(number, obj, schedulers, classes) for number, obj in enumerate(made)]
+        items = islice((item for document in _documents(text) for item in _items(document)), MOST_VALUES)
+        given = [_named(obj, namespace, number) for number, obj in enumerate(items) if _matters(obj)]
+        return _entries(given, schedulers, dict(classes))
     except go_yaml.YamlError as error:
         raise ManifestError(f"line {error.line}: {error}") from None
     except yaml.YAMLError as error:
@@ -80,85 +92,111 @@ def _documents(text: str) -> Iterator[Any]:
 def _items(document: Any) -> Iterator[Obj]:
     if not isinstance(document, dict) or not isinstance(document.get("kind"), str):
         raise ManifestError("not a Kubernetes object: it has no kind")
-    if document["kind"] == "List":
-        for item in document.get("items") or ():
-            yield from _items(item)
+    if document["kind"].endswith("List") and "items" in document:
+        typed = {"kind": document["kind"].removesuffix("List"), "apiVersion": document.get("apiVersion")}
+        for item in document["items"] or ():
+            yield from _items({**typed, **item} if typed["kind"] else item)
     else:
-        yield document
+        yield _without_nulls(document)
 
 
-def _pods_of(obj: Obj, namespace: str) -> Iterator[Obj]:
-    """The object itself, or what its controller makes of it."""
-    kind = str(obj.get("apiVersion", "")), obj["kind"]
-    meta = {"namespace": namespace, **(obj.get("metadata") or {})}
-    name, spec = meta.get("name") or meta.get("generateName"), obj.get("spec") or {}
-    if not name:
-        raise ManifestError(f"{obj['kind']}: metadata.name is missing")
-    if kind in _KIND_OF:
-        yield {**obj, "metadata": {**meta, "name": name}}
-    elif kind in _TEMPLATES:
-        count = spec.get(_TEMPLATES[kind])
-        yield from _made(meta, name, obj, spec.get("template"), 1 if count is None else count, {})
-    elif kind == _GANG:
-        tasks = spec.get("tasks") or []
-        pods = sum(task.get("replicas", 1) for task in tasks)
-        group = {"minMember": spec.get("minAvailable") or pods, "queue": spec.get("queue") or "default"}
-        if spec.get("priorityClassName"):
-            group["priorityClassName"] = spec["priorityClassName"]
-        yield {"apiVersion": KINDS[PodGroup].api_version, "kind": "PodGroup", "metadata": meta, "spec": group}
-        for task in tasks:
-            role = task.get("name", "")
-            marks = {GROUP_NAME: name, TASK_SPEC: role, QUEUE_NAME: group["queue"]}
-            template = {"metadata": (task.get("template") or {}).get("metadata"), "spec": _ours(task, spec)}
-            yield from _made(meta, f"{name}-{role}", obj, template, task.get("replicas", 1), marks)
-    else:
-        raise ManifestError(f"{obj['kind']} {name} of {kind[0]} makes no pods that could be tried")
+def _without_nulls(value: Any) -> Any:
+    if isinstance(value, dict):
+        return {key: _without_nulls(item) for key, item in value.items() if item is not None}
+    return [_without_nulls(item) for item in value] if isinstance(value, list) else value
 
 
-def _ours(task: Obj, spec: Obj) -> Obj:
-    """The pods of a vcjob are given its scheduler."""
-    return {"schedulerName": spec.get("schedulerName") or "volcano", **((task.get("template") or {}).get("spec") or {})}
+def _kind(obj: Obj) -> tuple[str, str]:
+    return str(obj.get("apiVersion", "")), obj["kind"]
 
 
-def _made(meta: Obj, name: str, owner: Obj, template: Any, count: Any, marks: Mapping[str, str]) -> Iterator[Obj]:
-    """So many pods of a template."""
-    if not isinstance(template, dict) or not isinstance(count, int) or count > MOST_PODS:
-        raise ManifestError(f"{owner['kind']} {name}: its template or its number of pods cannot be read")
-    own = template.get("metadata") or {}
-    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": name, "uid": name}
-    for number in range(count):
-        yield {
-            "apiVersion": "v1",
-            "kind": "Pod",
-            "metadata": {
-                "name": f"{name}-{number}",
-                "namespace": meta["namespace"],
-                "labels": own.get("labels") or {},
-                "annotations": {**(own.get("annotations") or {}), **marks},
-                "ownerReferences": [{**reference, "controller": True}],
-            },
-            "spec": template.get("spec") or {},
-        }
+def _matters(obj: Obj) -> bool:
+    """Whether scheduling depends on an object. Raises `ManifestError` if it does in a way that cannot be tried."""
+    version, kind = _kind(obj)
+    if (version, kind) in _KIND_OF or (version, kind) in CONTROLLERS or kind in ("LimitRange", "PersistentVolumeClaim"):
+        return True
+    where = f"{kind} {obj.get('metadata', {}).get('name', '')}".strip()
+    if kind == "ResourceQuota":
+        raise ManifestError(f"{where} cannot be tried; apply it first, and plan the rest")
+    if kind not in _INERT and (_WORKLOAD_KIND.fullmatch(kind) or _describes_pods(obj.get("spec"))):
+        raise ManifestError(f"{where} of {version or 'no apiVersion'}: this kind cannot be read; plan reads {_KNOWN}")
+    return False
 
 
-def _read(number: int, obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass]) -> Object:
-    """An object as the API server would keep it."""
-    meta, spec = dict(obj["metadata"]), dict(obj.get("spec") or {})
-    where = f"{obj['kind']} {meta['name']}"
-    meta |= {"uid": f"plan-{number}", "creationTimestamp": datetime.fromtimestamp(time.time(), UTC).isoformat()}
-    kind = _KIND_OF[obj["apiVersion"], obj["kind"]]
-    if kind is Pod:
-        given = spec.get("schedulerName") or "default-scheduler"
-        if given not in schedulers:
-            raise ManifestError(f"{where}: spec.schedulerName is {given}, so {schedulers[0]} would not look at it")
-        if not spec.get("containers"):
-            raise ManifestError(f"{where}: spec.containers is missing")
-        priority = classes.get(spec.get("priorityClassName") or "")
-        if spec.get("priorityClassName") and priority is None:
-            raise ManifestError(f"{where}: there is no PriorityClass {spec['priorityClassName']}")
-        spec.setdefault("priority", priority.value if priority is not None else 0)
-    status = {"phase": "Pending"}
+def _describes_pods(value: Any) -> bool:
+    if isinstance(value, dict):
+        return not _WORKLOAD_FIELDS.isdisjoint(value) or any(map(_describes_pods, value.values()))
+    return isinstance(value, list) and any(map(_describes_pods, value))
+
+
+def _named(obj: Obj, namespace: str, number: int) -> Obj:
+    meta = {**obj.get("metadata", {}), "uid": f"plan-{number}"}
+    if not meta.get("name"):
+        if not meta.get("generateName"):
+            raise ManifestError(f"{obj['kind']}: metadata.name is missing")
+        meta["name"] = f"{meta['generateName']}{number:x>5}"
+    meta["namespace"] = "" if obj["kind"] in _CLUSTER_SCOPED else str(meta.get("namespace") or namespace)
+    return {"spec": {}, **obj, "metadata": meta}
+
+
+def _entries(given: list[Obj], schedulers: tuple[str, ...], classes: dict[str, PriorityClass]) -> list[Entry]:
+    ranges = [obj for obj in given if obj["kind"] == "LimitRange"]
+    entries = [Entry(obj) for obj in given if obj["kind"] != "LimitRange"]
+    for entry in entries:
+        if entry.kind == "PriorityClass":
+            classes[entry.name] = msgspec.convert(entry.given, PriorityClass)
+    encoded = _expanded(entries, classes)
+    for entry, made in zip(entries, encoded, strict=True):
+        own = [each for each in ranges if each["metadata"]["namespace"] == entry.namespace]
+        for number, raw in enumerate(made):
+            obj = msgspec.json.decode(raw)  # a deep copy, since pods share their template
+            obj["metadata"]["uid"] = f"{entry.given['metadata']['uid']}-{number}"
+            try:
+                entry.objects.append(_stored(obj, schedulers, classes, own))
+            except (ManifestError, msgspec.ValidationError) as error:
+                raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+    # As with kubectl, the last of several objects of one name counts.
+    return list({(_kind(entry.given), entry.namespace, entry.name): entry for entry in entries}.values())
+
+
+def _expanded(entries: list[Entry], classes: Mapping[str, PriorityClass]) -> list[list[bytes]]:
+    """Return the objects of each entry as JSON, within the limits."""
+    found: list[list[bytes]] = []
+    count = size = 0
+    for entry in entries:
+        found.append([])
+        for obj in _created(entry, classes):
+            found[-1].append(msgspec.json.encode(obj))
+            count, size = count + 1, size + len(found[-1][-1])
+            if count > MOST_PODS:
+                raise ManifestError(f"more than {MOST_PODS:,} objects come of it; at most {MOST_PODS:,} can be tried")
+            if size > MOST_BYTES:
+                raise ManifestError(f"its pods come to more than {MOST_BYTES >> 20} MiB; try fewer or smaller ones")
+    return found
+
+
+def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj]:
     try:
-        return decode(kind, msgspec.json.encode({**obj, "metadata": meta, "spec": spec, "status": status}))
-    except msgspec.ValidationError as error:
-        raise ManifestError(f"{where}: {error}") from None
+        if _kind(entry.given) in _KIND_OF:
+            yield entry.given
+        elif entry.is_workload and not why_no_pods(entry.given):
+            yield from CONTROLLERS[_kind(entry.given)](entry.given, classes)
+    except ManifestError as error:
+        raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+
+
+def _stored(obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass], ranges: list[Obj]) -> Object:
+    """Return an object as the API server would store it."""
+    obj["metadata"] |= {"creationTimestamp": datetime.now(UTC).isoformat(), "resourceVersion": ""}
+    kind = _KIND_OF[_kind(obj)]
+    if kind is Pod:
+        given = obj["spec"].get("schedulerName") or "default-scheduler"
+        if given not in schedulers:
+            raise ManifestError(f"spec.schedulerName is {given}, so {schedulers[0]} would not look at it")
+        if not obj["spec"].get("containers"):
+            raise ManifestError("spec.containers is missing")
+        default_pod(obj, classes, ranges)
+        obj["status"] = {"phase": "Pending"}
+    else:
+        default_spec(obj)
+    return decode(kind, msgspec.json.encode(obj))

@@ -11,18 +11,20 @@ from typing import TYPE_CHECKING, Any
 from msgspec import structs
 from msgspec.structs import replace
 
-from vcsched.conf.findings import ConfigurationError
-from vcsched.conf.reader import parse
 from vcsched.daemon.questions.names import called, shown
-from vcsched.daemon.questions.schema import Compared, Outcome, Planned
+from vcsched.daemon.questions.schema import Compared, Outcome, Planned, Reason
+from vcsched.daemon.questions.waiting import reason
+from vcsched.daemon.trials.apply import apply
 from vcsched.daemon.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
+from vcsched.daemon.trials.conf_check import as_meant
+from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.outcome import TRIAL_S, outcome, unfinished
-from vcsched.kube.objects import Pod
+from vcsched.framework import reasons
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.amounts.quantity import QuantityError, exact
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -32,7 +34,13 @@ if TYPE_CHECKING:
 SESSIONS = 3
 """What other rules change shows in the first sessions: one admits and evicts, the next ones use the room."""
 LIMIT_S = 30.0
-SHARES = ("deserved", "capability", "guarantee", "weight")
+READERS = {
+    "deserved": ("capacity",),
+    "capability": ("capacity", "proportion"),
+    "guarantee": ("capacity", "proportion"),
+    "weight": ("proportion",),
+}
+"""The fields of a queue that can be tried, and the plugins that read them."""
 
 
 def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Any:
@@ -50,27 +58,39 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
     cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
     try:
-        objects = read_manifest(text, namespace, schedulers, cluster_state.priority_classes)
+        entries = read_manifest(text, namespace, schedulers, cluster_state.priority_classes)
+        for entry in entries:
+            if (own := entry.namespace) and own in life.hidden:
+                raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
+        names, idle = apply(life, entries)
     except ManifestError as error:
         raise UnusableError(str(error)) from None
-    for obj in objects:
-        if (own := obj.metadata.namespace) in life.hidden:
-            raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
-    life.happen(upserts(objects))
-    keys = list(dict.fromkeys(cluster_state.tasks[obj.metadata.uid].job_key for obj in objects if type(obj) is Pod))
+    keys = list(names)
     planned: list[Planned] = []
 
     def told(key: str, found: Outcome) -> Planned:
-        return Planned(
-            **structs.asdict(found), job=called(cluster_state.jobs[key]), queue=cluster_state.jobs[key].queue_name
-        )
+        job = cluster_state.jobs[key]
+        return Planned(**structs.asdict(found), job=names[key] or called(job), queue=job.queue_name)
 
-    stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]])
+    stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]] + idle)
     for key in keys:
         life.turn_of(cluster_state.jobs[key])
         life.evicted.clear()
-        planned.append(told(key, outcome(life, key)))
-    return planned
+        planned.append(told(key, _outcome(life, key)))
+    return planned + idle
+
+
+def _outcome(life: Life, key: str) -> Outcome:
+    """The outcome of one job. It starts only if a pod has a node, also where its minimum is 0 or unknown."""
+    job = life.cache.cluster_state.jobs[key]
+    runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())
+    found = outcome(life, key)
+    if found.starts and found.nodes:
+        return replace(found, why=Reason("exists", "its pods have their nodes already")) if runs else found
+    why = found.why or reason(reasons.why(life.cache, life.scheduler.compat, job))
+    if not job.tasks:
+        why = Reason("no pods", "it has no pods" + (f": {why.sentence}" if why else ""))
+    return replace(found, starts=False, why=why)
 
 
 # ------------------------------------------------------------------ other rules
@@ -80,22 +100,24 @@ def _other_rules(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str,
     """What puts the other rules into force. UnusableError if they cannot be."""
     if "configuration" in args:
         try:
-            configuration = parse(args["configuration"])
-        except ConfigurationError as error:
-            raise UnusableError(str(error).splitlines()[0]) from None
+            configuration = as_meant(args["configuration"], scheduler.registry)
+        except ValueError as error:
+            raise UnusableError(str(error)) from None
         return lambda life: life.scheduler.configure(configuration)
     queue = cache.cluster_state.queues.get(args["queue"])
     if queue is None:
         raise UnusableError(f"there is no queue {args['queue']}")
     field, name, value = args["field"], args.get("resource", ""), args["value"]
-    if field not in SHARES:
-        raise UnusableError(f"a queue has no {field}; it has {', '.join(SHARES)}")
+    if field not in READERS:
+        raise UnusableError(f"a queue has no {field}; it has {', '.join(READERS)}")
     spec = queue.obj.spec
     try:
         if field == "weight":
+            check_weight(int(value))
             changed = replace(spec, weight=int(value))
         else:
-            resources.amounts({name: value})
+            if exact(value) < 0:
+                raise ValueError(value)
             given = spec.guarantee.resource if field == "guarantee" else getattr(spec, field)
             amounts: Any = {**(given or {}), name: value}
             changed = replace(
@@ -103,7 +125,19 @@ def _other_rules(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str,
             )
     except (ValueError, QuantityError):
         raise UnusableError(f"{value} is no amount of {name or field}") from None
+    except ManifestError as error:
+        raise UnusableError(f"queue {args['queue']}: {error}") from None
+    _check_is_read(cache, scheduler, field, name)
     return lambda life: life.happen(upserts([replace(queue.obj, spec=changed)]))
+
+
+def _check_is_read(cache: SchedulerCache, scheduler: Scheduler, field: str, resource: str) -> None:
+    """Raise `UnusableError` if the scheduler would ignore this field of a queue."""
+    offered = cache.cluster_state.space.index
+    if field != "weight" and resource not in offered:
+        raise UnusableError(f"no node offers {resource}; the resources are {', '.join(offered)}")
+    if {entry.name for entry in scheduler.configuration.entries()}.isdisjoint(READERS[field]):
+        raise UnusableError(f"{field} would be ignored: the configuration lacks plugin {' or '.join(READERS[field])}")
 
 
 def _compared(life: Life, change: Callable[[Life], None]) -> Compared:

@@ -1,0 +1,182 @@
+"""`kubectl apply` in a trial: new objects are created, and those that exist keep their identity and their pods."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from vcsched.daemon.questions.schema import Planned, Reason
+from vcsched.daemon.trials.defaults import ManifestError
+from vcsched.daemon.trials.life import upserts
+from vcsched.daemon.trials.workloads import why_no_pods
+from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, key_of
+from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.status import SUCCEEDED, TERMINATED
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.daemon.trials.life import Life
+    from vcsched.daemon.trials.manifest import Entry
+    from vcsched.model.task import Task
+
+_ANOTHER_NAME = "an update of running pods cannot be tried; give it another name to try it as a new one"
+
+
+def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planned]]:
+    """Apply a manifest to the cluster state of a trial. Raises `ManifestError`.
+
+    Returns the keys of its jobs, each with the name to show or "", and the answers for workloads without pods.
+    """
+    state = life.cache.cluster_state
+    existing = _existing_pods(state, {entry.namespace for entry in entries})
+    others = [obj for entry in entries if entry.kind != "Pod" and not entry.is_workload for obj in entry.objects]
+    life.happen(upserts(_updated(state, obj) for obj in others))
+    claims = {f"{entry.namespace}/{entry.name}" for entry in entries if entry.kind == "PersistentVolumeClaim"}
+    names: dict[str, str] = {}
+    idle: list[Planned] = []
+    for entry in entries:
+        if entry.kind == "PodGroup":
+            names.setdefault(key_of(entry.objects[0]), "")
+        if entry.kind != "Pod" and not entry.is_workload:
+            continue
+        tasks = existing.get((entry.given["apiVersion"], entry.kind, entry.namespace, entry.name), [])
+        objects = _missing(entry, tasks) if tasks else entry.objects
+        tasks = [task for task in tasks if task.status not in TERMINATED]
+        _check_claims(state, entry, objects, claims)
+        tasks += _create(life, entry, objects)
+        name = f"{entry.namespace}/{entry.name}"
+        for task in tasks:
+            if not task.job_key:
+                raise ManifestError(f"{entry.kind} {entry.name} names no PodGroup, and the configuration requires one")
+            names[task.job_key] = name if _is_vcjob(entry) else ""
+        if not tasks:
+            why = why_no_pods(entry.given) or "it exists and has ended, or has no pods to run"
+            idle.append(Planned(False, False, 0, [], [], Reason("no pods", why), job=name, queue=_queue(entry)))
+    if not names and not idle:
+        raise ManifestError("it makes no pods: no pods, PodGroups or jobs are in it")
+    return names, idle
+
+
+def _is_vcjob(entry: Entry) -> bool:
+    return entry.kind == "Job" and entry.given["apiVersion"] != "batch/v1"
+
+
+def _queue(entry: Entry) -> str:
+    annotations = entry.given["spec"].get("template", {}).get("metadata", {}).get("annotations", {})
+    return str(entry.given["spec"].get("queue") or annotations.get(QUEUE_NAME, ""))
+
+
+def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str, str, str, str], list[Task]]:
+    """Return the pods of these namespaces by API version, kind, namespace and name, of the pod and of its owner."""
+    found: dict[tuple[str, str, str, str], list[Task]] = defaultdict(list)
+    for key, job in state.jobs.items():
+        if (namespace := key.partition("/")[0]) not in namespaces:
+            continue
+        for task in job.tasks.values():
+            meta = task.pod.metadata
+            if meta.deletion_timestamp is not None:
+                continue
+            found["v1", KINDS[Pod].kind, namespace, meta.name].append(task)
+            for owner in meta.owner_references:
+                found[owner.api_version, owner.kind, namespace, owner.name].append(task)
+                if owner.kind == "ReplicaSet" and (suffix := meta.labels.get("pod-template-hash")):
+                    found[owner.api_version, "Deployment", namespace, owner.name.removesuffix(f"-{suffix}")].append(
+                        task
+                    )
+    return found
+
+
+def _updated(state: ClusterState, obj: Object) -> Object:
+    """Return an object after it is applied: one that exists keeps its UID, its age and its status."""
+    old: PodGroup | Queue | Node | None = None
+    if isinstance(obj, PodGroup) and key_of(obj) in state.jobs:
+        old = state.jobs[key_of(obj)].obj
+    elif isinstance(obj, Queue) and key_of(obj) in state.queues:
+        old = state.queues[key_of(obj)].obj
+    elif isinstance(obj, Node) and key_of(obj) in state.nodes_by_name:
+        old = state.nodes_by_name[key_of(obj)].obj
+        obj = replace(obj, spec=replace(obj.spec, taints=obj.spec.taints or old.spec.taints))
+    if old is None:
+        return obj
+    labels, annotations = old.metadata.labels | obj.metadata.labels, old.metadata.annotations | obj.metadata.annotations
+    return replace(obj, metadata=replace(old.metadata, labels=labels, annotations=annotations), status=old.status)
+
+
+def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
+    """Return the pods that an existing workload gains. Raises `ManifestError` for any other change of its pods."""
+    where = f"{entry.kind} {entry.name} exists"
+    wanted = [obj for obj in entry.objects if isinstance(obj, Pod)]
+    live = [task for task in tasks if task.status not in TERMINATED]
+    by_name = {task.pod.metadata.name: task.pod for task in tasks}
+    if _is_vcjob(entry):
+        if live and not all(pod.metadata.name in by_name and _alike(pod, by_name[pod.metadata.name]) for pod in wanted):
+            raise ManifestError(f"{where} with other tasks; {_ANOTHER_NAME}")
+        return []
+    if wanted and not all(_alike(wanted[0], task.pod) for task in live or tasks):
+        raise ManifestError(f"{where} with another pod spec; {_ANOTHER_NAME}")
+    if entry.kind == "Pod" or (entry.kind == "Job" and not live):
+        return []
+    count = len(wanted)
+    if entry.kind == "Job" and (done := sum(task.status == SUCCEEDED for task in tasks)):
+        count = min(count, entry.given["spec"].get("completions", done + len(live)) - done)
+    if count < len(live):
+        raise ManifestError(f"{where} with {len(live):,} pods and would have {count:,}; {_ANOTHER_NAME}")
+    peer = (live or tasks)[0].pod.metadata
+    joined = {name: text for name, text in peer.annotations.items() if name == GROUP_NAME}
+    added: list[Object] = []
+    for pod in wanted[len(live) : count]:
+        meta = pod.metadata
+        labels = {  # those that hold the UID of the owner are the real ones
+            name: peer.labels.get(name, text) if text == entry.given["metadata"]["uid"] else text
+            for name, text in meta.labels.items()
+        }
+        meta = replace(meta, labels=labels, annotations=meta.annotations | joined)
+        added.append(replace(pod, metadata=replace(meta, owner_references=peer.owner_references)))
+    return added
+
+
+def _alike(wanted: Pod, found: Pod) -> bool:
+    """Whether a pod can have come from this spec. Admission may have added containers, requests and selectors."""
+    containers = {container.name: container.resources.requests for container in found.spec.containers}
+    try:
+        return wanted.spec.node_selector.items() <= found.spec.node_selector.items() and all(
+            container.name in containers and exact(amount) == exact(containers[container.name].get(name, 0))
+            for container in wanted.spec.containers
+            for name, amount in container.resources.requests.items()
+        )
+    except QuantityError:
+        return False
+
+
+def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
+    """Create the objects of an entry, and return the tasks of its pods."""
+    state = life.cache.cluster_state
+    pods = [obj for obj in objects if isinstance(obj, Pod)]
+    if pods and entry.kind == "StatefulSet" and entry.given["spec"].get("podManagementPolicy") != "Parallel":
+        # Its controller waits for each pod to be ready, so a gang never gets the second one.
+        life.happen(upserts(pods[:1]))
+        first = state.tasks[pods[0].metadata.uid]
+        if first.job is not None and len(first.job.tasks) < first.job.min_available:
+            return [first]
+    life.happen(upserts(objects))
+    return [state.tasks[pod.metadata.uid] for pod in pods]
+
+
+def _check_claims(state: ClusterState, entry: Entry, objects: list[Object], in_manifest: set[str]) -> None:
+    """Raise `ManifestError` for a claim that would be created: where its volume will be cannot be predicted."""
+    spec = entry.given["spec"]
+    creates = "volumeClaimTemplates" in spec or any("volumeClaim" in each for each in spec.get("volumes", ()))
+    for volume in (volume for obj in objects if isinstance(obj, Pod) for volume in obj.spec.volumes):
+        is_new = volume.ephemeral is not None
+        if (claim := volume.persistent_volume_claim) is not None:
+            key = f"{entry.namespace}/{claim.claim_name}"
+            known = state.storage.claims.get(key)
+            is_new = (creates or key in in_manifest) and (known is None or not known.exists)
+        if is_new:
+            raise ManifestError(
+                f"{entry.kind} {entry.name}: the PersistentVolumeClaim of volume {volume.name} does not exist yet, "
+                "and a new one cannot be tried; create it first, or plan without the volume"
+            )

@@ -1,0 +1,111 @@
+"""The pods and PodGroups that controllers create for a workload, before the API server's defaults."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from vcsched.daemon.trials.defaults import ManifestError, Obj
+from vcsched.kube import keys
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import PriorityClass
+
+Classes = Mapping[str, "PriorityClass"]
+
+
+def why_no_pods(obj: Obj) -> str:
+    """Return why the controller of a workload creates no pod, or ""."""
+    spec = obj["spec"]
+    for field in ("suspend", "paused"):
+        if spec.get(field):
+            return f"spec.{field} is true, so no pods are created; set it to false"
+    for field in ("replicas", "parallelism", "completions"):
+        if spec.get(field) == 0:
+            return f"spec.{field} is 0, so no pods are created"
+    return ""
+
+
+def _count(spec: Obj, field: str, default: int = 1) -> int:
+    count = spec.get(field, default)
+    if type(count) is not int or count < 0:
+        raise ManifestError(f"spec.{field} is {count!r}; it must be a whole number, 0 or more")
+    return count
+
+
+def _pod(owner: Obj, number: int, labels: Obj, annotations: Obj | None = None, volumes: Any = ()) -> Obj:
+    meta, template = owner["metadata"], owner["spec"].get("template")
+    if not isinstance(template, dict):
+        raise ManifestError("spec.template is missing")
+    own, spec = template.get("metadata", {}), template.get("spec", {})
+    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": meta["name"], "uid": meta["uid"]}
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {
+            "name": f"{meta['name']}-{number}",
+            "namespace": meta["namespace"],
+            "labels": own.get("labels", {}) | labels,
+            "annotations": own.get("annotations", {}) | (annotations or {}),
+            "ownerReferences": [{**reference, "controller": True}],
+        },
+        "spec": {**spec, "volumes": [*spec.get("volumes", ()), *volumes]} if volumes else spec,
+    }
+
+
+def _job(obj: Obj, _: Classes) -> Iterator[Obj]:
+    spec, name, uid = obj["spec"], obj["metadata"]["name"], obj["metadata"]["uid"]
+    if spec.get("managedBy", keys.JOB_CONTROLLER) != keys.JOB_CONTROLLER:
+        raise ManifestError(f"spec.managedBy is {spec['managedBy']}, whose pods cannot be predicted")
+    labels = {"job-name": name, keys.BATCH_JOB_NAME: name, "controller-uid": uid, keys.BATCH_CONTROLLER_UID: uid}
+    parallelism = _count(spec, "parallelism")
+    for number in range(min(parallelism, _count(spec, "completions", parallelism))):
+        index = {keys.COMPLETION_INDEX: str(number)} if spec.get("completionMode") == "Indexed" else {}
+        yield _pod(obj, number, index if spec.get("manualSelector") else labels | index, index)
+
+
+def _replicas(obj: Obj, _: Classes) -> Iterator[Obj]:
+    labels = {"pod-template-hash": obj["metadata"]["uid"]} if obj["kind"] == "Deployment" else {}
+    for number in range(_count(obj["spec"], "replicas")):
+        yield _pod(obj, number, labels)
+
+
+def _stateful_set(obj: Obj, _: Classes) -> Iterator[Obj]:
+    spec, meta = obj["spec"], obj["metadata"]
+    first = _count(spec.get("ordinals", {}), "start", 0)
+    claims = [template.get("metadata", {}).get("name", "") for template in spec.get("volumeClaimTemplates", ())]
+    for number in range(first, first + _count(spec, "replicas")):
+        name = f"{meta['name']}-{number}"
+        labels = {keys.STATEFUL_POD_NAME: name, keys.POD_INDEX: str(number), "controller-revision-hash": meta["uid"]}
+        volumes = [{"name": claim, "persistentVolumeClaim": {"claimName": f"{claim}-{name}"}} for claim in claims]
+        yield _pod(obj, number, labels, volumes=volumes)
+
+
+def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
+    """The job controller's own pure functions build these. They are loaded in the trial, not in the daemon."""
+    from vcsched.controllers.job import manifests, spec, validation
+
+    try:
+        job = spec.read_job(obj, "volcano")
+    except ValueError as error:
+        raise ManifestError(str(error)) from None
+    if flaws := validation.flaws(job):
+        raise ManifestError(flaws[0])
+    group = manifests.pod_group(job, lambda name: classes[name].value if name in classes else 0)
+    yield {"apiVersion": keys.SCHEDULING_API, "kind": "PodGroup", **group}
+    for task in job.spec.tasks:
+        if task.depends_on is None or not task.depends_on.name:
+            for index in range(task.replicas):
+                pod = manifests.pod(job, task, index, manifests.group_name(job), {}, ())
+                yield {"apiVersion": "v1", "kind": "Pod", **pod}
+
+
+CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] = {
+    ("batch/v1", "Job"): _job,
+    ("batch.volcano.sh/v1alpha1", "Job"): _vcjob,
+    ("apps/v1", "Deployment"): _replicas,
+    ("apps/v1", "ReplicaSet"): _replicas,
+    ("apps/v1", "StatefulSet"): _stateful_set,
+    ("v1", "ReplicationController"): _replicas,
+}
+"""By API version and kind: the objects that exist once the controller has seen a new workload."""

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import math
+import os
 import time
 from pathlib import Path
 from typing import Any
@@ -10,69 +12,116 @@ from typing import Any
 import click
 
 from vcsched.built import built
+from vcsched.cli.asking import WrongUseError
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
 from vcsched.cli.replay.report import page
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.workload import Workload
+from vcsched.cli.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
-from vcsched.conf.findings import ConfigurationError
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
+from vcsched.daemon.trials.conf_check import as_meant
+from vcsched.framework.registry import PluginLoadError, Registry
+from vcsched.kube.printable import printable
 
 FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
+LONGEST_PERIOD_S = 7 * 86400.0
 
 
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
 @click.argument("source", type=FILE)
-@click.option("--nodes", type=FILE, help="For a trace in CSV: the file of its nodes, if it does not lie beside it.")
+@click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it does not lie beside it.")
 @click.option("--conf", "files", type=FILE, multiple=True, help="A scheduler.conf; may be repeated, to compare them.")
+@click.option("--plugins-dir", default="", help="Directory of custom plugins, as the daemon is given it.")
 @click.option("--seed", type=int, default=0, show_default=True, help="For what is left to chance.")
 @click.option("--period", type=click.FloatRange(min=0.1), help="Seconds from session to session; else by the length.")
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("replay.html"), show_default=True)
 def replay(
-    source: Path, nodes: Path | None, files: tuple[Path, ...], seed: int, period: float | None, output: Path
+    source: Path,
+    nodes: Path | None,
+    files: tuple[Path, ...],
+    plugins_dir: str,
+    seed: int,
+    period: float | None,
+    output: Path,
 ) -> None:
     """Let a history run again under one or more configurations, and compare what comes of it.
 
-    SOURCE is a recording of `vcsched record`, a dump of the scheduler, objects in YAML, or a trace in CSV or SWF. The
-    report is one HTML file, and a JSON file with the same figures lies beside it. The same source, seed and version
-    give the same bytes.
+    SOURCE is a recording of `vcsched record`, a dump of the scheduler, objects in YAML, the output of `sacct -P`, or a
+    trace in CSV or SWF. The report is one HTML file, and a JSON file with the same figures lies beside it. The same
+    source, seed and version give the same bytes.
     """
+    if period is not None and not (math.isfinite(period) and period <= LONGEST_PERIOD_S):
+        raise click.BadParameter(f"it must be at most {LONGEST_PERIOD_S:,.0f} seconds", param_hint="--period")
+    _check_output(output, [source, *files, *([nodes] if nodes else [])])
+    registry = Registry(plugins_dir)
     try:
+        registry.load_custom()
+        configurations = _configurations(files, registry)
         workload = read(source, nodes)
-    except (SourceError, OSError, UnicodeDecodeError) as error:
-        raise click.ClickException(str(error)) from None
+    except (SourceError, PluginLoadError, OSError) as error:
+        raise click.ClickException(printable(str(error))) from None
+    for note in workload.notes:
+        click.echo(printable(note), err=True)
     runs = []
-    for name, configuration in _configurations(files):
+    for name, configuration in configurations:
         began = time.perf_counter()
-        figures = _run(workload, configuration, seed, period or 0.0)
+        figures = _run(workload, Course(workload, configuration, seed=seed, period_s=period or 0.0, registry=registry))
         runs.append({"name": name, "figures": figures})
-        click.echo(
-            f"{name}: {figures['untilLastArrival']:.1%} of {figures['resource']} in use, mean wait "
-            f"{figures['wait']['meanMinutes']:,.1f} min; {time.perf_counter() - began:.0f} s"
-        )
-    report: dict[str, Any] = {"source": source.name, "version": built().version, "seed": seed, "runs": runs}
-    output.write_text(page(report))
-    output.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n")
+        click.echo(f"{name}: {_summary(figures)}; {time.perf_counter() - began:.0f} s")
+    report: dict[str, Any] = {"source": source.name, "version": built().version, "seed": seed}
+    report |= {"notes": list(workload.notes), "runs": runs}
+    try:
+        output.write_text(page(report), encoding="utf-8", errors="replace")
+        output.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n", encoding="utf-8")
+    except OSError as error:
+        raise click.ClickException(f"the report cannot be written: {error}") from None
     click.echo(f"{output} and {output.with_suffix('.json')} are written")
 
 
-def _configurations(files: tuple[Path, ...]) -> list[tuple[str, Configuration]]:
+def _check_output(output: Path, inputs: list[Path]) -> None:
+    """Refuse, before any work, a report that cannot be written or that would replace an input."""
+    if os.path.isdir(output) or output.suffix.lower() == ".json":
+        raise WrongUseError(f"-o {output}: name the HTML file, such as replay.html; the JSON file is written beside it")
+    for path in (output, output.with_suffix(".json")):
+        try:
+            if path.exists() and any(path.samefile(each) for each in inputs):
+                raise WrongUseError(f"-o {output}: the report would replace the input {path}; choose another name")
+            is_new = not os.path.lexists(path)
+            path.open("a").close()
+            if is_new:
+                path.unlink()
+        except OSError as error:
+            raise WrongUseError(f"-o {output}: {path} cannot be written: {error.strerror}") from None
+
+
+def _summary(figures: dict[str, Any]) -> str:
+    parts = [f"{figures['untilLastArrival']:.1%} of {figures['resource']} in use"]
+    if figures["started"]:
+        wait = figures["wait"]
+        parts.append(f"mean wait {wait['meanMinutes']:,.1f} min, worst {wait['worstMinutes']:,.1f} min")
+    if figures["neverStarted"]:
+        parts.append(f"{figures['neverStarted']:,} of {figures['jobs']:,} jobs never started")
+    return ", ".join(parts)
+
+
+def _configurations(files: tuple[Path, ...], registry: Registry) -> list[tuple[str, Configuration]]:
     if not files:
         return [("built-in configuration", parse(BUILT_IN))]
     found = []
     for file in files:
         try:
-            found.append((file.name, parse(file.read_text())))
-        except ConfigurationError as error:
-            raise click.ClickException(f"{file}: {error}") from None
+            found.append((file.name, as_meant(read_configuration(file), registry)))
+        except ValueError as error:
+            raise click.ClickException(printable(f"{file}: {error}")) from None
     return found
 
 
-def _run(workload: Workload, configuration: Configuration, seed: int, period_s: float) -> dict[str, Any]:
-    course, history = Course(workload, configuration, seed=seed, period_s=period_s), History(workload)
+def _run(workload: Workload, course: Course) -> dict[str, Any]:
+    history = History(workload)
     for moved in course.run():
         history.take(moved)
     return history.figures(course)

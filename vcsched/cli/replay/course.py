@@ -25,6 +25,7 @@ from vcsched.kube.objects.pod import PodStatus
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Arrival, Workload
     from vcsched.conf.configuration import Configuration
+    from vcsched.framework.registry import Registry
 
 PATIENCE = 1000
 """So many sessions may come to nothing while nothing else can happen; some plugins ask to be asked again for ever."""
@@ -62,7 +63,15 @@ class _Job:
 class Course:
     """One run of a workload under a configuration. `started_s` and `ended_s` are by the number of the job."""
 
-    def __init__(self, workload: Workload, configuration: Configuration, *, seed: int = 0, period_s: float = 0) -> None:
+    def __init__(
+        self,
+        workload: Workload,
+        configuration: Configuration,
+        *,
+        seed: int = 0,
+        period_s: float = 0,
+        registry: Registry | None = None,
+    ) -> None:
         self.workload = workload
         self.now_s = 0.0
         self.started_s: dict[int, float] = {}
@@ -74,7 +83,7 @@ class Course:
             clock=lambda: start + self.now_s,
             steady=lambda: self.now_s,
         )
-        self.scheduler = Scheduler(self.cache, configuration, seed=seed)
+        self.scheduler = Scheduler(self.cache, configuration, seed=seed, registry=registry)
         arrivals = workload.arrivals
         self.period_s = period_s or (max(1.0, round(arrivals[-1].at_s / MANY)) if len(arrivals) > MANY else 1.0)
         self._jobs: dict[str, _Job] = {}  # by uid of their pods
@@ -105,7 +114,7 @@ class Course:
                 is_busy = True
             while self._came < len(arrivals) and arrivals[self._came].at_s <= self.now_s:
                 self._arrive(self._came)
-                is_busy = True
+                is_busy, failed = True, 0
             while self._ends and self._ends[0][0] <= self.now_s:
                 yield from self._end(*heapq.heappop(self._ends))
                 is_busy = True

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import math
-from collections import defaultdict
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.cli.replay.pieces import Pieces, level
+from vcsched.cli.replay.pieces import Pieces, level, steps
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import Node, key_of
+from vcsched.kube.objects import Node, Pod, key_of
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.requests import pod_request
 
@@ -36,7 +36,7 @@ class History:
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
         self.resource = main_resource(workload)
-        self._sizes: dict[int, float] = {}  # by the id of the pod spec, which like jobs share
+        self._sizes: dict[int, float] = {}  # by the id of the containers, which like pods share, also once bound
         self._size = [self._asked(arrival) for arrival in workload.arrivals]
         self._queue = [a.group.spec.queue if a.group is not None else "default" for a in workload.arrivals]
         self._moves: dict[str, list[tuple[float, float]]] = defaultdict(list)  # by queue: (when, change)
@@ -44,55 +44,63 @@ class History:
 
     def take(self, moved: Moved) -> None:
         """Pods of a job began or ended to hold room."""
-        each = moved.sign * self._size[moved.job] / len(self._workload.arrivals[moved.job].pods)
-        self._moves[self._queue[moved.job]].append((moved.at_s, each * len(moved.pods)))
-        for pod in moved.pods:
-            self._pieces.take(moved.at_s, pod.spec.node_name, each)
+        sizes = [moved.sign * self._of_pod(pod) for pod in moved.pods]
+        self._moves[self._queue[moved.job]].append((moved.at_s, sum(sizes)))
+        for pod, size in zip(moved.pods, sizes, strict=True):
+            self._pieces.take(moved.at_s, pod.spec.node_name, size)
 
     def _asked(self, arrival: Arrival) -> float:
         """How much of the main resource the job asks."""
-        total = 0.0
-        for pod in arrival.pods:
-            each = self._sizes.get(id(pod.spec))
-            if each is None:
-                each = self._sizes[id(pod.spec)] = pod_request(pod).get(self.resource, 0.0) / _unit(self.resource)
-            total += each
-        return total
+        return sum(map(self._of_pod, arrival.pods))
+
+    def _of_pod(self, pod: Pod) -> float:
+        each = self._sizes.get(id(pod.spec.containers))
+        if each is None:
+            each = pod_request(pod).get(self.resource, 0.0) / _unit(self.resource)
+            self._sizes[id(pod.spec.containers)] = each
+        return each
 
     # ------------------------------------------------------------------ the end
 
     def figures(self, course: Course) -> dict[str, Any]:
         """Plain values, the same for the same run."""
         arrivals = self._workload.arrivals
-        end_s = max(course.ended_s.values(), default=0.0)
         last_s = arrivals[-1].at_s if arrivals else 0.0
+        end_s = max([last_s, *course.ended_s.values()])
+        until_s = last_s or end_s  # where all jobs come at once, the whole run counts
         times = np.linspace(0.0, end_s, POINTS)
         by_node = self._offered()
-        offered = level(np.array(sorted(move for moves in by_node.values() for move in moves)), times)
+        offers = np.array(sorted(move for moves in by_node.values() for move in moves)).reshape(-1, 2)
+        uses = np.array(sorted(move for moves in self._moves.values() for move in moves)).reshape(-1, 2)
         free = self._pieces.free(by_node, times)
         by_queue = {name: level(np.array(moves), times) for name, moves in sorted(self._moves.items())}
-        used = sum(by_queue.values(), np.zeros(POINTS))
         came = np.array([arrival.at_s for arrival in arrivals])
         began = np.sort(np.array(list(course.started_s.values())))
-        waiting = np.searchsorted(came, times, "right") - np.searchsorted(began, times, "right")
-        beside = waiting > 0
+
+        def waiting(at: FloatArray) -> Any:
+            return np.searchsorted(came, at, "right") - np.searchsorted(began, at, "right")
+
+        starts, spans = steps(end_s, offers[:, 0], uses[:, 0], came)
+        used, offered = level(uses, starts) * spans, level(offers, starts) * spans
+        beside = waiting(starts) > 0
         waits = [course.started_s[n] - arrivals[n].at_s for n in sorted(course.started_s)]
         return {
             "resource": self.resource,
-            "total": float(offered.max()),
+            "total": float(level(offers, times).max()),
             "sessionsApartSeconds": course.period_s,
             "jobs": len(arrivals),
             "started": len(course.started_s),
+            "neverStarted": len(arrivals) - len(course.started_s),
             "evictedPods": course.evicted,
-            "untilLastArrival": _part(used, offered, times <= last_s),
+            "untilLastArrival": _part(used, offered, starts < until_s),
             "idleWhileJobsWait": 1.0 - _part(used, offered, beside) if beside.any() else 0.0,
-            "freeInPieces": _part(free["in pieces"], sum(free.values(), np.zeros(POINTS)), times <= last_s),
+            "freeInPieces": round(self._pieces.part_in_pieces(by_node, until_s), 4),
             "wait": _waits(waits),
-            "bySize": {size: _waits(found) for size, found in self._by_size(course).items()},
+            "bySize": self._by_size(course),
             "byQueue": self._by_queue(course),
             "series": {
                 "hours": _rounded(times / HOUR_S),
-                "waiting": [int(count) for count in waiting],
+                "waiting": [int(count) for count in waiting(times)],
                 "used": {name: _rounded(held) for name, held in _largest(by_queue).items()},
                 "free": {name: _rounded(left) for name, left in free.items()},
             },
@@ -117,14 +125,19 @@ class History:
     def _of_node(self, node: Node) -> float:
         return resources.amounts(node.status.allocatable).get(self.resource, 0.0) / _unit(self.resource)
 
-    def _by_size(self, course: Course) -> dict[str, list[float]]:
-        """Waits of jobs that ask 1, 2, 3 to 4, 5 to 8 … of the main resource."""
+    def _by_size(self, course: Course) -> dict[str, dict[str, float]]:
+        """Waits of jobs that ask 1, 2, 3 to 4, 5 to 8 … of the main resource, and how many of them never started."""
         found: dict[int, list[float]] = defaultdict(list)
-        for number in sorted(course.started_s):
-            size = self._size[number]
-            step = 0 if size <= 0 else 2 ** max(0, math.ceil(math.log2(size)))
-            found[step].append(course.started_s[number] - self._workload.arrivals[number].at_s)
-        return {_range(step): found[step] for step in sorted(found)}
+        jobs: Counter[int] = Counter()
+        for number, size in enumerate(self._size):
+            step = 0 if size <= 0 else 2 ** max(0, math.ceil(math.log2(size) - 1e-9))
+            jobs[step] += 1
+            if number in course.started_s:
+                found[step].append(course.started_s[number] - self._workload.arrivals[number].at_s)
+        return {
+            _range(step): {**_waits(found[step]), "neverStarted": jobs[step] - len(found[step])}
+            for step in sorted(jobs)
+        }
 
     def _by_queue(self, course: Course) -> dict[str, dict[str, float]]:
         """Of each queue: what it got, and how long its jobs waited compared with how long they ran."""
@@ -171,6 +184,8 @@ def _waits(seconds: list[float]) -> dict[str, float]:
         "meanMinutes": round(float(minutes.mean()), 1),
         "medianMinutes": round(float(np.median(minutes)), 1),
         "p95Minutes": round(float(np.percentile(minutes, 95)), 1),
+        "p99Minutes": round(float(np.percentile(minutes, 99)), 1),
+        "worstMinutes": round(float(minutes.max()), 1),
     }
 
 

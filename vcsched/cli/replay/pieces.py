@@ -39,6 +39,24 @@ class Pieces:
             pieces += np.where(is_used, left, 0.0)
         return {"on nodes that nobody uses": whole, "in pieces": pieces}
 
+    def part_in_pieces(self, offered: Mapping[str, Moves], until_s: float) -> float:
+        """Return which part of the free resources lay on partly used nodes, integrated from 0 to `until_s`."""
+        free = pieces = 0.0
+        for node, moves in offered.items():
+            held, changes = np.array(self._moves.get(node, ())).reshape(-1, 2), np.array(moves)
+            times, spans = steps(until_s, held[:, 0], changes[:, 0])
+            used = level(held, times)
+            left = np.maximum(level(changes, times) - used, 0.0) * spans
+            free += float(left.sum())
+            pieces += float(left[used > ROUNDING].sum())
+        return pieces / free if free else 0.0
+
+
+def steps(until_s: float, *moments: FloatArray) -> tuple[FloatArray, FloatArray]:
+    """Cut the time from 0 to `until_s` at these moments; return the start and the length of each part."""
+    edges = np.unique(np.clip(np.concatenate([np.array([0.0, until_s]), *moments]), 0.0, until_s))
+    return edges[:-1], np.diff(edges)
+
 
 def level(moves: FloatArray, times: FloatArray) -> FloatArray:
     """The sum of all changes up to each of these times."""

@@ -1,4 +1,4 @@
-"""The report: one HTML file with its cluster states in it, and the same figures as JSON."""
+"""The report: one HTML file with its charts in it, and the same figures as JSON."""
 
 from __future__ import annotations
 
@@ -27,6 +27,7 @@ h1 { font-size: 1.5rem } h2 { font-size: 1.15rem } h3 { font-size: 1rem }
 </style></head><body>
 <h1>$title</h1>
 <p>$summary</p>
+<ul>$notes</ul>
 <div class="runs">$runs</div>
 </body></html>
 """)
@@ -44,6 +45,7 @@ def page(report: Mapping[str, Any]) -> str:
     return _PAGE.substitute(
         title=escape(f"Replay of {report['source']}"),
         summary=escape(summary),
+        notes="".join(f"<li>{escape(note)}</li>" for note in report.get("notes", ())),
         runs="".join(_run(run["name"], run["figures"]) for run in runs),
     )
 
@@ -55,7 +57,9 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
         ("idle while jobs wait", f"{figures['idleWhileJobsWait']:.1%}"),
         ("of what is free, in pieces", f"{figures['freeInPieces']:.1%}"),
         ("mean wait", f"{wait['meanMinutes']:,.1f} min"),
-        ("95 in 100 waited at most", f"{wait['p95Minutes']:,.1f} min"),
+        ("p95 wait", f"{wait['p95Minutes']:,.1f} min"),
+        ("p99 wait", f"{wait['p99Minutes']:,.1f} min"),
+        ("worst wait", f"{wait['worstMinutes']:,.1f} min"),
         ("jobs that never started", f"{figures['jobs'] - figures['started']:,}"),
         ("pods evicted", f"{figures['evictedPods']:,}"),
     )
@@ -71,7 +75,7 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
             _line(series["hours"], series["waiting"]),
             "<h3>Waits by size of the job</h3>",
             _table(
-                (figures["resource"], "jobs", "mean min", "median", "95 in 100"),
+                (figures["resource"], "started", "mean min", "median", "p95", "p99", "worst", "never started"),
                 [(size, *_cells(row)) for size, row in figures["bySize"].items()],
             ),
             "<h3>Queues</h3>",
@@ -105,15 +109,13 @@ def _stack(hours: Sequence[float], levels: Mapping[str, Sequence[float]], most: 
         areas.append(f'<polygon points="{" ".join(edge)}" fill="{colour}"/>')
         keys.append(f'<span><i style="background:{colour}"></i>{escape(name)}</span>')
         below = above
-    return _cluster_state(hours, most, "".join(areas)) + f'<p class="key">{"".join(keys)}</p>'
+    return _chart(hours, most, "".join(areas)) + f'<p class="key">{"".join(keys)}</p>'
 
 
 def _line(hours: Sequence[float], values: Sequence[float]) -> str:
     most = max([*values, 1])
     edge = " ".join(_points(hours, values, most))
-    return _cluster_state(
-        hours, most, f'<polyline points="{edge}" fill="none" stroke="{COLOURS[0]}" stroke-width="1.5"/>'
-    )
+    return _chart(hours, most, f'<polyline points="{edge}" fill="none" stroke="{COLOURS[0]}" stroke-width="1.5"/>')
 
 
 def _points(hours: Sequence[float], values: Sequence[float], most: float) -> Iterator[str]:
@@ -122,7 +124,7 @@ def _points(hours: Sequence[float], values: Sequence[float], most: float) -> Ite
         yield f"{hour / last * WIDTH:.1f},{HEIGHT - value / (most or 1.0) * HEIGHT:.1f}"
 
 
-def _cluster_state(hours: Sequence[float], most: float, drawn: str) -> str:
+def _chart(hours: Sequence[float], most: float, drawn: str) -> str:
     days = hours[-1] / 24.0
     span = f"{days:,.1f} days" if days >= 2 else f"{hours[-1]:,.1f} hours"
     return (

@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 START = datetime(2026, 1, 1, tzinfo=UTC).timestamp()
 """When the clock begins where a source has no date."""
 NAMESPACE = "replay"
+MOST_PODS = 150_000
+"""Of one job of a trace, which is what a Kubernetes cluster holds. It also limits the nodes."""
+MOST_PODS_IN_ALL = 5_000_000
 
 
 class Arrival(NamedTuple):
@@ -39,7 +42,7 @@ class Change(NamedTuple):
 
 
 class Workload(NamedTuple):
-    """`arrivals` and `changes` in order of time; `start` is a unix time."""
+    """`arrivals` and `changes` in order of time; `start` is a unix time. `notes` say how the source was read."""
 
     name: str
     cluster: list[Object]
@@ -47,6 +50,7 @@ class Workload(NamedTuple):
     start: float = START
     changes: tuple[Change, ...] = ()
     schedulers: tuple[str, ...] = ("volcano",)
+    notes: tuple[str, ...] = ()
 
 
 def node(name: str, amounts: Mapping[str, str | int], labels: Mapping[str, str] | None = None) -> Node:

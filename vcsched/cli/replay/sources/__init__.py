@@ -7,6 +7,10 @@ from typing import TYPE_CHECKING
 
 from vcsched.cli.replay.sources import dump, objects, recording, swf, table
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.sheet import NoHeaderError
+from vcsched.cli.replay.sources.text import UNPACK
+from vcsched.kube.link import Upsert
+from vcsched.kube.objects import Node
 
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Workload
@@ -14,16 +18,30 @@ if TYPE_CHECKING:
 
 def read(path: Path, nodes: Path | None) -> Workload:
     """The workload in a file, whose name says what it is. SourceError if it cannot be read."""
-    name = path.name
-    if name.endswith(".rec.gz"):
+    workload = _read(path, nodes)
+    if not workload.arrivals:
+        raise SourceError(f"{path}: it has no jobs")
+    came = [change.news.obj for change in workload.changes if isinstance(change.news, Upsert)]
+    if not any(isinstance(obj, Node) for obj in (*workload.cluster, *came)):
+        raise SourceError(f"{path}: it has no nodes")
+    return workload
+
+
+def _read(path: Path, nodes: Path | None) -> Workload:
+    name = path.name.lower()
+    suffix = Path(path.stem if path.suffix.lower() in UNPACK else name).suffix.lower()
+    if suffix not in (".rec", ".swf", ".yaml", ".yml", ".json"):
+        try:
+            return table.read(path, nodes)
+        except NoHeaderError as error:
+            if suffix in (".csv", ".tsv"):
+                raise
+            known = "snapshot-….json, or end with .rec.gz, .yaml, .csv or .swf"
+            raise SourceError(f"{error}; what else it is cannot be told: its name should be {known}") from None
+    if nodes is not None:
+        raise SourceError(f"{path} describes its own nodes; --nodes is for CSV and sacct")
+    if suffix == ".rec":
         return recording.read(path)
-    if name.endswith((".swf", ".swf.gz")):
+    if suffix == ".swf":
         return swf.read(path)
-    if name.endswith((".csv", ".csv.xz")):
-        return table.read(path, nodes)
-    if name.startswith("snapshot-") and name.endswith(".json"):
-        return dump.read(path)
-    if name.endswith((".yaml", ".yml", ".json")):
-        return objects.read(path)
-    known = "snapshot-….json, or end with .rec.gz, .yaml, .csv, .csv.xz or .swf"
-    raise SourceError(f"{path}: what it is cannot be told; its name should be {known}")
+    return dump.read(path) if name.startswith("snapshot-") and suffix == ".json" else objects.read(path)

@@ -16,6 +16,8 @@ import msgspec
 import yaml
 
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.text import text_of
+from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queue
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.objects import KINDS, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
@@ -31,9 +33,9 @@ _KIND_OF = {(resource.api_version, resource.kind): kind for kind, resource in KI
 def read(path: Path) -> Workload:
     """A file of documents or lists."""
     try:
-        documents = [each for each in yaml.load_all(path.read_text(), yaml.CSafeLoader) if each]
+        documents = [each for each in yaml.load_all(text_of(path), yaml.CSafeLoader) if each]
         found = [obj for document in documents for obj in _read(document)]
-    except (yaml.YAMLError, msgspec.ValidationError) as error:
+    except (yaml.YAMLError, msgspec.ValidationError, AttributeError, TypeError, ValueError) as error:
         raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
     return workload_of(path.name, found)
 
@@ -88,7 +90,7 @@ def _made(pods: list[Pod]) -> float:
 def _length(pod: Pod) -> float:
     said = pod.metadata.annotations.get(RUN_SECONDS) or pod.spec.active_deadline_seconds
     try:
-        return float(said) if said else ELSE_S
+        return float(said) if said and 0 <= float(said) <= LONGEST_S else ELSE_S
     except ValueError:
         return ELSE_S
 

@@ -1,90 +1,198 @@
-"""Traces in CSV, plain or compressed with xz: a file of jobs, and one of nodes beside it or named.
+"""Traces in delimited text: a file of jobs, and one of nodes beside it or named.
 
-Columns are known by their names: those of Alibaba's cluster-trace-gpu-v2023 (`pod_list…`, `node_list…`), or plain ones:
-
-    jobs    name, submit, runs (seconds), and any of pods, queue, cpu, memory, gpu
-    nodes   name, and any of cpu, memory, gpu
+Columns are known by their names: plain ones, those of Slurm's `sacct -P`, and those of Alibaba's
+cluster-trace-gpu-v2023.
 """
 
 from __future__ import annotations
 
-import csv
-import lzma
 import math
+import re
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
+from vcsched.cli.replay.sources import slurm
 from vcsched.cli.replay.sources.errors import SourceError
-from vcsched.cli.replay.workload import Arrival, Maker, Workload, in_order, node, queue
+from vcsched.cli.replay.sources.sheet import Role, Row, Sheet
+from vcsched.cli.replay.sources.values import BYTES, LONGEST_S, SECONDS
+from vcsched.cli.replay.workload import MOST_PODS, MOST_PODS_IN_ALL, Maker, Workload, in_order, node, queue
 from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
-from vcsched.kube.objects import Object
+from vcsched.kube.objects import Node
 
-Row = dict[str, str]
+_AMOUNTS = {
+    "cpu": Role("cpu cpus cores cpucores vcpu vcpus numcpu numcpus cpucount cpuperpod", "cpu core proc", ("milli",)),
+    "memory": Role("memory mem ram memoryperpod", "mem", tuple(BYTES)),
+    "gpu": Role("gpu gpus numgpu numgpus ngpu ngpus gpucount gpunum nvidiacomgpu gpuperpod", "gpu gres accel"),
+}
+_TIME_UNITS = tuple(SECONDS)
+_JOBS = {
+    "name": Role("jobid jobidraw name jobname job id", is_text=True),
+    "submit": Role(
+        "submit submittime submitted submittedat submittedtime submission submissiontime arrival arrivaltime "
+        "creationtime created createdat",
+        units=_TIME_UNITS,
+    ),
+    "runs": Role("runs runtime duration elapsed elapsedtime elapsedraw", "durat runtime elapsed", _TIME_UNITS),
+    "start": Role("start starttime started startedat scheduledtime", units=_TIME_UNITS),
+    "end": Role("end endtime ended endedat finished finishedat finishtime deletiontime", units=_TIME_UNITS),
+    "pods": Role("pods numpods podcount replicas workers", "pods replica worker nodes nodecount instances gang"),
+    "queue": Role("queue queuename partition", "queue", is_text=True),
+    **_AMOUNTS,
+    **slurm.ROLES,
+}
+_NODES = {
+    "name": Role("name node nodename hostname host sn", is_text=True),
+    **_AMOUNTS,
+    "model": Role("model gpumodel gputype", is_text=True),
+    "count": Role("count nodes", "count quantity"),
+}
+
+
+class _Job(NamedTuple):
+    """`runs_s` is None for a job that had not ended."""
+
+    row: Row
+    at_s: float
+    runs_s: float | None
+    pods: int
+    amounts: dict[str, str | int]
 
 
 def read(path: Path, nodes: Path | None) -> Workload:
     """The trace, its clock set back so that the first job comes at 0."""
-    rows = _rows(path)
-    beside = nodes or next(iter(sorted(path.parent.glob("node*.csv*"))), None)
+    sheet = Sheet(path, _JOBS)
+    beside = nodes or next(
+        (each for each in sorted(path.parent.glob("[Nn]ode*.[ctCT][sS][vV]*")) if each != path), None
+    )
     if beside is None:
         raise SourceError(f"{path}: no file of nodes (node*.csv) lies beside it; name one with --nodes")
-    if not rows or "name" not in rows[0]:
-        raise SourceError(f"{path}: no column name; it has {', '.join(rows[0]) if rows else 'no rows'}")
-    cluster: list[Object] = [node(_name(row), _amounts(row), _labels(row)) for row in _rows(beside)]
-    try:
-        came = [(_submitted(row), row) for row in rows]
-        first_s, last_s = min(at for at, _ in came), max(_end(row, at) for at, row in came)
-        maker = Maker()
-        arrivals = [_arrival(maker, row, at - first_s, last_s - first_s) for at, row in came]
-    except (KeyError, ValueError) as error:
-        raise SourceError(f"{path}: {type(error).__name__} {error}") from None
-    queues = dict.fromkeys(["default", *(row.get("queue") or "default" for row in rows)])
-    return Workload(path.name, [*(queue(name) for name in queues), *cluster], in_order(arrivals))
+    _check_columns(sheet)
+    jobs = list(_jobs(sheet))
+    if not jobs:
+        raise SourceError("; ".join([f"{path}: it has no jobs", *sheet.remarks.notes()]))
+    if sum(job.pods for job in jobs) > MOST_PODS_IN_ALL:
+        raise SourceError(f"{path}: it has more than {MOST_PODS_IN_ALL:,} pods; replay a part of it")
+    first_s, last_s = min(job.at_s for job in jobs), max(job.at_s + (job.runs_s or 0.0) for job in jobs)
+    if "end" in sheet.columns:
+        last_s = max(last_s, *(_moment(sheet, job.row, "end") or 0.0 for job in jobs))
+    if last_s - first_s > 2 * LONGEST_S:
+        raise SourceError(f"{path}: its times span more than 200 years; look for a mistyped date")
+    maker, names, arrivals = Maker(), set(), []
+    for row, at_s, runs_s, pods, amounts in jobs:
+        name = re.sub(r"[^a-z0-9.-]", "-", sheet.text(row, "name").lower())
+        name = name if name and name not in names else f"{name}_{row.line}"
+        names.add(name)
+        length_s = last_s - at_s if runs_s is None else runs_s
+        arrivals.append(maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=_queue(sheet, row)))
+    queues = dict.fromkeys(["default", *(_queue(sheet, job.row) for job in jobs)])
+    of_nodes = Sheet(beside, _NODES)
+    cluster = [*map(queue, queues), *_nodes(of_nodes)]
+    return Workload(path.name, cluster, in_order(arrivals), notes=(*sheet.notes(), *of_nodes.notes()))
 
 
-def _arrival(maker: Maker, row: Row, at_s: float, last_s: float) -> Arrival:
-    pods = int(row.get("pods") or 1)
-    runs_s = _runs_s(row, last_s - at_s)
-    return maker.job(row["name"].lower(), at_s, runs_s, _amounts(row), pods=pods, queue=row.get("queue") or "default")
+def _check_columns(sheet: Sheet) -> None:
+    columns, is_sacct = sheet.columns, slurm.is_sacct(sheet)
+    advice = f" (use {slurm.COMMAND})" if is_sacct else ""
+    if "submit" not in columns:
+        raise sheet.lacks(f"submit{advice}")
+    if "runs" not in columns and not {"start", "end"} <= columns.keys() and not _is_alibaba(sheet):
+        raise sheet.lacks(f"runs, nor start and end{advice}")
+    if is_sacct:
+        slurm.check_columns(sheet)
+        return
+    sheet.refuse_lookalikes()
+    if _AMOUNTS.keys().isdisjoint(columns):
+        raise sheet.lacks("cpu, memory or gpu")
 
 
-def _rows(path: Path) -> list[Row]:
-    with lzma.open(path, "rt") if path.suffix == ".xz" else path.open() as file:
-        return list(csv.DictReader(file))
+def _is_alibaba(sheet: Sheet) -> bool:
+    """In that trace, a pod that was never scheduled still counts, from its creation to its deletion."""
+    return "end" in sheet.columns and sheet.columns["end"].title == "deletion_time"
 
 
-def _name(row: Row) -> str:
-    return (row.get("name") or row["sn"]).lower()
+def _jobs(sheet: Sheet) -> Iterator[_Job]:
+    values, is_sacct = sheet.values, slurm.is_sacct(sheet)
+    has_dates: set[bool] = set()
+    for row in sheet.rows:
+        if is_sacct and slurm.is_step(sheet, row):
+            sheet.remarks.skip(row.line, "a step of a job")
+            continue
+        runs_s = sheet.read(row, "runs", lambda text, unit: values.duration(text, unit, slurm=is_sacct))
+        lacks_start = "start" in sheet.columns and not sheet.text(row, "start") and not _is_alibaba(sheet)
+        if (lacks_start and not runs_s) or (is_sacct and runs_s == 0):
+            sheet.remarks.skip(row.line, "never ran")
+            continue
+        at_s = _moment(sheet, row, "submit")
+        if at_s is None:
+            raise sheet.error(row, "submit", "a job needs the time of its submission")
+        has_dates.add(sheet.read(row, "submit", lambda text, _: values.date(text)) is not None)
+        if len(has_dates) > 1:
+            raise sheet.error(row, "submit", "the column mixes dates and numbers")
+        if runs_s is None:
+            runs_s = _from_start_to_end(sheet, row, at_s)
+        if is_sacct:
+            yield _Job(row, at_s, runs_s, *slurm.pods_of(sheet, row))
+        else:
+            pods = sheet.read(row, "pods", lambda text, _: values.whole(text, MOST_PODS)) or 1
+            yield _Job(row, at_s, runs_s, pods, _amounts(sheet, row))
 
 
-def _labels(row: Row) -> dict[str, str]:
-    return {GPU_PRODUCT: row["model"]} if row.get("model") else {}
+def _moment(sheet: Sheet, row: Row, role: str) -> float | None:
+    """Return a date as Unix time, or a number or duration as seconds."""
+
+    def parse(text: str, unit: str) -> float:
+        date = sheet.values.date(text)
+        return sheet.values.duration(text, unit) if date is None else date
+
+    return sheet.read(row, role, parse)
 
 
-def _submitted(row: Row) -> float:
-    return float(row["creation_time"] if "creation_time" in row else row["submit"])
+def _from_start_to_end(sheet: Sheet, row: Row, at_s: float) -> float | None:
+    if "end" not in sheet.columns:
+        raise sheet.error(row, "runs", "a job needs its run time")
+    start_s, end_s = _moment(sheet, row, "start"), _moment(sheet, row, "end")
+    if end_s is None:
+        sheet.remarks.add(row.line, "without an end, run until the trace ends")
+        return None
+    runs_s = end_s - (at_s if start_s is None else start_s)
+    if runs_s < 0:
+        raise sheet.error(row, "end", "that is before the job's start")
+    return runs_s
 
 
-def _end(row: Row, came_s: float) -> float:
-    """When the trace last knows of the job."""
-    return float(row["deletion_time"]) if row.get("deletion_time") else came_s + float(row.get("runs") or 0.0)
+def _queue(sheet: Sheet, row: Row) -> str:
+    return sheet.text(row, "queue") or "default"
 
 
-def _runs_s(row: Row, else_s: float) -> float:
-    """How long it runs. One that never ended, or never began, in the trace runs to its end."""
-    if row.get("runs"):
-        return float(row["runs"])
-    if not row.get("deletion_time"):
-        return else_s
-    return float(row["deletion_time"]) - float(row.get("scheduled_time") or row["creation_time"])
-
-
-def _amounts(row: Row) -> dict[str, str | int]:
-    """What is asked or offered. Who asks for a part of a GPU gets a whole one."""
+def _amounts(sheet: Sheet, row: Row) -> dict[str, str | int]:
+    """What is requested or offered. A part of a GPU counts as a whole one."""
+    values = sheet.values
     found: dict[str, str | int] = {}
-    if cpu := row.get("cpu") or (f"{row['cpu_milli']}m" if row.get("cpu_milli") else ""):
-        found["cpu"] = cpu
-    if memory := row.get("memory") or (f"{row['memory_mib']}Mi" if row.get("memory_mib") else ""):
+    if cpu := sheet.read(row, "cpu", values.cpu):
+        found["cpu"] = f"{round(cpu * 1000)}m"
+    if memory := sheet.read(row, "memory", values.memory):
         found["memory"] = memory
-    if gpus := math.ceil(float(row.get("num_gpu") or row.get("gpu") or 0)):
-        found[NVIDIA_GPU] = gpus
+    if gpus := sheet.read(row, "gpu", lambda text, _: values.number(text)):
+        if gpus % 1:
+            sheet.remarks.add(row.line, "with a part of a GPU, rounded up")
+        found[NVIDIA_GPU] = math.ceil(gpus)
     return found
+
+
+def _nodes(sheet: Sheet) -> list[Node]:
+    sheet.refuse_lookalikes()
+    if _AMOUNTS.keys().isdisjoint(sheet.columns):
+        raise sheet.lacks("cpu, memory or gpu")
+    found: dict[str, Node] = {}
+    for row in sheet.rows:
+        stem = sheet.text(row, "name").lower() or f"line-{row.line}"
+        count = sheet.read(row, "count", lambda text, _: sheet.values.whole(text, MOST_PODS - len(found))) or 1
+        amounts, model = _amounts(sheet, row), sheet.text(row, "model")
+        for name in [stem] if count == 1 else [f"{stem}-{number}" for number in range(count)]:
+            if name in found:
+                raise sheet.error(row, "name", "an earlier node has the same name")
+            found[name] = node(name, amounts, {GPU_PRODUCT: model} if model else {})
+    if not found:
+        raise SourceError(f"{sheet.path}: it has no nodes")
+    return list(found.values())

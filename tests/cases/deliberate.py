@@ -53,6 +53,8 @@ ROWS = {
     "claimsForAll": 38,
     "innerSharesStand": 39,
     "laterQueuesLose": 40,
+    "firstChoiceStands": 50,
+    "admissionIgnoresEvictions": 51,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
 from vcsched.model.hypernode import ROOT
+from vcsched.placement.backtracking import Backtracking
 from vcsched.placement.eligibility import is_due, may_be_placed
 from vcsched.placement.hypernodes import DomainTrials
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
@@ -46,7 +47,7 @@ class Allocate:
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
         place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
         self._nodes = ssn.nodes_of(ROOT)
-        self._placement = PlacementRun(ssn)
+        self._ssn, self._placement, self._backtracking = ssn, PlacementRun(ssn), Backtracking(ssn)
         self._trials = DomainTrials(ssn, self._placement)
         done = set(first).difference(work)
         if partially_bound := _to_complete(ssn, work):
@@ -116,8 +117,26 @@ class Allocate:
         if job.policies:
             return self._trials.run(job, tasks)
         statement = self._placement.run(job, job.subjobs[job.key], tasks[job.key], self._nodes)
+        if statement is None:
+            return self._backtrack(job, tasks)
         if not tasks[job.key]:
             tasks.clear()
+        return statement
+
+    def _backtrack(self, job: Job, tasks: Work) -> Statement | None:
+        """Try other choices for a gang of which some pods found a node and others did not."""
+        ssn = self._ssn
+        if ssn.compat.first_choice_stands or not job.fit_errors or ssn.cache.binder.refusing:
+            return None
+        if job in ssn.cache.successors.expected or all(task.attempt is None for task in job.pending.values()):
+            return None
+        statement = self._backtracking.place(job, list(self._tasks(ssn, job)[job.key]))
+        if statement is not None:
+            ssn.refusals.withdraw(job)
+            ssn.observe_placed(job)
+            self._placement.forget(job.subjobs[job.key])
+            tasks.clear()
+            tasks.update(self._tasks(ssn, job))
         return statement
 
     def _could_be_whole(self, ssn: Session, gang: Job, work: dict[Job, Work]) -> bool:

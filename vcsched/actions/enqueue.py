@@ -1,7 +1,8 @@
 """enqueue: admit PodGroups that are in phase Pending, one job per turn of a queue (spec 04 §3).
 
 A job without `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had admitted
-it, and stopped before it wrote the phase. Plugins vote on all other jobs.
+it, and stopped before it wrote the phase. Plugins vote on all other jobs. A rejection for lack of resources does
+not count if `preempt` or `reclaim` could free them.
 
 A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
 in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
@@ -11,6 +12,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.placement.admission import EvictionProspects
 from vcsched.placement.turns import Turns
 
 if TYPE_CHECKING:
@@ -26,6 +28,7 @@ class Enqueue:
     def execute(self, ssn: Session) -> None:
         """Vote on the jobs that are new, have changed, or whose retry condition is met."""
         self._may_be_overruled = ssn.job_enqueueable.may_be_overruled
+        self._prospects = EvictionProspects(ssn)
         candidates = ssn.blocked_jobs.retry_candidates(self.name)
         turns = Turns(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
         while (queue := turns.next_queue()) is not None:
@@ -41,6 +44,11 @@ class Enqueue:
         job.refusal = None
         if job.partially_bound or job.min_resources is None or ssn.job_enqueueable(job):
             ssn.admit(job)
+            self._prospects.admitted(job)
+        elif self._prospects.could_make_room(job) and ssn.job_enqueueable.despite_shortage(job):
+            ssn.refusals.withdraw(job)
+            ssn.admit(job)
+            self._prospects.admitted(job)
         else:
             if self._may_be_overruled:
                 ssn.retry_on(job, None)

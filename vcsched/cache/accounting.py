@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.contributions import CONTRIBUTIONS
 from vcsched.cache.deltas import Deltas, add
-from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS
+from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS, status_on_node
 from vcsched.model.status import PENDING, RELEASING, STATUSES
 
 if TYPE_CHECKING:
@@ -68,10 +68,19 @@ class Accounting:
         if node is not old_node and (task.cpus is not None or task.form.pinned is not None):
             self.cluster_state.numa.moved(task, old_node, node, self.tentative)
 
+    def set_lingering(self, task: Task) -> None:
+        """Count a terminating task as occupying its node from now on."""
+        node = task.node
+        if node is not None:
+            self._leave(task, node)
+        task.lingers = True
+        if node is not None:
+            self._enter(task, node)
+
     def _leave(self, task: Task, node: Node) -> None:
         del node.tasks[task.uid]
         cluster_state, row = self.cluster_state, node.row
-        add(cluster_state.nodes.block, row, self._on_node[task.hidden][task.status][task.request], -1.0)
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][status_on_node(task)][task.request], -1.0)
         cluster_state.room_log.rows.append(row)
         if not self.tentative:
             cluster_state.freed_log.rows.append(row)
@@ -83,7 +92,7 @@ class Accounting:
     def _enter(self, task: Task, node: Node) -> None:
         node.tasks[task.uid] = task
         cluster_state, row = self.cluster_state, node.row
-        add(cluster_state.nodes.block, row, self._on_node[task.hidden][task.status][task.request], 1.0)
+        add(cluster_state.nodes.block, row, self._on_node[task.hidden][status_on_node(task)][task.request], 1.0)
         cluster_state.room_log.rows.append(row)
         if not task.hidden:
             cluster_state.counters.placed(task, row)

@@ -23,6 +23,7 @@ from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, pods
 from vcsched.cache.holdings import Holdings
+from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.successors import Successors
 from vcsched.cache.volumes.storage import Storage
@@ -80,6 +81,7 @@ class SchedulerCache:
         self.shapes = Shapes(self.cluster_state)
         self.holdings = Holdings(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
+        self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.successors = Successors(self)
@@ -213,6 +215,7 @@ class SchedulerCache:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
+        self.lingering.expire(self.steady())
         self.successors.come()
         compact_if_due(cluster_state)
         cluster_state.room_log.trim(LOGGED)

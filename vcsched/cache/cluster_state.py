@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from vcsched.model.load import NodeLoad
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Task
+    from vcsched.model.task import Nomination, Task
 
 REVIEWED = 100
 """So many running jobs a session looks at because the configuration is another one."""
@@ -75,6 +75,7 @@ class ClusterState:
         self.node_at: list[Node | None] = []
         self.nodes_by_name: dict[str, Node] = {}
         self.tasks: dict[str, Task] = {}  # by pod uid
+        self.foreign_nominations: dict[str, Nomination] = {}  # by pod uid
         self.jobs: dict[str, Job] = {}
         self.priorities = Priorities()
         self.queues: dict[str, Queue] = {}

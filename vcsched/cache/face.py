@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.numa import Cpus, Given
     from vcsched.model.rules.pinned_cpus import Wanted
     from vcsched.model.rules.pod_affinity import PodAffinityRule
+    from vcsched.model.task import Nomination
 
 
 class PodCounts(Protocol):
@@ -121,6 +122,10 @@ class ClusterView(Cluster, Protocol):
     def queues_since(self, seen: object) -> Collection[Queue]:
         """The queues that may have changed since somebody saw these `touched_queues` in the last session; all if that
         was earlier."""
+
+    @property
+    def foreign_nominations(self) -> Mapping[str, Nomination]:
+        """The pending pods of other schedulers that are nominated to a node, by uid."""
 
     @property
     def job_log(self) -> ChangeLog[Job]:

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from vcsched.model.status import (
     ALLOCATED,
     BINDING,
@@ -16,6 +18,9 @@ from vcsched.model.status import (
     STATUSES,
     TERMINATED,
 )  # fmt: skip
+
+if TYPE_CHECKING:
+    from vcsched.model.task import Task
 
 # what a task on a node does to the node's sums, by status (spec 01 §5.2)
 NOTHING, OCCUPIES, LEAVES, PROMISED = range(4)
@@ -40,3 +45,8 @@ COUNTS_IN = [
     {"alloc": int(HOLDS[status]), "charged": int(CHARGED[status]), "requested": int(REQUESTED[status])}
     for status in range(STATUSES)
 ]
+
+
+def status_on_node(task: Task) -> int:
+    """Return the status by which a task counts in the sums of its node."""
+    return RUNNING if task.lingers else task.status

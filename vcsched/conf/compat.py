@@ -182,6 +182,34 @@ class Compatibility:
         "Under hierarchical drf a queue takes back room up to its part of the cluster, from queues that hold more than "
         "theirs; true: from every queue that would still come after it, which then takes from the next one.",
     )
+    first_choice_stands: bool = _switch(
+        "firstChoiceStands",
+        False,
+        True,
+        "A gang that was placed in part is tried in other orders, domains and nodes, and a nominated gang that fits "
+        "elsewhere now starts there; true: the node that a pod was given first is never revised.",
+    )
+    awaits_terminating_pods: bool = _switch(
+        "awaitsTerminatingPods",
+        False,
+        True,
+        "The resources of a terminating pod are counted on until two minutes after its grace period, and for an hour "
+        "at most; true: for ever.",
+    )
+    ignores_foreign_nominations: bool = _switch(
+        "ignoresForeignNominations",
+        False,
+        True,
+        "What another scheduler's nominated pod needs is kept from pods that are no more important, for ten minutes "
+        "at most; true: only bound pods of other schedulers count.",
+    )
+    admission_ignores_evictions: bool = _switch(
+        "admissionIgnoresEvictions",
+        False,
+        True,
+        "A job for which preempt or reclaim could free its minResources is admitted; true: it waits until they are "
+        "free.",
+    )
     pieces_hold_room: bool = _switch(
         "piecesHoldRoom",
         False,

@@ -200,10 +200,16 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)
         self._unblocking: set[str] = set()  # names of plugins
+        self._on_shortage: set[str] = set()
 
-    def add(self, plugin: Named, function: Callable[[T], int], *, unblocks: bool = False) -> None:
-        """Register a vote. With `unblocks`, the plugin unblocks a job itself when it starts to permit it."""
+    def add(
+        self, plugin: Named, function: Callable[[T], int], *, unblocks: bool = False, on_shortage: bool = False
+    ) -> None:
+        """Register a vote. With `unblocks`, the plugin unblocks a job itself when it starts to permit it. With
+        `on_shortage`, it rejects for lack of resources that evictions could free."""
         super().add(plugin, function)
+        if on_shortage:
+            self._on_shortage.add(plugin.name)
         if unblocks:
             self._unblocking.add(plugin.name)
 
@@ -212,6 +218,12 @@ class Vote(Point[Callable[[T], int]], Generic[T]):
         """Whether a rejection can end without notice, because a plugin of an earlier tier starts to permit."""
         registered = self.registered
         return any(each.tier != registered[-1].tier and each.plugin not in self._unblocking for each in registered)
+
+    def despite_shortage(self, subject: T) -> bool:
+        """Return whether no plugin rejects but those that vote `on_shortage`."""
+        return not any(
+            each.plugin not in self._on_shortage and each.function(subject) < ABSTAIN for each in self.registered
+        )
 
     def __call__(self, subject: T) -> bool:
         permitted = False

@@ -96,6 +96,7 @@ class Scheduler:
         self.cache.cluster_state.counters.count_all_preferred(configuration.compatibility.preferred_terms == "all")
         self.cache.cluster_state.numa.be_loose(configuration.compatibility.numa_loose)
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
+        self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key

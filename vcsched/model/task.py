@@ -47,6 +47,15 @@ class Request:
         return self.by_name.get(name, 0.0)
 
 
+class Nomination(NamedTuple):
+    """A pending pod of another scheduler that is nominated to a node; `since` is a steady time."""
+
+    node_name: str
+    priority: int
+    request: Request
+    since: float
+
+
 class Attempt(NamedTuple):
     """The state of a task in a statement that was undone. Pod conditions are derived from it (spec 01 §2.7). It is
     kept until the job is tried again, so a job that is skipped keeps its old reasons."""
@@ -79,6 +88,7 @@ class Task:
         "job",
         "job_key",
         "key",
+        "lingers",
         "marked",
         "match_version",
         "name",
@@ -118,6 +128,7 @@ class Task:
         self.status = PENDING
         self.node: Node | None = None
         self.node_name: str = pod.spec.node_name  # also when that node is not known yet
+        self.lingers = False  # terminating for too long: it counts as occupying its node
         self.hidden = False  # evicted in this session: out of the view of ports, affinity, spread, pod count
         self.after_eviction = False  # pipelined onto room that evictions make
         self.hypernode = ""

@@ -1,8 +1,8 @@
 """Nominated nodes: placing a pod on the node where resources were freed for it.
 
 A pod that was pipelined after an eviction carries the node's name as its nominated node. Until it is bound, terminating
-pods on that node count as gone, however long they take, so that no further pod is evicted for it (spec 04 §10,
-design-notes §7 row 5).
+pods on that node count as gone, so that no further pod is evicted for it (spec 04 §10). `cache.lingering` limits how
+long that lasts.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.cache.writes.nominations import nominated_node_name
-from vcsched.columns.journal import EVICT, UNDONE
+from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
 from vcsched.columns.space import PODS
 from vcsched.model.status import PENDING, RELEASING
 from vcsched.placement.fit import has_room, may_hold
@@ -62,19 +62,30 @@ def show_leaving(ssn: Session) -> None:
 
 
 class WithoutLeaving:
-    """A context in which filters see a node without its terminating pods."""
+    """A context in which filters see a node without its terminating pods, and without the volumes that are still
+    attached although no pod uses them."""
 
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
-        if ssn.eviction_policy.keeps_nominations and ssn.node_table.cells.releasing[PODS][node.row] > 0:
-            self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not t.hidden]
+        self._attachments = ssn.cluster_state.storage.attachments
+        self._hides_volumes = False
+        if ssn.eviction_policy.keeps_nominations:
+            self._hides_volumes = self._attachments.has_attachments(node)
+            if ssn.node_table.cells.releasing[PODS][node.row] > 0:
+                self._leaving = [
+                    t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)
+                ]
 
     def __enter__(self) -> None:
         for task in self._leaving:
             self._accounting.place(task, RELEASING, self._node, hidden=True)
+        if self._hides_volumes:
+            self._attachments.hide(self._node)
 
     def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
+        if self._hides_volumes:
+            self._attachments.unhide(self._node)
         for task in self._leaving:
             self._accounting.place(task, RELEASING, self._node, hidden=False)
 
@@ -120,8 +131,8 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
     """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
     before jobs of equal or lower priority.
 
-    The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate stays
-    pipelined until the session ends, and is removed from `work`.
+    The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate
+    starts on other nodes if it can. Otherwise it stays pipelined until the session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -139,6 +150,7 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
         if gang in order:
             order.remove(gang)
             order.insert(next((i for i, job in enumerate(order) if job.priority <= gang.priority), len(order)), gang)
+    waiting: list[tuple[Job, Statement]] = []
     for job in order:
         if ssn.overused(job.queue):
             continue
@@ -149,13 +161,53 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
         if not statement or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
             statement.rollback()
         elif ssn.job_ready(job):
-            statement.commit()
-            left = {key: deque(t for t in tasks if t.status == PENDING) for key, tasks in work[job].items()}
-            work[job] = {key: tasks for key, tasks in left.items() if tasks}
-            if not work[job]:
-                del work[job]
+            _start(job, statement, work)
+        else:
+            waiting.append((job, statement))
+    for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
+        if not ssn.compat.first_choice_stands and _move_to_idle_nodes(ssn, job, statement):
+            _start(job, statement, work)
         else:
             del work[job]  # the statement is left open until the session ends
+
+
+def _start(job: Job, statement: Statement, work: dict[Job, Work]) -> None:
+    """Commit a job's minimum, and leave its other tasks in `work`."""
+    statement.commit()
+    left = {key: deque(t for t in tasks if t.status == PENDING) for key, tasks in work[job].items()}
+    work[job] = {key: tasks for key, tasks in left.items() if tasks}
+    if not work[job]:
+        del work[job]
+
+
+def _move_to_idle_nodes(ssn: Session, job: Job, statement: Statement) -> bool:
+    """Allocate the pipelined tasks of a statement on nodes that are idle now, if that lets the job start. Otherwise
+    the statement stays as it is."""
+    if job.policies or ssn.cache.binder.refusing or job in ssn.cache.successors.expected:
+        return False
+    pipelined = [op.task for op in statement.ops if op.kind == PIPELINE]
+    if not pipelined or _idle_node(ssn, pipelined[0]) is None:
+        return False
+    attempts = [(op.task, op.task.attempt) for op in statement.ops]
+    plan = statement.plan()
+    if not statement.replay(tuple([op for op in plan if op.kind != PIPELINE])):
+        for task in pipelined:
+            node = _idle_node(ssn, task)
+            if node is None or statement.allocate(task, node):
+                break
+            if ssn.job_ready(job):
+                ssn.observe_placed(job)
+                return True
+    statement.rollback()
+    statement.replay(plan)
+    for task, attempt in attempts:
+        task.attempt = attempt
+    return False
+
+
+def _idle_node(ssn: Session, task: Task) -> Node | None:
+    choice = ssn.search.choose(ssn.search.ask(task))
+    return _node_at(ssn, choice.row) if choice is not None and choice.idle else None
 
 
 def _place(ssn: Session, statement: Statement, task: Task) -> None:

@@ -60,7 +60,7 @@ class Overcommit(Plugin):
         self._enlargement: list[float] = (ssn.total * (self.factor - 1.0)).tolist()
         self._promised: list[float] = (queues.admitted + queues.running_reserve).sum(axis=1).tolist()
         self._passed_over: dict[int, Mapping[str, float]] = {}
-        ssn.job_enqueueable.add(self, self.vote)
+        ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
 
     def close(self, ssn: Session) -> None:

@@ -7,6 +7,7 @@ confirmed yet is not undone by an older event.
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -17,7 +18,7 @@ from vcsched.model import limits, podflags
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import resize_is_infeasible
 from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED, TERMINATED, status_of
-from vcsched.model.task import Task
+from vcsched.model.task import Nomination, Task
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -37,6 +38,8 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
     uid = pod.metadata.uid
     known = cache.cluster_state.tasks.get(uid)
     ours = pod.spec.scheduler_name in cache.options.scheduler_names
+    if not ours:
+        _follow_nomination(cache, pod)
     if not ours and not pod.spec.node_name:
         if known is not None:
             remove(cache, known)
@@ -53,8 +56,19 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
     return known.flaw
 
 
+def _follow_nomination(cache: SchedulerCache, pod: Pod) -> None:
+    """Record the nominated node of another scheduler's pending pod, or that it has none."""
+    nominations, name = cache.cluster_state.foreign_nominations, pod.status.nominated_node_name
+    before = nominations.pop(pod.metadata.uid, None)
+    if name and status_of(pod) == PENDING:
+        since = before.since if before is not None and before.node_name == name else cache.steady()
+        with suppress(QuantityError):
+            nominations[pod.metadata.uid] = Nomination(name, pod.spec.priority or 0, cache.forms.request(pod), since)
+
+
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     """A pod is gone. Looked up by uid, so that a successor of the same name is safe."""
+    cache.cluster_state.foreign_nominations.pop(uid, None)
     known = cache.cluster_state.tasks.get(uid)
     if known is not None:
         remove(cache, known)
@@ -168,6 +182,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
     _unpark(cache, task)
     node = _node(cache, task, status)
     cache.accounting.place(task, status, node)
+    if status == RELEASING:
+        cache.lingering.terminating(task, cache.clock(), cache.steady())
     if task.job is not None:
         cache.accounting.touch(task.job)
         if status in (FAILED, RELEASING):
@@ -228,6 +244,8 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
     cache.accounting.add_task(task, status, _node(cache, task, status))
+    if status == RELEASING:
+        cache.lingering.terminating(task, cache.clock(), cache.steady())
     if cluster_state.numa:
         cluster_state.numa.follow(task)
     _mark_flaw(cache, task)

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers.nodes import capacity_of
-from vcsched.cache.status_sums import LEAVES, OCCUPIES, ON_NODE, PROMISED
+from vcsched.cache.status_sums import LEAVES, OCCUPIES, ON_NODE, PROMISED, status_on_node
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 
 if TYPE_CHECKING:
@@ -54,7 +54,7 @@ def _recompute(cluster_state: ClusterState, node: Node, fresh: Recomputed) -> No
     fresh.add("view_alloc", row, [(index[name], limit + 1) for name, limit in storage.limits_of(node.name).items()])
     fresh["numa"][row] = cluster_state.numa.number_of(node)
     for task in node.tasks.values():
-        for name in _SUMS.get(ON_NODE[task.status], ()):
+        for name in _SUMS.get(ON_NODE[status_on_node(task)], ()):
             fresh.add(name, row, task.request.items)
         if not task.hidden:
             fresh.add("view_used", row, task.request.items)

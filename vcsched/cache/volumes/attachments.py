@@ -43,6 +43,7 @@ class Attachments:
         self._limits: dict[str, dict[str, int]] = {}  # node -> resource -> how many
         self._used: Volumes = {}  # node -> volume -> pods there that have it
         self._attached: Volumes = {}  # the same by VolumeAttachments
+        self._hidden: Volumes = {}  # taken out of `_attached` during a dry run
         self.limited = 0  # how many drivers have a limit somewhere
         self._by_name: dict[str, tuple[str, Handle]] = {}  # attachment -> node, volume
         self._without_volume: dict[str, dict[str, VolumeAttachment]] = {}  # volume that has not come -> attachments
@@ -141,6 +142,22 @@ class Attachments:
             self.show(self._cluster_state.nodes_by_name[name])
         self._log(name)
         return bool(new)
+
+    def has_attachments(self, node: Node) -> bool:
+        """Return whether VolumeAttachments count against a limit of this node."""
+        return node.name in self._attached and node.name in self._limits
+
+    def hide(self, node: Node) -> None:
+        """Count only the volumes of a node's pods until `unhide`. The others are detached once their pods are gone."""
+        self._hidden[node.name] = self._attached.pop(node.name)
+        self.show(node)
+        self._cluster_state.room_log.rows.append(node.row)
+
+    def unhide(self, node: Node) -> None:
+        """Count the node's VolumeAttachments again."""
+        self._attached[node.name] = self._hidden.pop(node.name)
+        self.show(node)
+        self._cluster_state.room_log.rows.append(node.row)
 
     def has_limit(self, resource: str) -> bool:
         """Whether some node has one."""

@@ -76,6 +76,14 @@ class Refusals:
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
         self.of_job(job, "plugin", f"{sentence}; mend it or take it out of the configuration")
 
+    def withdraw(self, job: Job) -> None:
+        """Drop the refusals of a job that has succeeded in another way."""
+        for uid in job.fit_errors:
+            self.fits.pop(uid, None)
+        job.fit_errors, job.refusal = {}, None
+        self._refused.pop(job.key, None)
+        self._whys.pop(job.key, None)
+
     def conclude(self) -> None:
         """Determine the main obstacle of each refused job, and store it in `Job.refusal`."""
         for job in self._refused.values():

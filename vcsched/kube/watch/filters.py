@@ -16,11 +16,11 @@ Filter = Callable[[Any], bool]
 
 
 def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
-    """Keep our own pods, and foreign ones once they are bound and take room on a node."""
+    """Keep our own pods, and those of other schedulers once they are bound or nominated to a node."""
     own = frozenset(scheduler_names)
 
     def keep(pod: Pod) -> bool:
-        return bool(pod.spec.node_name) or pod.spec.scheduler_name in own
+        return bool(pod.spec.node_name or pod.status.nominated_node_name) or pod.spec.scheduler_name in own
 
     return keep
 
@@ -33,7 +33,8 @@ def own_part(scheduler_names: Iterable[str], owns: Callable[[str], bool]) -> Map
     own = frozenset(scheduler_names)
 
     def keep_pod(pod: Pod) -> bool:
-        if pod.spec.node_name and owns(pod.spec.node_name):
+        node = pod.spec.node_name or (pod.spec.scheduler_name not in own and pod.status.nominated_node_name)
+        if node and owns(node):
             return True
         return pod.spec.scheduler_name in own and owns(_owner(pod.metadata, pod.metadata.annotations.get(GROUP_NAME)))
 

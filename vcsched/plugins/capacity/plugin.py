@@ -122,7 +122,7 @@ class Capacity(Plugin):
         )
         ssn.reclaimable.add(self, reclaim.victims, traits)
         ssn.unified_evictable.add(self, reclaim.gang_victims)
-        ssn.job_enqueueable.add(self, self.vote)
+        ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self._whys.limited)
 

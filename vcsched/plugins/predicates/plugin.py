@@ -22,6 +22,7 @@ from vcsched.plugins.predicates import (
     volume_restrictions,
     volume_zone,
 )
+from vcsched.plugins.predicates.nominated import NominatedFilter
 from vcsched.plugins.predicates.pod_affinity import PodAffinityFilter
 from vcsched.plugins.predicates.spread import SpreadFilter
 from vcsched.plugins.predicates.volume_binding import VolumeBindingFilter
@@ -64,6 +65,7 @@ class Predicates(Plugin):
             patience_s = args.unusable("volumebinding.bindTimeoutSeconds", patience_s, "0 or more", 600)
         self._volume_binding = VolumeBindingFilter(patience_s) if volume_binding else None
         self._volume_score = VolumeScore(args)
+        self._nominated = NominatedFilter()
         self._problems: dict[Form, Fit | None] = {}
 
     def open(self, ssn: Session) -> None:
@@ -99,6 +101,8 @@ class Predicates(Plugin):
             )
         if self._volume_limits is not None:
             self._volume_limits.register(self, ssn)
+        if ssn.cluster.foreign_nominations and not ssn.compat.ignores_foreign_nominations:
+            self._nominated.register(self, ssn)
         if self._volume_zone:
             add(self, vector=volume_zone.refuse, reads="node", applies=volume_zone.applies)
         if self._spread is not None:

@@ -98,7 +98,7 @@ class Proportion(Plugin):
         ssn.preemptive.add(self, surplus.may_reclaim)
         spares = Spares(surplus.could_spare, lasting, surplus.under_limit, surplus.is_open)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
-        ssn.job_enqueueable.add(self, self.vote)
+        ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self.limited)
 

@@ -1,0 +1,109 @@
+"""Whether evictions could make room for a job that admission has rejected for lack of resources.
+
+`preempt` and `reclaim` only act for admitted jobs. Without this, an important gang with `minResources` would wait
+outside a full cluster, behind the jobs that it may evict.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
+
+
+class EvictionProspects:
+    """Estimates by sums, for one run of `enqueue`. The eviction actions decide later whether there are victims."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        actions = () if ssn.compat.admission_ignores_evictions else ssn.configuration.actions
+        self._preempts, self._reclaims = "preempt" in actions, "reclaim" in actions
+        self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
+        self._over_share: dict[Request, list[Queue]] = {}
+        self._admitted_tasks: dict[Queue, list[Task]] = {}
+
+    def could_make_room(self, job: Job) -> bool:
+        """Return whether the job may evict, and evictions could free its minimum."""
+        ssn, queue = self._ssn, job.queue
+        if not (self._preempts or self._reclaims) or queue is None:
+            return False
+        if job.refusal is not None and job.refusal.stage == "queue fault":
+            return False
+        if not queue.is_open(ssn.compat.stateless_queue_closed) or _never_preempts(job):
+            return False
+        minimum = ssn.admission_minimum(job)
+        if not all(name in ssn.space.index for name in minimum):
+            return False
+        asked = [(ssn.space.index[name], amount) for name, amount in minimum.items()]
+        return (self._preempts and self._by_preempting(job, queue, asked)) or self._by_reclaiming(job, queue)
+
+    def admitted(self, job: Job) -> None:
+        """Count an admitted job against the jobs after it."""
+        if job.queue is not None and job.queue in self._admitted_tasks:
+            self._admitted_tasks[job.queue] += job.pending.values()
+        for (queue, priority), obtainable in self._obtainable.items():
+            if obtainable is not None and queue is job.queue and priority <= job.priority:
+                self._subtract(obtainable, job)
+
+    def _by_preempting(self, job: Job, queue: Queue, asked: list[tuple[int, float]]) -> bool:
+        if job.priority <= min(self._ssn.cluster_state.priorities.counts):
+            return False
+        key = queue, job.priority
+        if key not in self._obtainable:
+            self._obtainable[key] = self._obtainable_for(queue, job.priority)
+        obtainable = self._obtainable[key]
+        return obtainable is not None and all(obtainable[column] > amount - EPSILON for column, amount in asked)
+
+    def _obtainable_for(self, queue: Queue, priority: int) -> list[float] | None:
+        """Return what less important jobs of the queue hold plus what is free for it, less what admitted jobs of at
+        least this priority still need. None if there are no such victims."""
+        ssn = self._ssn
+        lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
+        rows = [job.row for job in lower if ssn.preemptable.could_lose(job)]
+        if not rows:
+            return None
+        unused = ssn.queue_table.capability[:, queue.row] - ssn.queue_table.charged[:, queue.row]
+        free = np.maximum(np.minimum(ssn.total - ssn.total_used, unused), 0.0)
+        obtainable: list[float] = (ssn.job_table.alloc[:, rows].sum(axis=1) + free).tolist()
+        for job in queue.jobs.values():
+            if job.phase == "Inqueue" and job.priority >= priority and not job.is_ready():
+                self._subtract(obtainable, job)
+        return obtainable
+
+    def _subtract(self, obtainable: list[float], job: Job) -> None:
+        for name, amount in self._ssn.admission_minimum(job).items():
+            if name in self._ssn.space.index:
+                obtainable[self._ssn.space.index[name]] -= amount
+
+    def _by_reclaiming(self, job: Job, queue: Queue) -> bool:
+        """Return whether the queue's share covers the job's pods beside those of the jobs admitted before, and another
+        queue exceeds its share. Shares follow pods, so these have to exist."""
+        ssn, tasks = self._ssn, list(islice(job.pending.values(), max(1, job.min_available)))
+        rules = ssn.reclaimable.spares
+        if not self._reclaims or not rules or not tasks or len(tasks) < job.min_available:
+            return False
+        if not ssn.preemptive(queue, tasks):
+            return False
+        request = tasks[0].request
+        if request not in self._over_share:
+            queues = [other for other in ssn.queues.values() if other.reclaimable and other.jobs]
+            self._over_share[request] = [other for other in queues if all(rule.could(other, request) for rule in rules)]
+        if all(other is queue for other in self._over_share[request]):
+            return False
+        if queue not in self._admitted_tasks:
+            admitted = [other for other in queue.jobs.values() if other.phase == "Inqueue"]
+            self._admitted_tasks[queue] = [task for other in admitted for task in other.pending.values()]
+        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks])
+
+
+def _never_preempts(job: Job) -> bool:
+    return bool(job.pending) and all(task.never_preempts for task in job.pending.values())

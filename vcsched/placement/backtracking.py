@@ -1,0 +1,135 @@
+"""A second attempt for a gang that was placed in part: revise the choices that kept its other pods from fitting.
+
+Placement is greedy. Each pod takes its best node, which may be the only one that a later pod fits, or may tie the
+gang to a zone that is too small. Two searches follow such a failure:
+
+1. Greedy again with the most constrained pods first, once in each domain to which the first pod ties the others.
+2. If the pods differ, a depth-first search over the nodes. It is exhaustive for small gangs on few free nodes.
+
+Both stop when the session's budget of trial placements is used up.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from vcsched.model import readiness
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import BoolArray, IntArray
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.form import Shape
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+SESSION_BUDGET: Final = 4_000
+"""Trial placements for all gangs of a session. A gang that has begun may use three times its size beyond it."""
+
+SEARCH_BUDGET: Final = 400
+"""Trial placements of one depth-first search, which is also the largest gang for which one is made."""
+
+
+class Backtracking:
+    """The second attempts of one run of `allocate`."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self._budget = SESSION_BUDGET
+
+    def place(self, job: Job, tasks: list[Task]) -> Statement | None:
+        """Allocate the job's minimum on idle resources. Returns None, with nothing changed, if no way is found."""
+        ssn = self._ssn
+        missing = job.min_available - readiness.counted(job.counts)
+        tasks = [task for task in tasks if not task.gated and ssn.pre_predicate(task) is None]
+        pods = Counter(ssn.search.shapes.of(task) for task in tasks)
+        is_tied = any(task.volume_claims or task.form.spec.affinity is not None for task in tasks)
+        if self._budget <= 0 or not (is_tied or len(pods) > 1):
+            return None  # equal pods that do not depend on each other fit in any order, or in none
+        slots: dict[Shape, float] = {}
+        for task in tasks:
+            if task.shape not in slots:
+                slots[task.shape] = self._slots(task)
+        if sum([min(count, slots[shape]) for shape, count in pods.items()]) < missing:
+            return None
+        first = {shape: number for number, shape in enumerate(slots)}
+        tasks.sort(key=lambda task: (slots[task.shape], first[task.shape]))
+
+        attempts, statement = [task.attempt for task in tasks], ssn.statement()
+        self._budget += 3 * len(tasks)
+        found = self._in_each_domain(job, tasks, statement)
+        if not found and len(pods) > 1 and len(tasks) <= SEARCH_BUDGET:
+            found = self._search(job, tasks, statement, 0, max(0, self._budget - SEARCH_BUDGET))
+        self._budget -= 3 * len(tasks)
+        for task, attempt in zip(tasks, attempts, strict=True):
+            task.attempt = None if found else attempt  # the first attempt is the one that is reported
+        return statement if found else None
+
+    def _slots(self, task: Task) -> float:
+        """Return an upper bound on how many such pods fit the idle resources."""
+        rows = self._rows(task)
+        slots = np.full(len(rows), np.inf)
+        for column, amount in task.request.items:
+            if amount > 0:
+                slots = np.minimum(slots, (self._ssn.node_table.idle[column, rows] + EPSILON) // amount)
+        return float(slots.sum())
+
+    def _rows(self, task: Task, allowed: BoolArray | None = None) -> IntArray:
+        """Return the rows on which the task could be bound now."""
+        state = self._ssn.search.state(self._ssn.search.ask(task))
+        fits = state.passing(room=True) & state.idle_ok
+        return np.flatnonzero(fits if allowed is None else fits & allowed)
+
+    def _allocate(self, statement: Statement, task: Task, row: int | None) -> bool:
+        node = self._ssn.cluster_state.node_at[row] if row is not None else None
+        self._budget -= 1
+        assert task.job is not None
+        return node is not None and self._ssn.allocatable(task.job.queue, task) and not statement.allocate(task, node)
+
+    def _in_each_domain(self, job: Job, tasks: list[Task], statement: Statement) -> bool:
+        """Place greedily, and after each failure start in another domain. The first pod's domain is the set of nodes
+        that the filters leave to the others once it is placed."""
+        ssn, search = self._ssn, self._ssn.search
+        untried = np.ones(ssn.node_table.n, dtype=np.bool_)
+        others = list({task.shape: task for task in tasks[1:]}.values())
+        while self._budget > 0 and len(rows := self._rows(tasks[0], untried)):
+            row = search.best(search.ask(tasks[0]), rows)
+            if row is None or not self._allocate(statement, tasks[0], row):
+                break
+            untried[row] = False
+            for task in others:
+                untried &= ~search.state(search.ask(task)).passing(room=False)
+            full: set[Shape] = set()
+            for task in tasks[1:]:
+                if ssn.job_ready(job):
+                    break
+                choice = None if task.shape in full else search.choose(search.ask(task))
+                if choice is None or not choice.idle or not self._allocate(statement, task, choice.row):
+                    full.add(task.shape)
+            if ssn.job_ready(job):
+                return True
+            statement.rollback()
+        return False
+
+    def _search(self, job: Job, tasks: list[Task], statement: Statement, first_row: int, until: int) -> bool:
+        """Try each node for the first task, then leave it out. Equal tasks take ascending rows, so that no
+        permutation is tried twice. The search stops when the budget is down to `until`."""
+        if self._ssn.job_ready(job):
+            return True
+        if not tasks or readiness.counted(job.counts) + len(tasks) < job.min_available:
+            return False
+        task, rest, mark = tasks[0], tasks[1:], statement.mark()
+        is_equal = bool(rest) and rest[0].shape is task.shape
+        for row in self._rows(task).tolist():
+            if self._budget <= until:
+                return False
+            if row >= first_row and self._allocate(statement, task, row):
+                if self._search(job, rest, statement, row if is_equal else 0, until):
+                    return True
+                statement.rollback(mark)
+        unlike = [other for other in rest if other.shape is not task.shape or other.role != task.role]
+        return self._search(job, unlike, statement, 0, until)

@@ -1,0 +1,54 @@
+"""Nominated pods of other schedulers: the resources that they wait for are not given to pods that are no more
+important.
+
+kube-scheduler evicts pods, nominates its own pod to the node, and binds it when the victims are gone. Refilling the
+node meanwhile would have the new pods evicted in turn, for ever.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.framework.session import Session
+
+REASON = "node(s) kept for a pod that another scheduler has nominated"
+
+HELD_S = 600.0
+"""How long a nomination is honoured. Its scheduler may have stopped."""
+
+
+class NominatedFilter:
+    """Registered only in sessions in which there is such a nomination."""
+
+    def register(self, plugin: Plugin, ssn: Session) -> None:
+        self._cluster = ssn.cluster
+        self._held: dict[int, list[tuple[int, dict[int, float]]]] = {}  # by row: priority and request
+        for nomination in ssn.cluster.foreign_nominations.values():
+            node, left_s = ssn.nodes.get(nomination.node_name), nomination.since + HELD_S - ssn.steady
+            if node is not None and left_s > 0:
+                self._held.setdefault(node.row, []).append((nomination.priority, dict(nomination.request.items)))
+                ssn.wake_in(left_s)
+        if self._held:
+            ssn.predicate.add(plugin, vector=self.refuse, reads="job", version=self.version)
+
+    def version(self, ask: Ask) -> Hashable:
+        return ask.task.pod.spec.priority, self._cluster.changes, self._cluster.room_log.position
+
+    def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        """Fail the nodes that would lack something for the task once their nominated pods run."""
+        table, priority = self._cluster.nodes, ask.task.pod.spec.priority or 0
+        refused = np.zeros(table.n, dtype=np.bool_)
+        for row, nominated in self._held.items():
+            for column, amount in ask.request.items:
+                held = sum([request.get(column, 0.0) for theirs, request in nominated if theirs >= priority])
+                if amount > 0 and held > 0 and table.cells.future[column][row] - held <= amount - EPSILON:
+                    refused[row] = True
+        verdict.fail(refused[nodes.rows], REASON, UNSCHEDULABLE)

@@ -358,7 +358,7 @@ class Bounds:
         is_short_everywhere = False
         for column, amount in self._request.items:
             shortfall = amount - EPSILON - self._index._state.nodes.future[column].take(self.rows)
-            if count := np.count_nonzero(shortfall >= 0):
+            if count := int(np.count_nonzero(shortfall >= 0)):
                 self._shortfalls.append((column, shortfall))
                 is_short_everywhere = is_short_everywhere or count == len(places)
         if not is_short_everywhere:  # where resources suffice, a filter refuses, and at least one pod has to go

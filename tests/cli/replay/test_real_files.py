@@ -2,15 +2,20 @@
 
 import json
 import re
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
 from vcsched.cli.replay import replay
+from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.values import Values
+from vcsched.conf.loader import BUILT_IN
+from vcsched.conf.reader import parse
+from vcsched.daemon.recorder import Recorder
 from vcsched.model.amounts.requests import pod_request
 
 FILES = Path(__file__).parents[1] / "files"
@@ -76,6 +81,8 @@ SPELLINGS = {
     "durations": GOOD.replace("3600", "0-01:00:00").replace("1800", "30 min").replace("7200", "1h60m"),
     "thousands": GOOD.replace("3600", '"3,600"').replace("1200.5", '"1,200.5"'),
     "german thousands": SEMICOLONS.replace("3600", "3.600").replace("1200,5", "1.200,5"),
+    "queue in capitals": GOOD.replace("vision", "VISION", 1),
+    "fenced": f"```csv\n{GOOD}```\n",
     "units": GOOD.replace("16Gi", "16 GiB").replace("2.5", "2500m"),
 }
 
@@ -157,6 +164,25 @@ def test_use_is_integrated_and_the_worst_wait_is_given_by_size(tmp_path):
     figures = json.loads((tmp_path / "report.json").read_text())["runs"][0]["figures"]
     assert figures["untilLastArrival"] == 0.1
     assert (figures["bySize"]["9 to 16"]["worstMinutes"], figures["bySize"]["17 to 32"]["neverStarted"]) == (1.0, 1)
+
+
+def test_running_jobs_of_a_recording_stay_in_place_for_their_stated_length(world, tmp_path):
+    world.nodes(3, cpu=4)
+    world.pod("old", cpu=4, node="n-2", spec={"activeDeadlineSeconds": 3100})
+    world.sync()
+    began = datetime.fromtimestamp(world.now - 100, UTC).isoformat()
+    world.upsert([world.get("Pod", "old") | {"status": {"phase": "Running", "startTime": began}}])
+    world.session()
+    path = Path(Recorder(str(tmp_path)).begin(world.cache, world.scheduler, {"seconds": "150"}))
+    assert "truncated" in read(path, None).notes[0]
+    world.now += 154.0
+    world.session()
+
+    workload = read(path, None)
+    course = Course(workload, parse(BUILT_IN))
+
+    assert [(moved.at_s, moved.pods[0].spec.node_name) for moved in course.run()] == [(0, "n-2"), (3000, "n-2")]
+    assert not workload.notes
 
 
 def test_a_custom_plugin_takes_part(tmp_path):

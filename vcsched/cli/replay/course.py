@@ -113,7 +113,7 @@ class Course:
                 self._changed += 1
                 is_busy = True
             while self._came < len(arrivals) and arrivals[self._came].at_s <= self.now_s:
-                self._arrive(self._came)
+                yield from self._arrive(self._came)
                 is_busy, failed = True, 0
             while self._ends and self._ends[0][0] <= self.now_s:
                 yield from self._end(*heapq.heappop(self._ends))
@@ -163,7 +163,7 @@ class Course:
                 self._put(Wrote(number, True, 201))
         return [message for message in written if isinstance(message, Bind | Evict)]
 
-    def _arrive(self, number: int) -> None:
+    def _arrive(self, number: int) -> Iterator[Moved]:
         self._came += 1
         job = self._of[number] = _Job(number, self.workload.arrivals[number])
         if job.arrival.group is not None:
@@ -171,6 +171,8 @@ class Course:
         for pod in job.arrival.pods:
             self._jobs[pod.metadata.uid] = job
             self._put(Upsert(pod))
+        if job.arrival.placed:
+            yield from self._answer([Bind(0, "", "", uid, node) for uid, node in job.arrival.placed])
 
     def _answer(self, decided: list[Bind | Evict]) -> Iterator[Moved]:
         """What was decided comes true at once."""

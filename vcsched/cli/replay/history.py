@@ -83,7 +83,7 @@ class History:
         starts, spans = steps(end_s, offers[:, 0], uses[:, 0], came)
         used, offered = level(uses, starts) * spans, level(offers, starts) * spans
         beside = waiting(starts) > 0
-        waits = [course.started_s[n] - arrivals[n].at_s for n in sorted(course.started_s)]
+        waits = [course.started_s[n] - arrivals[n].at_s for n in sorted(course.started_s) if not arrivals[n].placed]
         return {
             "resource": self.resource,
             "total": float(level(offers, times).max()),
@@ -130,6 +130,8 @@ class History:
         found: dict[int, list[float]] = defaultdict(list)
         jobs: Counter[int] = Counter()
         for number, size in enumerate(self._size):
+            if self._workload.arrivals[number].placed:  # it was running before, so its wait is not known
+                continue
             step = 0 if size <= 0 else 2 ** max(0, math.ceil(math.log2(size) - 1e-9))
             jobs[step] += 1
             if number in course.started_s:

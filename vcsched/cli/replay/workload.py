@@ -26,12 +26,16 @@ MOST_PODS_IN_ALL = 5_000_000
 
 
 class Arrival(NamedTuple):
-    """A job: when it comes, in seconds from the start, and how long its pods run once they all do."""
+    """A job: when it comes, in seconds from the start, and how long its pods run once they all do.
+
+    `placed` has the UID and the node of each pod that was running when the history began.
+    """
 
     at_s: float
     runs_s: float
     group: PodGroup | None
     pods: tuple[Pod, ...]
+    placed: tuple[tuple[str, str], ...] = ()
 
 
 class Change(NamedTuple):

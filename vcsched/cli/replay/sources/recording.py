@@ -1,21 +1,27 @@
 """A recording: what `vcsched record` had the daemon write, a line an event, compressed with gzip.
 
-What comes from outside is replayed: nodes, queues, and jobs as they were made. What the scheduler of that time did with
-them is not, but it tells how long each job ran. A job that had not ended runs to the end of the recording.
+What comes from outside is replayed: nodes, queues, and jobs as they were made. Pods that ran when the recording began
+stay on their nodes. What the scheduler decided later is not replayed, but it tells how long each job ran. A job that
+had not ended runs for its stated length, or else for an hour, and at least to the end of the recording.
 """
 
 from __future__ import annotations
 
 import gzip
+import zlib
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from vcsched.cli.replay.sources.errors import SourceError
-from vcsched.cli.replay.sources.objects import workload_of
+from vcsched.cli.replay.sources.objects import ELSE_S, workload_of
+from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import Arrival, Change, Workload, in_order
+from vcsched.conf.duration import parse_duration
 from vcsched.daemon.recorder import Line
+from vcsched.kube.keys import RUNNING_ESTIMATE
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, decode
 
@@ -29,10 +35,12 @@ def read(path: Path) -> Workload:
     changes: list[Change] = []
     began: dict[str, float] = {}  # pods by uid
     ended: dict[str, float] = {}
+    running: dict[str, Pod] = {}  # when the recording began
+    notes: list[str] = []
     start = last = 0.0
     try:
-        with gzip.open(path) as file, suppress(EOFError):  # it may still be written, or its writer was killed
-            for line in map(msgspec.json.Decoder(Line).decode, file):
+        with gzip.open(path) as file:
+            for line in _lines(file, path, notes):
                 start = start or line.at
                 last, kind = line.at, _KINDS[line.kind]
                 if line.gone:
@@ -44,6 +52,8 @@ def read(path: Path) -> Workload:
                 if type(obj) is Pod:
                     if obj.spec.node_name:
                         began.setdefault(obj.metadata.uid, last)
+                        if last == start:
+                            running[obj.metadata.uid] = obj
                     if obj.status.phase in _ENDED:
                         ended.setdefault(obj.metadata.uid, last)
                 if kind in (Pod, PodGroup):
@@ -52,20 +62,45 @@ def read(path: Path) -> Workload:
                     changes.append(Change(last - start, Upsert(obj)))
                 else:
                     there[kind, obj.metadata.uid] = obj
-    except (OSError, KeyError, msgspec.DecodeError) as error:
+    except (OSError, KeyError, zlib.error, msgspec.DecodeError) as error:
         raise SourceError(f"{path} is no recording that can be read: {error}") from None
-    made = workload_of(path.name, list(there.values()))
-    arrivals = [_with_length(arrival, made.start - start, began, ended, last) for arrival in made.arrivals]
     if not start:
-        raise SourceError(f"{path} is no recording that can be read: it is empty")
-    return made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes))
+        raise SourceError(f"{path} is no recording that can be read: it is {'truncated' if notes else 'empty'}")
+    made = workload_of(path.name, list(there.values()))
+    arrivals, guessed = [], 0
+    for arrival in made.arrivals:
+        uids = [pod.metadata.uid for pod in arrival.pods]
+        old = [running[uid] for uid in uids if uid in running]
+        first = min((began[uid] for uid in uids if uid in began), default=None)
+        runs_s = max(ended.get(uid, last) for uid in uids) - first if first is not None else 0.0
+        if first is None or not all(uid in ended for uid in uids):
+            stated_s = _stated_s(arrival)
+            ran_s = start - min(
+                (pod.status.start_time.timestamp() for pod in old if pod.status.start_time), default=start
+            )
+            runs_s = max(runs_s, ELSE_S if stated_s is None else stated_s - ran_s)
+            guessed += stated_s is None
+        at_s = 0.0 if old else max(0.0, arrival.at_s + made.start - start)
+        placed = tuple((pod.metadata.uid, pod.spec.node_name) for pod in old)
+        arrivals.append(arrival._replace(at_s=at_s, runs_s=max(0.0, runs_s), placed=placed))
+    if guessed:
+        notes.append(f"{path.name}: {guessed:,} jobs had not ended and state no length; each runs for at least an hour")
+    return made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=tuple(notes))
 
 
-def _with_length(
-    arrival: Arrival, behind_s: float, began: dict[str, float], ended: dict[str, float], last: float
-) -> Arrival:
-    """When the job came on the recording's clock, and how long it ran there."""
-    uids = [pod.metadata.uid for pod in arrival.pods]
-    first = min((began[uid] for uid in uids if uid in began), default=None)
-    runs_s = max(ended.get(uid, last) for uid in uids) - first if first is not None else arrival.runs_s
-    return arrival._replace(at_s=max(0.0, arrival.at_s + behind_s), runs_s=max(0.0, runs_s))
+def _lines(file: gzip.GzipFile, path: Path, notes: list[str]) -> Iterator[Line]:
+    """Yield the events of a recording. If it breaks off, `notes` says so."""
+    try:
+        yield from map(msgspec.json.Decoder(Line).decode, file)
+    except EOFError:
+        notes.append(f"{path.name}: it is truncated or still being written, and is replayed as far as it goes")
+
+
+def _stated_s(arrival: Arrival) -> float | None:
+    """Return the shorter of a job's deadline and its running estimate; None if it has neither."""
+    pod = arrival.pods[0]
+    of_group = arrival.group.metadata.annotations if arrival.group is not None else {}
+    lengths = [float(pod.spec.active_deadline_seconds or 0)]
+    with suppress(ValueError):
+        lengths.append(parse_duration((of_group | pod.metadata.annotations).get(RUNNING_ESTIMATE, "0")))
+    return min((length for length in lengths if 0 < length <= LONGEST_S), default=None)

@@ -181,7 +181,7 @@ class Sheet:
             return "a comment"
         if len(filled) == 1 and " " in filled[0] and "\n" not in filled[0] and not re.search(r"\d[,;|\t]", filled[0]):
             return "a remark"
-        if not "".join(filled).strip("-=+:"):
+        if not "".join(filled).strip("-=+:`"):
             return "a rule"
         queue = self.columns.get("queue")
         has_queue = queue is not None and any(cells[queue.position : queue.position + 1])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 
+from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.sheet import Role, Row, Sheet
 from vcsched.cli.replay.workload import MOST_PODS
 from vcsched.kube.keys import NVIDIA_GPU
@@ -30,7 +31,10 @@ def check_columns(sheet: Sheet) -> None:
     for role in ("pods", "cpu", "memory", "gpu"):
         if role in sheet.columns:
             title = sheet.columns[role].title
-            raise sheet.lacks(f"{title} can be read beside Slurm's: it may be per job or per node; use {COMMAND}")
+            cause = f"column {title} stands beside Slurm's, so it may be per job or per node; remove it"
+            raise SourceError(f"{sheet.path}:{sheet.header_line}: {cause}")
+    if "name" not in sheet.columns or "id" not in sheet.columns["name"].title.lower():
+        raise sheet.lacks(f"JobID, which tells jobs from their steps (use {COMMAND})")
     if "resources" not in sheet.columns and not {"job's nodes", "job's cpus"} <= sheet.columns.keys():
         raise sheet.lacks(f"AllocTRES (use {COMMAND})")
 

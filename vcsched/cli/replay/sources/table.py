@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import re
+import unicodedata
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
@@ -87,8 +88,14 @@ def read(path: Path, nodes: Path | None) -> Workload:
         arrivals.append(maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=_queue(sheet, row)))
     queues = dict.fromkeys(["default", *(_queue(sheet, job.row) for job in jobs)])
     of_nodes = Sheet(beside, _NODES)
-    cluster = [*map(queue, queues), *_nodes(of_nodes)]
-    return Workload(path.name, cluster, in_order(arrivals), notes=(*sheet.notes(), *of_nodes.notes()))
+    machines = _nodes(of_nodes)
+    notes = [*sheet.notes(), *of_nodes.notes()]
+    requested = {name for job in jobs for name in job.amounts}
+    offered = {name for machine in machines for name in machine.status.allocatable}
+    notes += [f"jobs request {name}, but no node offers it" for name in sorted(requested - offered)]
+    if NVIDIA_GPU in offered - requested:
+        notes.append(f"nodes offer {NVIDIA_GPU}, but no job requests it")
+    return Workload(path.name, [*map(queue, queues), *machines], in_order(arrivals), notes=tuple(notes))
 
 
 def _check_columns(sheet: Sheet) -> None:
@@ -162,7 +169,8 @@ def _from_start_to_end(sheet: Sheet, row: Row, at_s: float) -> float | None:
 
 
 def _queue(sheet: Sheet, row: Row) -> str:
-    return sheet.text(row, "queue") or "default"
+    """Return the name of a job's queue. Kubernetes has lower-case names only, so other spellings are the same queue."""
+    return unicodedata.normalize("NFKC", sheet.text(row, "queue")).lower().rstrip(".") or "default"
 
 
 def _amounts(sheet: Sheet, row: Row) -> dict[str, str | int]:

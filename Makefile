@@ -49,7 +49,7 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 compiled: native ## Run the session tests on that wheel
 	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
-		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins search) \
+		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins scheduling search) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go

@@ -1,7 +1,7 @@
-"""Faults: what a plugin raises costs the one it was asked about, never the others.
+"""Exceptions from plugins. One costs the job that the plugin was asked about its turn, and affects no other job.
 
-The traceback names the plugin, so the way to a decision carries no guard of its own: whoever works through many jobs
-puts `Session.guard` around each. A fault is logged once with its traceback, then counted once a minute.
+The traceback identifies the plugin, so calls to plugins need no handler each: an action wraps each job in
+`Session.guard`. A fault is logged once with its traceback, and then counted once a minute.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ COUNTED_EVERY_S = 60.0
 
 
 class Faults:
-    """The faults since a configuration was put into force."""
+    """The log of exceptions since the configuration was loaded."""
 
     def __init__(self, plugins: Iterable[tuple[str, Plugin]] = (), clock: Callable[[], float] = time.monotonic) -> None:
         self._name_of = {_root(type(plugin).__module__): name for name, plugin in plugins}
@@ -39,8 +39,8 @@ class Faults:
         self._said_at: dict[str, float] = {}
 
     def caught(self, error: BaseException, consequence: str, plugin: str = "") -> str:
-        """Log a fault with what follows from it. Gives the sentence for the one who was asked about. `plugin` is read
-        off the traceback where it is not known."""
+        """Log an exception and its consequence, and return a sentence for the affected job. If `plugin` is not given,
+        it is taken from the traceback."""
         plugin = plugin or self._culprit(error.__traceback__)
         what = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
         sentence = f"plugin {plugin} failed: {what}" if plugin else f"the scheduler failed: {what}"
@@ -56,7 +56,7 @@ class Faults:
         return sentence
 
     def _culprit(self, traceback: TracebackType | None) -> str:
-        """The plugin whose code was called first; "" if it was none."""
+        """Return the name of the first plugin in a traceback, or "" if there is none."""
         while traceback is not None:
             module = traceback.tb_frame.f_globals.get("__name__", "")
             while module:
@@ -68,12 +68,13 @@ class Faults:
 
 
 def _root(module: str) -> str:
-    """The module below which all code of a plugin lives: a built-in one may be a folder."""
+    """Return the module that contains all of a plugin's code; a built-in plugin may be a package."""
     return ".".join(module.split(".")[:3]) if module.startswith("vcsched.plugins.") else module
 
 
 class Guard:
-    """`with ssn.guard(job):` what goes wrong inside is taken back and costs this job its turn."""
+    """The context of `with ssn.guard(job):`. An exception inside undoes the open operations made there, and ends this
+    job's turn."""
 
     __slots__ = ("_action", "_job", "_mark", "_ssn")
 

@@ -1,9 +1,8 @@
-"""Victims in the order in which they go, found by sorting.
+"""The eviction order of victims, computed by sorting.
 
-`orders.victim_less` compares two victims, and asks plugins for every pair. While nobody goes, the answers stay the
-same: then queues are compared once each, and pods of one queue have keys. Where the comparisons contradict each other,
-as they may where shares are equal, or a plugin has no key, there is no such order, and a queue that compares has its
-own.
+`orders.victim_less` calls the plugins for every pair of victims. While no pod is evicted the answers stay the same, so
+each pair of queues is compared once, and the pods of one queue are sorted by key. If comparisons contradict each other,
+which equal shares can cause, or a plugin gives no key, callers fall back to a heap that compares.
 """
 
 from __future__ import annotations
@@ -22,10 +21,10 @@ if TYPE_CHECKING:
 
 
 class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
-    """Which of two victim queues gives first, seen from the preemptor's queue.
+    """The extension point that says which of two queues loses pods first, given the preemptor's queue.
 
-    A plugin may give `key=(preemptor, queues) -> (queue -> key)` with its comparison: if no other one orders queues,
-    the one with the highest key gives first. None where these queues cannot be sorted.
+    A plugin may register `key(preemptor, queues) -> (queue -> key)` with its comparison. If no other plugin orders
+    queues, the queue with the highest key loses first. `key` returns None if these queues cannot be sorted.
     """
 
     def __init__(self, turn: Turn) -> None:
@@ -43,7 +42,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
             self._keys[plugin.name] = key
 
     def key(self, preemptor: Queue, queues: Collection[Queue]) -> Callable[[Queue], Any] | None:
-        """That of the only plugin, if it gives one."""
+        """Return the sort key for these queues if exactly one plugin is registered and it gives one."""
         make = self._keys.get(self.registered[0].plugin) if len(self.registered) == 1 else None
         return make(preemptor, queues) if make is not None else None
 
@@ -56,7 +55,7 @@ class VictimQueueOrder(Point[Callable[["Queue", "Queue", "Queue"], int]]):
 
 
 def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) -> list[Task] | None:
-    """The victims in their order as things stand; None if they have none."""
+    """Return the victims in their current eviction order, or None if sorting cannot find it."""
     home = preemptor.job.queue if preemptor.job is not None else None
     job_key, task_key = points.job_order.sort_key(), points.task_order.sort_key()
     if home is None or job_key is None or task_key is None:
@@ -92,7 +91,7 @@ def first_to_last(points: Points, preemptor: Task, victims: Collection[Task]) ->
 
 
 def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Queue] | None:
-    """None if some of them go before each other in a ring: then two go before as many others."""
+    """Return the queues in the order in which they lose pods, or None if the comparisons form a cycle."""
     if len(queues) < 2:
         return queues
     key = points.victim_queue_order.key(home, queues) if len(points.queue_order.registered) == 1 else None
@@ -111,7 +110,8 @@ def _queues_in_order(points: Points, home: Queue, queues: list[Queue]) -> list[Q
 
 
 def one_after_the_other(points: Points, preemptor: Task, victims: Sequence[Task]) -> Iterator[Task]:
-    """The victims as a queue of them gives them while some have gone. Most often the first is all."""
+    """Yield the victims in Volcano's heap order, which takes the evictions between two steps into account. The heap is
+    built only if more than the first victim is needed."""
     less = orders.victim_less(points, preemptor)
     ordered = first_to_last(points, preemptor, victims) if len(victims) > 1 else None
     if ordered is None:

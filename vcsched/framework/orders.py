@@ -25,13 +25,16 @@ T = TypeVar("T")
 
 
 class Order(Point[Callable[[T, T], int]], Generic[T]):
-    """`compare(a, b)`: below 0 if a comes first, 0 if no plugin has a preference.
+    """An extension point for an order. `compare(a, b)` is negative if a comes first, and 0 if no plugin has a
+    preference.
 
-    A plugin may give `key=x -> a number, a text or a tuple of these` with its comparison: equal to it, and unchanged
-    until x itself is placed or evicted. Where every plugin gives one, items are keyed once instead of being compared.
-    One that `lasts` is the same in later sessions, too, while neither x nor what nodes offer changes. x comes last
-    where the key of a plugin of others fails. `waiting(items)` gives a queue of these items of its own making, used
-    where no other plugin has a say, or None; only the item popped last is pushed again.
+    A plugin may register a `key` with its comparison: a function that returns a number, a string or a tuple of these,
+    gives the same order, and does not change until the item itself is placed or evicted. If every plugin gives one,
+    items are keyed once instead of being compared. With `lasts`, the key also holds in later sessions while neither the
+    item nor the cluster's capacity changes. An item for which a custom plugin's key fails comes last.
+
+    `waiting(items)` may return a priority queue of the plugin's own, which is used if no other plugin is registered.
+    Only the item that was popped last is pushed again.
     """
 
     def __init__(self, turn: Turn, *switches: str) -> None:
@@ -61,13 +64,13 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
                 self._waiting[plugin.name] = waiting
 
     def waiting(self, items: Collection[T]) -> Waiting[T] | None:
-        """That of the only plugin, if it gives one."""
+        """Return the plugin's own priority queue of the items if exactly one plugin is registered and it gives one."""
         make = self._waiting.get(self.registered[0].plugin) if len(self.registered) == 1 else None
         return make(items) if make is not None else None
 
     @property
     def lasts(self) -> bool:
-        """Whether the order of two items is the same in later sessions while nothing about them changes."""
+        """Whether unchanged items have the same order in later sessions."""
         return all(entry.plugin in self._lasting for entry in self.registered)
 
     def compare(self, a: T, b: T) -> int:
@@ -92,7 +95,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
             return (1,)
 
     def sort_key(self) -> Callable[[T], tuple[Any, ...]] | None:
-        """One key for the whole order, or None if some plugin only compares."""
+        """Return one key function for all plugins, or None if a plugin only compares."""
         if self._key is None and all(entry.plugin in self.keys for entry in self.registered):
             self._key = _one_key([self.keys[entry.plugin] for entry in self.registered])
         return self._key
@@ -112,7 +115,7 @@ def _one_key(keys: list[Callable[[T], Any]]) -> Callable[[T], tuple[Any, ...]]:
 
 
 def _comparable(key: object) -> tuple[str, Any]:
-    """The same key, such that any two can be compared, whatever they are."""
+    """Wrap a plugin's key so that it can be compared with a key of any other type."""
     if isinstance(key, Real) and not math.isnan(key):
         return "", key
     if isinstance(key, str):
@@ -123,7 +126,7 @@ def _comparable(key: object) -> tuple[str, Any]:
 
 
 def queue_less(points: Points, a: Queue, b: Queue) -> bool:
-    """Plugins, then the older queue, then the name."""
+    """Return whether queue a comes before b: by the plugins, then by age, then by name."""
     answer = points.queue_order.compare(a, b)
     if answer:
         return answer < 0
@@ -131,7 +134,8 @@ def queue_less(points: Points, a: Queue, b: Queue) -> bool:
 
 
 def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
-    """Under most actions the place of a queue changes only when it is its turn; `all_move`: also while it waits."""
+    """Return a priority queue of the queues. It assumes that a queue's position changes only during its own turn,
+    unless `all_move` is set."""
     if not all_move and (own := points.queue_order.waiting(queues)) is not None:
         return own
     key = points.queue_order.sort_key() if not all_move else None
@@ -144,7 +148,7 @@ def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool
 
 
 def job_less(points: Points, a: Job, b: Job) -> bool:
-    """Plugins, then the older PodGroup, then the key."""
+    """Return whether job a comes before b: by the plugins, then by age, then by key."""
     answer = points.job_order.compare(a, b)
     if answer:
         return answer < 0
@@ -152,11 +156,10 @@ def job_less(points: Points, a: Job, b: Job) -> bool:
 
 
 def job_queue(ssn: Session, refused: Sequence[tuple[RetryCondition, Line[Job]]] = ()) -> Waiting[Job]:
-    """Return a priority queue of jobs that starts with the lines in `refused`. A job may change only while it is
-    popped.
+    """Return a priority queue of jobs, for actions that change a job only while it is popped.
 
-    Thousands of blocked jobs can be unchanged since the last session, so the order of their lines is cached, and a line
-    is dropped when its retry condition is no longer met.
+    `refused` are lines of blocked jobs to include, each with its retry condition. Their order is cached between
+    sessions, and a line is dropped as soon as its condition is no longer met.
     """
     key = ssn.job_order.sort_key()
     waiting: Waiting[Job]
@@ -234,7 +237,7 @@ def _while_open(condition: RetryCondition, places: Iterable[T]) -> Iterator[T]:
 
 
 def by_queue(ssn: Session, jobs: Iterable[Job]) -> tuple[Waiting[Queue], dict[str, Waiting[Job]]]:
-    """Queues in the order of their turns, and by queue name its jobs in theirs."""
+    """Return a priority queue of the jobs' queues, and by queue name a priority queue of its jobs."""
     queues: dict[Queue, None] = {}
     jobs_of: dict[str, Waiting[Job]] = {}
     for job in jobs:
@@ -248,7 +251,7 @@ def by_queue(ssn: Session, jobs: Iterable[Job]) -> tuple[Waiting[Queue], dict[st
 
 
 def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:
-    """Plugins, then the smaller match index, then the key."""
+    """Return whether sub-job a comes before b: by the plugins, then by match index, then by key."""
     answer = points.sub_job_order.compare(a, b)
     if answer:
         return answer < 0
@@ -256,9 +259,9 @@ def sub_job_less(points: Points, a: SubJob, b: SubJob) -> bool:
 
 
 def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
-    """Tasks as they are to be placed: plugins, then index if all have one, then age, then uid.
+    """Return the tasks in placement order: by the plugins, by index if all have one, then by age and uid.
 
-    Volcano compares some pairs by index and others by age, which is not transitive (03 §21.11). This order is
+    Volcano compares some pairs by index and others by age, which is not transitive (spec 03 §21.11). This order is
     total, and gives the same result wherever Volcano's is well defined.
     """
     listed = list(tasks)
@@ -280,7 +283,7 @@ def tasks_in_order(points: Points, tasks: Iterable[Task]) -> list[Task]:
 
 
 def task_less(points: Points, a: Task, b: Task) -> bool:
-    """Two tasks, perhaps of different jobs: plugins, then the smaller index if both have one, age, uid."""
+    """Return whether task a comes before b: by the plugins, by index if both have one, then by age and uid."""
     answer = points.task_order.compare(a, b)
     if answer:
         return answer < 0
@@ -290,10 +293,10 @@ def task_less(points: Points, a: Task, b: Task) -> bool:
 
 
 def victim_less(points: Points, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """Whether the first of two victims goes before the second, seen from the preemptor (spec 03 §7.5).
+    """Return `less(a, b)`, which says whether victim a is evicted before b for this preemptor (spec 03 §7.5).
 
-    Victims without a job go first; those of one queue in the reverse order of their jobs; those of different queues
-    as the plugins say, else in the reverse order of the queues. Otherwise the reverse order of tasks decides.
+    Victims without a job come first. Those of one queue follow the reverse job order. Those of different queues follow
+    the plugins' victim queue order, or else the reverse queue order. The reverse task order breaks ties.
     """
     home = preemptor.job.queue if preemptor.job is not None else None
 
@@ -316,7 +319,7 @@ def victim_less(points: Points, preemptor: Task) -> Callable[[Task, Task], bool]
 
 
 def loses_first(points: Points, queue: Queue, other: Queue, home: Queue) -> bool:
-    """Whether the victims of a queue go before those of another, seen from the preemptor's queue."""
+    """Return whether `queue` loses pods before `other` to a preemptor of the queue `home`."""
     answer = points.victim_queue_order.compare(queue, other, home)
     return answer < 0 if answer else not queue_less(points, queue, other)
 
@@ -330,6 +333,6 @@ def age(task: Task) -> tuple[Any, ...]:
 
 
 def waiting_tasks(points: Points, job: Job) -> list[Task]:
-    """Pending tasks without gates, best-effort ones included, in task order."""
+    """Return the job's pending tasks without gates, best-effort ones included, in task order."""
     tasks = [task for task in job.pending.values() if not task.gated]
     return tasks_in_order(points, tasks) if len(tasks) > 1 else tasks

@@ -8,11 +8,11 @@ Filters and scores come in two forms. The scalar one takes a task and a node, an
 takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads decides how long the answer is kept:
 
     reads="node"        the node object: labels, taints, images, allocatable
-    reads="room"        also room and pods of that one node; runs in both number worlds, so it uses
+    reads="room"        also room and pods of that one node; is called with arrays and with floats, so it uses
                         `nodes.maths` and never `if` (see `columns.maths`)
     reads="pods"        pods anywhere in the cluster; kept while `version(ask)` stays the same
     reads="storage"     (filters) free volumes, for pods whose claims have none; kept like "pods"
-    reads="job"         (filters) the room of one node and who asks for it; in both number worlds, kept like "pods",
+    reads="job"         (filters) the room of one node and who asks for it; for arrays and floats, kept like "pods",
                         and it fails nodes as Unschedulable only
     reads="candidates"  (scores) the set of nodes that are being compared; never kept
     reads="any"         anything else; never kept, always right (the default)
@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 
 
 def compare(a: Any, b: Any) -> int:
-    """The answer of an order function that puts the smaller value first: `compare(due(a), due(b))`."""
+    """Return -1, 0 or 1 for an order function that puts the smaller value first: `compare(due(a), due(b))`."""
     return int(a > b) - int(a < b)
 
 
@@ -59,7 +59,7 @@ class Plugin:
 
     name: ClassVar[str] = ""
     kinds: ClassVar[tuple[type[Object], ...]] = ()
-    """Kinds that nobody else reads. They are followed once the plugin is in the configuration."""
+    """Kinds that only this plugin reads. They are watched once the plugin is in the configuration."""
     deserved: FloatArray | None = None
     """What queues deserved in the last session, float64[C, rows] by row of the queue table; of a plugin that knows."""
 
@@ -70,16 +70,16 @@ class Plugin:
         """Register functions for this session, in the configured order. Must not loop over all jobs."""
 
     def close(self, ssn: Session) -> None:
-        """The session ends: conditions, metrics. Called in reverse order."""
+        """End the session: set conditions and metrics. Plugins are closed in reverse order."""
 
     def shape_key(self, pod: Pod) -> Hashable:
-        """What this plugin's filters or scores read of the pod beyond requests, selectors, affinity, tolerations,
-        spread, ports and images. Pods that differ in it never share an answer."""
+        """Return what this plugin's filters or scores read of a pod beyond its requests, selectors, affinity,
+        tolerations, spread, ports and images. Pods that differ in it never share a cached answer."""
         return None
 
     def explain(self, task: Task) -> str:
-        """What `vcsched explain` is to say beside the reasons of filters about a pod that fits no node, in one sentence
-        with names and numbers, or "". Called between sessions, and only if somebody asks."""
+        """Return a sentence with names and numbers that `vcsched explain` adds about a pod that fits no node, or "". It
+        is called between sessions, and only when a user asks."""
         return ""
 
 

@@ -67,11 +67,11 @@ class Registry:
         return True
 
     def plugin_names(self) -> frozenset[str]:
-        """Every name that may stand in a tier."""
+        """Return every name that a tier may list."""
         return _modules_of(_PLUGINS).union(self._packaged, self._custom)
 
     def action_names(self) -> frozenset[str]:
-        """Every name that may stand in `actions`."""
+        """Return every name that `actions` may list."""
         return _modules_of(_ACTIONS)
 
     def build_plugin(self, name: str, arguments: Arguments) -> Plugin:
@@ -106,7 +106,7 @@ def _modules_of(package: str) -> frozenset[str]:
 
 
 def _class_of(package: str, name: str) -> Any:
-    """The class of a module whose `name` is the module's."""
+    """Return the class in a module whose `name` attribute is the module's name."""
     module = importlib.import_module(f"{package}.{name.replace('-', '_')}")
     for value in vars(module).values():
         if isinstance(value, type) and getattr(value, "name", None) == name:

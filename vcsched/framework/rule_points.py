@@ -1,4 +1,4 @@
-"""Points where plugins register more than a function: filters and scores, which `search` combines, and victims."""
+"""The extension points at which plugins register more than a function: filters, scores and votes on victims."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Filters(Point[Callable[..., Any]]):
 
 
 class Scores(Point[Callable[..., Any]]):
-    """How good a node is for a task; the sum over all functions decides, without further weights."""
+    """The extension point for node scores. The node with the highest unweighted sum of all functions wins."""
 
     def __init__(self, turn: Turn, *switches: str, batch: bool) -> None:
         super().__init__(turn, *switches)
@@ -92,23 +92,25 @@ VictimFunction = Callable[[Any, Sequence["Task"]], "tuple[Sequence[Task], int]"]
 
 
 class Limit(NamedTuple):
-    """What holds a task back in its queue: the queues whose pods count in it, and the columns of which they hold too
-    much for one more such pod. Who asks for none of these need not go."""
+    """A limit that holds a task back: the queues whose pods count against it, and the resource columns in which it is
+    reached."""
 
     queues: Collection[Queue]
     columns: Collection[int]
 
     def counts(self, request: Request) -> bool:
-        """Whether the limit leaves more room without such a pod."""
+        """Return whether a pod with this request counts against the limit."""
         return any(amount > 0 and column in self.columns for column, amount in request.items)
 
 
 class Spares(NamedTuple):
-    """What a plugin that knows the shares of queues says beside its vote. `could(queue, request)`: whether a queue can
-    spare such a pod as things stand, to whomever; it follows what the queue holds, as long as `since` is the same
-    object. `under(queue, task)`: the limit that holds the task back, if one does. `wants(queue)`: whether the queue may
-    take room from others for any pod at all. `most(queue, request)`: the highest priority of a job of the queue that
-    could lose such a pod; None: priorities do not matter."""
+    """What a plugin that computes queue shares tells reclaim beside its vote.
+
+    `could(queue, request)`: whether the queue can spare such a pod now, whoever asks. The answer depends only on the
+    queue's usage as long as `since` is the same object. `under(queue, task)`: the limit that holds the task back, if
+    any. `wants(queue)`: whether the queue may reclaim for any pod at all. `most(queue, request)`: the highest priority
+    of a job in the queue that could lose such a pod; None if priorities do not matter.
+    """
 
     could: Callable[[Queue, Request], object]
     since: Any
@@ -118,10 +120,13 @@ class Spares(NamedTuple):
 
 
 class TakesBack(NamedTuple):
-    """Whether a queue could reclaim room that another got from it, told before anything has moved: if all of the first
-    hold. `claims(home, victim)`: it deserves the room of such a pod, once that has gone. `owes(queue, request)`: the
-    other would hold more than it deserves with one more such pod. `lacks(home, victim)`: it would deserve more of
-    something that such a pod asks for, be it less than the pod."""
+    """A plugin's prediction of whether a victim's queue could reclaim its resources back. It could if `claims` and
+    `owes` both hold.
+
+    `claims(home, victim)`: the victim's queue would be entitled to such a pod once it is evicted. `owes(queue,
+    request)`: the reclaiming queue would exceed its share with one more such pod. `lacks(home, victim)`: without the
+    pod, its queue would be below its share of some resource that the pod requests.
+    """
 
     claims: Callable[[Queue, Request], object]
     owes: Callable[[Queue, Request], object]
@@ -129,22 +134,23 @@ class TakesBack(NamedTuple):
 
 
 class VictimPolicyTraits(NamedTuple):
-    """How a plugin votes about victims. Of one that does not say the least is supposed, which costs time only."""
+    """Properties of a plugin's vote on victims that let the search skip work. The defaults assume nothing, which is
+    always correct but slower."""
 
-    spares: Spares | None = None  # it knows what queues deserve, and whom they could let go whoever asks
-    weighs_queues: bool = False  # in reclaim it lets pods go because their queue holds more than its part
-    counts_gone: bool = False  # its answer about several pods depends on how many of them have gone before
-    judges_each: bool = False  # it says the same of a pod whoever else could go from its node
-    judges_alike: bool = False  # it says the same to all that agree in queue, priority and what they ask
-    is_final: bool = False  # if it lets nobody go, later tiers are not asked
+    spares: Spares | None = None  # it computes queue shares
+    weighs_queues: bool = False  # in reclaim it allows pods because their queue exceeds its share
+    counts_gone: bool = False  # its answer about several pods depends on how many precede each
+    judges_each: bool = False  # its answer about a pod does not depend on the other candidates
+    judges_alike: bool = False  # it answers the same for preemptors of equal queue, priority and request
+    is_final: bool = False  # if it allows no victim, later tiers are not asked
     could_lose: Callable[[Job], object] | None = None
-    """Whether a job could lose a pod as things stand, whoever asks. One that says so never abstains."""
-    losers: Callable[[], Iterable[Job]] | None = None  # all who could, and perhaps some more, when a session opens
-    takes_back: TakesBack | None = None  # of one that weighs queues and can foretell
+    """Whether a job could lose a pod now, whoever asks. A plugin that gives this never abstains."""
+    losers: Callable[[], Iterable[Job]] | None = None  # a superset of those jobs when the session opens
+    takes_back: TakesBack | None = None  # of a plugin that weighs queues
 
     @classmethod
     def of_shares(cls, spares: Spares, takes_back: TakesBack | None = None) -> VictimPolicyTraits:
-        """That of a plugin which knows what queues deserve."""
+        """Return the traits of a plugin that computes queue shares."""
         return cls(spares, True, counts_gone=True, judges_each=True, judges_alike=True, takes_back=takes_back)
 
 
@@ -154,7 +160,7 @@ SILENT = VictimPolicyTraits()
 
 
 class Victims(Point[VictimFunction]):
-    """Who may be evicted (spec 03 §7.4)."""
+    """The extension point at which plugins vote on which pods may be evicted (spec 03 §7.4)."""
 
     def __init__(self, turn: Turn, *switches: str, restart: bool = False) -> None:
         super().__init__(turn, *switches)
@@ -190,7 +196,7 @@ class Victims(Point[VictimFunction]):
         self._objectors, self._listed = list(tiers.values()), list(listed.values())
 
     def traits(self, voter: Registered) -> VictimPolicyTraits:
-        """How one of those who are registered votes."""
+        """Return the traits that a registered voter has declared."""
         return self._traits.get(voter.plugin, SILENT)
 
     def manner(self, voter: Registered) -> VictimPolicyTraits:
@@ -198,7 +204,8 @@ class Victims(Point[VictimFunction]):
         return self.traits(voter)
 
     def could_lose(self, job: Job) -> bool:
-        """Whether plugins could let any pod of the job go as things stand: whether a tier has no objection."""
+        """Return whether the plugins could allow any pod of the job as a victim now, that is, whether some tier has no
+        objection to the job as a whole."""
         if self._restart:
             return True  # one that lets others go may be overruled about this one
         for tier in self._objectors:
@@ -210,29 +217,30 @@ class Victims(Point[VictimFunction]):
         return False
 
     def who_could_lose(self, jobs: Iterable[Job]) -> list[Job]:
-        """Those of the jobs of which plugins could let any pod go; none if each tier has one who objects to all."""
+        """Return those of the jobs of which the plugins could allow a pod as a victim."""
         found = [job for job in jobs if self.could_lose(job)]
         return found if any(all(any(map(could, found)) for could in tier) for tier in self._objectors) else []
 
     def losers(self, jobs: Iterable[Job]) -> Iterable[Job]:
-        """Those of all jobs that could lose a pod, and perhaps some more."""
+        """Return a superset of the jobs that could lose a pod: the plugins' own lists if every tier has one, otherwise
+        `jobs`."""
         if self._restart or len(self._listed) < len(self._objectors):
             return jobs
         return [job for listed in self._listed for job in listed()]
 
     def losing_queues(self) -> set[Queue | None] | None:
-        """Of the jobs of any other queue nobody could lose a pod; None: that is not known of any."""
+        """Return the queues of the jobs that could lose a pod, or None if the plugins do not list them."""
         if len(self._listed) < len(self._objectors):
             return None
         return {job.queue for listed in self._listed for job in listed()}
 
     @property
     def spares(self) -> list[Spares]:
-        """What plugins in force say of queues."""
+        """The `Spares` of the registered plugins that compute queue shares."""
         return [spares for entry in self.registered if (spares := self.traits(entry).spares) is not None]
 
     def limits(self, queue: Queue, task: Task) -> list[Limit]:
-        """Those that hold the task back, as they say."""
+        """Return the limits that hold the task back, according to the plugins that compute queue shares."""
         return [limit for rule in self.spares if (limit := rule.under(queue, task)) is not None]
 
     def __call__(self, evictor: Any, candidates: Sequence[Task]) -> list[Task]:
@@ -263,7 +271,8 @@ class Victims(Point[VictimFunction]):
 
 
 class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
-    """Victims named by plugins, without those that other plugins protect."""
+    """The extension point at which plugins name victims. The first tier that names any decides, and protected pods are
+    removed."""
 
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)

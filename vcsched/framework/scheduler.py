@@ -1,7 +1,7 @@
-"""The scheduler: a loaded configuration and the sessions run under it.
+"""The scheduler: a loaded configuration and the sessions that run under it.
 
-Plugin objects and kept columns last as long as the configuration; `configure` replaces all of them between two
-sessions (spec 02 §6.5, design-notes D10). In a test, `drain` and `run_once` are a complete pass.
+Plugin objects and search caches last as long as the configuration; `configure` replaces them between two sessions (spec
+02 §6.5). In a test, `drain` and `run_once` are a complete pass.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class Report(NamedTuple):
 
 
 class Scheduler:
-    """Runs sessions on a cache. `seed` makes what is left to chance, and so decisions, repeatable."""
+    """Runs sessions on a cache. `seed` makes random choices, and so decisions, repeatable."""
 
     def __init__(
         self,
@@ -72,7 +72,7 @@ class Scheduler:
         self.configure(configuration)
 
     def configure(self, configuration: Configuration) -> None:
-        """Put a configuration into force. A plugin that cannot be built is left out, with a message."""
+        """Apply a configuration. A plugin that cannot be built is left out and logged."""
         plugins: list[tuple[Opening, Plugin]] = []
         self._all_built = True
         for number, tier in enumerate(configuration.tiers):
@@ -125,11 +125,11 @@ class Scheduler:
 
     @property
     def compat(self) -> Compatibility:
-        """The switches in force."""
+        """The compatibility switches of the current configuration."""
         return self.configuration.compatibility
 
     def open_session(self) -> Session:
-        """A session with its plugins opened."""
+        """Return a new session with its plugins opened."""
         ssn = Session(
             self.cache,
             self.configuration,
@@ -149,7 +149,7 @@ class Scheduler:
         return ssn
 
     def run_once(self) -> Report:
-        """One session: actions in order, then close. A fault in an action ends that action, not the daemon."""
+        """Run one session: the actions in order, then the close. An exception ends its action, not the daemon."""
         start = time.perf_counter()
         cache = self.cache
         bound, evicted = cache.binder.sent, cache.evictor.sent

@@ -1,8 +1,8 @@
 """Statements: operations that a session makes tentatively, and then commits or undoes (spec 03 §12).
 
-Operations take effect in the cluster state at once. `commit` sends them to the cluster, `rollback` undoes them; a
-statement may also stay open and hold its room until the session ends. Undo moves each task back to what it was, so
-several open statements may be undone in any order (design-notes D1, §2.9).
+Operations take effect in the cluster state at once. `commit` sends them to the cluster and `rollback` undoes them; a
+statement may also stay open and hold its resources until the session ends. An undo restores one task's previous state,
+so several open statements can be undone in any order.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class PlannedOp(NamedTuple):
-    """One operation of a plan: enough to do it again with the same decisions."""
+    """One operation of a plan, with what is needed to repeat it with the same decisions."""
 
     kind: str
     task: Task
@@ -66,11 +66,12 @@ class Statement:
     # ------------------------------------------------------------------ doing
 
     def allocate(self, task: Task, node: Node) -> str:
-        """Place a pending task in idle room. Returns "", or why a ledger refused; then nothing has changed."""
+        """Place a pending task on idle resources. Returns "", or the reason why a ledger refused, in which case nothing
+        has changed."""
         return self._do(Op(ALLOCATE, task, node), ALLOCATED)
 
     def pipeline(self, task: Task, node: Node, *, after_eviction: bool = False) -> str:
-        """Promise a pending task room that is being freed. Returns the same as `allocate`."""
+        """Give a pending task resources that are being freed. Returns the same as `allocate`."""
         return self._do(Op(PIPELINE, task, node, after_eviction=after_eviction), PIPELINED)
 
     def evict(self, task: Task, reason: str) -> None:
@@ -78,11 +79,11 @@ class Statement:
         self._do(Op(EVICT, task, task.node, reason=reason), RELEASING)
 
     def spare(self, task: Task) -> None:
-        """Take back the eviction of one task of this statement; the other operations stay."""
+        """Undo the eviction of one task of this statement; the other operations stay."""
         self._take_back(task, EVICT)
 
     def withdraw(self, task: Task) -> None:
-        """Take back the promise to one task of this statement; the other operations stay."""
+        """Undo the pipelining of one task of this statement; the other operations stay."""
         self._take_back(task, PIPELINE)
 
     def _take_back(self, task: Task, kind: str) -> None:
@@ -122,7 +123,7 @@ class Statement:
     # ------------------------------------------------------------------ undoing
 
     def mark(self) -> int:
-        """A place to roll back to."""
+        """Return a position to which `rollback` can return."""
         return len(self.ops)
 
     def rollback(self, mark: int = 0) -> None:
@@ -180,7 +181,7 @@ class Statement:
     # ------------------------------------------------------------------ keeping
 
     def commit(self) -> None:
-        """Send binds and evictions. A promise of room that is being freed is kept until the session ends only."""
+        """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends."""
         ssn = self._ssn
         for op in self.ops:
             task: Task = op.task
@@ -215,8 +216,8 @@ def undo(ssn: Session, op: Op) -> None:
 
 
 def dismiss_expected(ssn: Session) -> None:
-    """Pods that were only expected leave, with all that was kept for their gangs. Who found no room because of them is
-    asked again in the next session."""
+    """Remove the placeholders for replacement pods, and undo what was held for their gangs. Jobs that were refused
+    because of them are retried in the next session."""
     expected = ssn.cache.successors.expected
     if not expected:
         return
@@ -233,13 +234,13 @@ def dismiss_expected(ssn: Session) -> None:
 
 
 def _is_undone_at_close(op: Op) -> bool:
-    """Promises last until the session ends, even those of committed statements."""
+    """Return whether an operation ends with the session: an open one, or any pipelining."""
     return op.state == OPEN or (op.state == COMMITTED and op.kind == PIPELINE)
 
 
 def settle(ssn: Session) -> None:
-    """End the session: undo every promise and everything that was not committed. Filters see evicted pods again,
-    because they remain on their node until they have stopped."""
+    """End the session: undo all pipelining and everything that was not committed. Filters see evicted pods again,
+    because they remain on their nodes until they have stopped."""
     accounting = ssn.accounting
     accounting.quiet, accounting.tentative = True, False
     try:
@@ -266,8 +267,8 @@ def settle(ssn: Session) -> None:
 
 
 def reopen_best_effort(ssn: Session) -> dict[str, Job]:
-    """Best-effort tasks that an earlier action promised room become pending again (spec 04 §5.1), but for those for
-    whom others were evicted."""
+    """Make best-effort tasks that an earlier action pipelined pending again, unless pods were evicted for them (spec 04
+    §5.1). Returns their jobs by key."""
     reopened: dict[str, Job] = {}
     for op in ssn.journal:
         task = op.task

@@ -43,7 +43,7 @@ A plugin entry whose switch for a point is off is not heard there. Ways to combi
 | simulate_[add, remove]_task | (state, preemptor, task, node) -> Fit or None | FirstFailure | either of two |
 | simulate_predicate | (Ask of the preemptor, node) -> Fit or None | FirstFailure | enablePredicate |
 | target_job | jobs -> Job or None | First | enableTargetJob |
-| reserved_nodes | () -> None | Each | enableReservedNodes |
+| reserved_nodes | () -> None, once all plugins are open and before the first action | Each | enableReservedNodes |
 | binding | (Task) -> annotations for the bind, or None | Each, merged | none |
 """
 

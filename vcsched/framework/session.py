@@ -140,6 +140,11 @@ class Session(SessionAliases):
         self.reminders.collect(self)
         self.blocked_jobs.begin(self.search, self.steady)
         self.accounting.tentative = True
+        for entry in self.reserved_nodes.registered:
+            try:
+                entry.function()
+            except FAULTS as error:
+                self.faults.caught(error, f"plugin {entry.plugin} did not reserve nodes")
         self.metrics.observe_open(time.perf_counter() - start)
 
     def close(self) -> None:

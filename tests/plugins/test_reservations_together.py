@@ -45,9 +45,11 @@ def cluster(seed: int) -> SessionWorld:
 
 def respected(task: Task, made: list[Kept], now: float) -> list[Kept]:
     """What the task must respect, said plainly."""
-    earlier = takewhile(lambda kept: kept.job is not task.job, made)
+    earlier = list(takewhile(lambda kept: kept.job is not task.job, made))
     assert task.job is not None
-    return [kept for kept in earlier if task.job.priority <= kept.job.priority and not kept.sees_end_of(task, now)]
+    priority = task.job.priority
+    ahead = [kept for kept in made if kept.priority > priority or (kept.priority == priority and kept in earlier)]
+    return [kept for kept in ahead if not kept.sees_end_of(task, now)]
 
 
 @pytest.mark.parametrize("seed", range(8))

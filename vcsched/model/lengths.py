@@ -1,13 +1,14 @@
-"""How long pods run: what has been said about it, what was seen, and what to expect from that.
+"""Run times of pods: declared ones, observed ones, and the expected end of a running pod.
 
-Said is `spec.activeDeadlineSeconds`, after which the kubelet ends the pod, and the annotation
-`volcano.sh/running-estimate` on the pod or else on its PodGroup, or else the vcjob's `spec.runningEstimate`.
-Seen are the lengths of jobs that have ended. Whoever wants that counts them as known for pods of the same namespace
-that ask the same, once there are enough of them.
+A pod declares its run time with `spec.activeDeadlineSeconds`, which the kubelet enforces, or with an estimate: the
+annotation `volcano.sh/running-estimate` on the pod or else on its PodGroup, or else the vcjob's `spec.runningEstimate`.
+Nothing enforces an estimate, so a namespace whose pod outruns one loses its credit: its estimates are ignored for
+`NO_CREDIT_S`. The run times of finished jobs are recorded, and can count as known for pods of the same form.
 """
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
 from collections import OrderedDict, deque
 from collections.abc import Collection, Iterable, Mapping
@@ -24,31 +25,46 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
-SEEN = 512  # lengths that are remembered, of all jobs
-ALIKE, ENOUGH = 20, 5  # of those of one kind; so many make the longest of them a known length
+SEEN = 512  # run times recorded over all jobs
+ALIKE, ENOUGH = 20, 5  # run times recorded for one form, and how many make the longest count as known
 FORMS = 4096
 AT_LEAST_S = 60.0
+NO_CREDIT_S = 3600.0  # counted from the last time that an overrun was seen
+TOLERATED, TOLERATED_S = 0.1, 60.0  # a pod may exceed its estimate by this fraction plus these seconds
+TERMINATING_S = 600.0  # a terminating pod this long past its deletion time is stuck
+SERVICE_OWNERS = frozenset({"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node"})
+"""The kinds of controllers whose pods run until they are deleted. A Node owns the mirror pods of its static pods."""
 
 _read = lru_cache(maxsize=1024)(parse_duration)
 
 
 class Lengths:
-    """Remembers how long jobs ran. `estimates` is what vcjobs say of themselves, by uid."""
+    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by uid.
+
+    `credit_changes` grows whenever a namespace loses or regains its credit.
+    """
 
     def __init__(self, estimates: Mapping[str, str]) -> None:
         self._estimates = estimates
         self._seen: deque[float] = deque(maxlen=SEEN)
         self._sorted: list[float] = []
         self._alike: OrderedDict[Form, deque[float]] = OrderedDict()
+        self._no_credit: dict[str, float] = {}  # by namespace, the unix time at which it regains its credit
+        self.credit_changes = 0
 
     def observe(self, jobs: Iterable[Job], now: float) -> None:
-        """Jobs that have just ended tell how long they ran; called with those that have changed."""
+        """Record the run times of those of these changed jobs that have just finished, and restore credit that is
+        due."""
+        for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
+            del self._no_credit[namespace]
+            self.credit_changes += 1
         for job in jobs:
             if job.phase != "Running" or readiness.completed(job.counts) < len(job.tasks) or not job.tasks:
                 continue
             task = next(iter(job.tasks.values()))
             if (started := _started(task)) is None:
                 continue
+            self.note_overrun(task, now)
             self._seen.append(now - started)
             self._sorted = []
             alike = self._alike.setdefault(task.form, deque(maxlen=ALIKE))
@@ -57,24 +73,39 @@ class Lengths:
             if len(self._alike) > FORMS:
                 self._alike.popitem(last=False)
 
+    def note_overrun(self, task: Task, now: float, *, strict: bool = False) -> None:
+        """Withdraw the credit of a pod's namespace if the pod, which has run until now, has outrun its estimate. With
+        `strict` there is no tolerance."""
+        estimate, started = self._estimate_s(task), _started(task)
+        if estimate is None or started is None:
+            return
+        if now - started > (estimate if strict else estimate * (1 + TOLERATED) + TOLERATED_S):
+            if task.namespace not in self._no_credit:
+                self.credit_changes += 1
+            self._no_credit[task.namespace] = now + NO_CREDIT_S
+
+    def next_credit_at(self) -> float | None:
+        """Return the unix time at which the next namespace regains its credit, or None if all have it."""
+        return min(self._no_credit.values(), default=None)
+
     @property
     def seen(self) -> int:
-        """How many lengths are remembered."""
+        """The number of recorded run times."""
         return len(self._seen)
 
     def known_s(self, task: Task, *, learned: bool) -> float | None:
-        """The seconds after which the pod will be over, or None if that is not known. `learned`: lengths of like jobs
-        count as known."""
+        """Return a pod's run time in seconds, or None if it is unknown. With `learned`, the run times of pods of the
+        same form count as known."""
         said = self.said_s(task)
         return self.learned_s(task.form) if said is None and learned else said
 
     def learned_s(self, form: Form) -> float | None:
-        """The longest that such pods ran lately, if there were enough of them."""
+        """Return the longest recent run time of pods of this form, or None if fewer than `ENOUGH` are recorded."""
         alike = self._alike.get(form, ())
         return max(alike) if len(alike) >= ENOUGH else None
 
     def known_end(self, task: Task, now: float, *, learned: bool) -> float | None:
-        """When a pod will be over that runs, or would start now."""
+        """Return the unix time at which a running pod, or one that starts now, ends; None if that is unknown."""
         length = self.known_s(task, learned=learned)
         if length is None:
             return None
@@ -82,22 +113,25 @@ class Lengths:
         return (now if started is None else started) + length
 
     def expected_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> list[float]:
-        """When each of the pods on a node will probably be gone. Of one that is overdue nothing is known.
+        """Return the expected end of each pod of one node as a unix time; infinity for a pod that never ends.
 
-        The jobs seen that ran longer than it has run tell how likely it is to end by when. The time is chosen so that
-        all pods of the node have ended by theirs with a chance of one half: a node with one pod left is free sooner
-        than one with eight. What ran longer than all jobs seen runs as long again with that chance.
+        A pod whose end is unknown or has passed is compared with the recorded jobs that ran longer than it has so far.
+        The quantile is chosen so that all pods of the node end in time with a probability of one half. A node with one
+        pod is therefore expected to be free sooner than one with eight.
         """
-        chance, ends = 0.5 ** (1 / max(1, len(tasks))), []
-        for task in tasks:
-            end = now if task.status == RELEASING else self.known_end(task, now, learned=learned)
-            if end is None or (end <= now and task.status != RELEASING):
-                end = now + self.left_s(task, now, chance)
-            ends.append(end)
+        endless = [never_ends(task, now) for task in tasks]
+        chance, ends = 0.5 ** (1 / max(1, endless.count(False))), []
+        for task, is_endless in zip(tasks, endless, strict=True):
+            if is_endless or task.status == RELEASING:
+                ends.append(math.inf if is_endless else now)
+                continue
+            end = self.known_end(task, now, learned=learned)
+            ends.append(now + self.left_s(task, now, chance) if end is None or end <= now else end)
         return ends
 
     def left_s(self, task: Task, now: float, chance: float) -> float:
-        """The seconds after which a pod of which nothing is known will have ended with this chance."""
+        """Return the seconds within which a pod of unknown run time ends with the probability `chance`. A pod that has
+        outlasted all recorded jobs is taken to run as long again with a probability of one half."""
         started = _started(task)
         ran_s = now - started if started is not None else 0.0
         lengths = self._sorted = self._sorted or sorted(self._seen)
@@ -107,18 +141,35 @@ class Lengths:
         return max(ran_s, AT_LEAST_S) * chance / (1 - chance)
 
     def said_s(self, task: Task) -> float | None:
-        """What deadline, annotations and vcjob say."""
-        deadline, group = task.pod.spec.active_deadline_seconds, task.job.obj if task.job is not None else None
+        """Return a pod's declared run time in seconds, or None. An estimate counts only while its namespace has
+        credit."""
+        deadline = task.pod.spec.active_deadline_seconds
+        estimate = None if task.namespace in self._no_credit else self._estimate_s(task)
+        if deadline is None or deadline <= 0:
+            return estimate
+        return float(deadline) if estimate is None else min(float(deadline), estimate)
+
+    def _estimate_s(self, task: Task) -> float | None:
+        """Return the positive estimate in seconds that a pod, its PodGroup or its vcjob gives, or None."""
+        group = task.job.obj if task.job is not None else None
         text = task.pod.metadata.annotations.get(RUNNING_ESTIMATE)
         if text is None and group is not None:
             text = group.metadata.annotations.get(RUNNING_ESTIMATE)
             if text is None and self._estimates:
                 owners = group.metadata.owner_references
                 text = next((self._estimates[owner.uid] for owner in owners if owner.uid in self._estimates), None)
-        if text is None and deadline is None:  # most pods say nothing
-            return None
-        said = _read(text) if text else None
-        return min((length for length in (deadline, said) if length is not None and length > 0), default=None)
+        estimate = _read(text) if text else None
+        return estimate if estimate is not None and estimate > 0 else None
+
+
+def never_ends(task: Task, now: float) -> bool:
+    """Return whether waiting for a pod to end is pointless: it belongs to a DaemonSet or a service, or it is stuck
+    terminating."""
+    meta = task.pod.metadata
+    if task.status == RELEASING:
+        deleted = meta.deletion_timestamp
+        return deleted is not None and now - deleted.timestamp() > TERMINATING_S
+    return any(owner.kind in SERVICE_OWNERS for owner in meta.owner_references)
 
 
 def _started(task: Task) -> float | None:

@@ -1,4 +1,4 @@
-"""reservation: a gang that has waited too long keeps the nodes that will be free soonest."""
+"""reservation: reserves nodes and queue share for gangs that have waited too long, so that they do not starve."""
 
 from vcsched.plugins.reservation.plugin import Reservation
 

@@ -1,8 +1,8 @@
-"""What is kept for one gang: nodes, and as much of its queue's share as it needs.
+"""One gang's reservation: resources on its planned nodes, and the part of its queue's share that it needs.
 
-Others may have what the gang does not need there. Of a node that is what is idle now, and what the pods that are
-to leave will give back, less the gang's part; of the queue's share it is what is left when the pods that must
-leave for the gang are gone and the gang runs.
+Other pods may use what the gang does not need. On a node, that is the idle resources plus those of the pods that are
+expected to end in time, minus the gang's part. In the queue, it is the share that remains once those pods have ended
+and the gang runs.
 """
 
 from __future__ import annotations
@@ -10,8 +10,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request
 from vcsched.plugins.reservation.plan import SOONEST_S
+from vcsched.plugins.reservation.trial import total_request
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -23,11 +25,17 @@ if TYPE_CHECKING:
 
 
 KnownEnd = Callable[["Task", float], "float | None"]
-"""When a pod will be over that runs, or would start now; None if that is not known."""
+"""Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
 
 
 class Kept:
-    """One reservation. `tasks` are those that the gang still needs to start; earlier ones have a lower `number`."""
+    """The reservation of one gang. `tasks` are those that it needs to start. Older reservations have a lower `number`.
+
+    `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
+    negative where idle resources are reserved. `missing` is what the gang needs of its queue's share beyond what the
+    ending pods release. `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has
+    changed since in a way that may rule the gang out.
+    """
 
     def __init__(
         self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd, number: int
@@ -38,15 +46,15 @@ class Kept:
         self._known_end = known_end
         self.uid = job.uid
         self.plan = plan
-        self._wanted: dict[int, float] = {}
-        for task in tasks:
-            for column, amount in task.request.items:
-                self._wanted[column] = self._wanted.get(column, 0.0) + amount
+        self._wanted = total_request(tasks)
+        self.checked_at = ssn.steady
+        self.is_suspect = False
+        self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
         self.was_free = plan.at - ssn.now <= SOONEST_S  # all nodes, when they were chosen
         self.refresh(ssn)
 
     def refresh(self, ssn: Session) -> bool:
-        """Bring it up to date with the cluster; False if one of its nodes is gone."""
+        """Recompute `rows`, `spare`, `missing` and `is_suspect`. Returns False if one of the nodes is gone."""
         nodes = [ssn.nodes.get(name) for name in self.plan.parts]
         self.priority = self.job.priority
         self.rows = [node.row for node in nodes if node is not None]
@@ -54,13 +62,18 @@ class Kept:
             return False
         self.spare: list[list[float]] = []  # of each node, by column, beside what is idle
         self.missing = dict(self._wanted)
+        basis: list[object] = []
         for node, part in zip(nodes, self.plan.parts.values(), strict=True):
             assert node is not None
             spare = [0.0] * ssn.space.width
             self.spare.append(spare)
             for column, amount in part.amounts.items():
                 spare[column] -= amount
+            basis.append(node.obj)
             for task in node.tasks.values():
+                if never_ends(task, ssn.now):
+                    basis.append(task.uid)
+                    continue
                 if task.uid not in part.leaving and not self.sees_end_of(task, ssn.now):
                     continue
                 own = task.job is not None and task.job.queue is self.job.queue
@@ -68,17 +81,23 @@ class Kept:
                     spare[column] += amount
                     if own and column in self.missing:
                         self.missing[column] -= amount
+        if self._basis is not None and basis != self._basis:
+            self.is_suspect = True
+        self._basis = basis
         return True
 
     def sees_end_of(self, task: Task, now: float) -> bool:
-        """Whether a pod is known to be over when the gang starts, if it starts now or runs already."""
+        """Return whether a pod that runs, or starts now, is known to end before the gang is expected to start."""
         end = self._known_end(task, now)
         return end is not None and end <= self.plan.at
 
 
 def with_all(request: Request, kept: Sequence[Kept]) -> Request:
-    """What a task asks for, and what these gangs still lack of the same in their queue's share. A pod without GPUs is
-    not in the way of a gang that lacks only those."""
+    """Return a request increased by what these reservations miss of their queue's share.
+
+    Only resources that the request asks for are increased, so a pod without GPUs never waits for a gang that lacks only
+    GPUs.
+    """
     asked = [
         (column, amount + max(0.0, sum([each.missing.get(column, 0.0) for each in kept])) if amount > 0 else amount)
         for column, amount in request.items

@@ -1,22 +1,24 @@
-"""A plan: which nodes a gang will find free soonest, and when.
+"""Plans a reservation: the nodes on which a gang can start soonest, and the expected time.
 
-Every node has a course: what is idle there now, and what each of its pods gives back when it ends. Tasks take
-the earliest places, the largest tasks first. The plan is done when the last of them has its place.
+Each node has a timeline: its idle resources, and what each of its pods releases when it is expected to end. The gang's
+tasks take the earliest slots, the largest tasks first. Every slot is confirmed in a `Trial`, with the pods that have to
+end removed and the gang's earlier tasks placed, so host ports, affinity, spread and volumes all count. The choice is
+greedy: a task's node is not revised when a later task finds none.
 """
 
 from __future__ import annotations
 
 import heapq
 import math
-from collections.abc import Callable, Collection, Container, Iterable, Iterator
-from itertools import islice
+from collections.abc import Callable, Collection, Container, Iterable
 from operator import itemgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
 from vcsched.model import readiness
-from vcsched.model.status import RELEASING
+from vcsched.model.lengths import never_ends
+from vcsched.plugins.reservation.trial import Trial
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -29,49 +31,52 @@ if TYPE_CHECKING:
 
 
 EndsOf = Callable[["Collection[Task]"], "list[float]"]
-"""When the pods of a node will probably be gone."""
+"""Returns the expected end of each pod of one node as a unix time; infinity for a pod that never ends."""
 
 LOOKED_AT = 200
-"""So many nodes are looked at pod by pod, or twice as many as are needed."""
+"""The number of candidate nodes for tasks of one form, or twice the number of tasks if that is more."""
 
 SOONEST_S = 60.0
-"""What is free by now is kept for so long before it is planned again."""
+"""The least time for which a plan holds, even if its nodes are free already."""
 
 
 class Part(NamedTuple):
-    """What is kept on one node, by column, and the pods that are to be gone by then."""
+    """A plan's part of one node: the reserved amounts by resource column, and the uids of the pods that are expected to
+    have ended when the gang starts."""
 
     amounts: dict[int, float]
     leaving: frozenset[str]
 
 
 class Plan(NamedTuple):
-    """The unix time at which the gang can start, and what it keeps on which nodes."""
+    """The unix time at which a gang is expected to start, and what is reserved for it, by node name."""
 
     at: float
     parts: dict[str, Part]
 
 
-class _Course:
-    """What becomes free on one node, in order of time."""
+class _Timeline:
+    """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column."""
 
     def __init__(self, ssn: Session, node: Node, ends_of: EndsOf) -> None:
         idle = ssn.node_table.cells.idle
         self.node = node
         self._idle = [column[node.row] for column in idle]
         self._ends_of = ends_of
-        self._known_ends: list[tuple[float, Task]] | None = None
+        self._ends: list[tuple[float, Task]] | None = None
         self.kept: dict[int, float] = {}
 
-    @property
-    def _ends(self) -> list[tuple[float, Task]]:
-        if self._known_ends is None:
+    def ends(self) -> list[tuple[float, Task]]:
+        """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
+        the first call, which must come before a trial changes the node."""
+        if self._ends is None:
             tasks = self.node.tasks.values()
-            self._known_ends = sorted(zip(self._ends_of(tasks), tasks, strict=True), key=itemgetter(0))
-        return self._known_ends
+            ends = zip(self._ends_of(tasks), tasks, strict=True)
+            self._ends = sorted([each for each in ends if each[0] < math.inf], key=itemgetter(0))
+        return self._ends
 
     def when(self, request: Request, now: float) -> float:
-        """When the node will hold one more such task beside what is kept there; infinity if never."""
+        """Return when the node will have the resources for this request on top of `kept`; infinity if never."""
         short = {
             column: amount + self.kept.get(column, 0.0) - self._idle[column]
             for column, amount in request.items
@@ -79,7 +84,7 @@ class _Course:
         }
         if not short:
             return now
-        for end, task in self._ends:
+        for end, task in self.ends():
             for column, amount in task.request.items:
                 if column in short:
                     short[column] -= amount
@@ -90,15 +95,17 @@ class _Course:
         return math.inf
 
     def keep(self, request: Request) -> None:
+        """Add a request to what the plan takes on this node."""
         for column, amount in request.items:
             self.kept[column] = self.kept.get(column, 0.0) + amount
 
     def part(self, at: float) -> Part:
-        return Part(self.kept, frozenset(task.uid for end, task in self._ends if end <= at or task.status == RELEASING))
+        """Return this node's part of a plan whose gang starts at this time."""
+        return Part(self.kept, frozenset([task.uid for end, task in self.ends() if end <= at]))
 
 
 def needed_by(job: Job) -> list[Task]:
-    """The pending tasks that the gang needs to start: first those that a role lacks, then any."""
+    """Return the pending tasks that a gang needs to start: first those that a role lacks, then any others."""
     waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
     missing = {role: least - job.role_ready_count(role) for role, least in job.role_minimum.items()}
     needed, others = [], []
@@ -112,63 +119,156 @@ def needed_by(job: Job) -> list[Task]:
     return needed + others[: max(0, more)]
 
 
-def make_plan(ssn: Session, tasks: Iterable[Task], taken: Container[str], ends_of: EndsOf) -> Plan | None:
-    """The earliest places for these tasks on nodes that are not `taken`; None if there will never be enough."""
+def make_plan(
+    ssn: Session, tasks: Iterable[Task], taken: Container[str], ends_of: EndsOf, among: list[int] | None = None
+) -> Plan | None:
+    """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
+
+    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used.
+    """
     by_form: dict[Form, list[Task]] = {}
     for task in tasks:
+        if ssn.pre_predicate(task) is not None:
+            return None
         by_form.setdefault(task.form, []).append(task)
-    courses: dict[int, _Course] = {}
-
-    def places(rows: IntArray, request: Request) -> Iterator[tuple[float, int]]:
-        """When each of these nodes will hold one more such task, and its row."""
-        for row in rows.tolist():
-            node = ssn.cluster.node_at[row]
-            if node is None or node.name in taken:
-                continue
-            if row not in courses:
-                courses[row] = _Course(ssn, node, ends_of)
-            yield courses[row].when(request, ssn.now), row
-
-    at = ssn.now + SOONEST_S
-    for alike in sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True):
-        request = alike[0].request
-        tolerable = ssn.search.tolerable(ssn.search.ask(alike[0]))
-        near = _nearest(ssn, tolerable, request, max(LOOKED_AT, 2 * len(alike)))
-        free = filter(lambda place: place[0] == ssn.now, places(_free(ssn, near, request), request))
-        soonest = list(islice(free, len(alike)))
-        if len(soonest) < len(alike):  # else nobody has to know when pods end elsewhere
-            soonest = list(places(near, request))
-        heapq.heapify(soonest)
-        for _ in alike:
-            when, row = soonest[0] if soonest else (math.inf, -1)
-            if when == math.inf:
+    trial = Trial(ssn)
+    try:
+        planner = _Planner(ssn, trial, taken, ends_of, among)
+        for alike in sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True):
+            if not planner.place_all(alike):
                 return None
-            courses[row].keep(request)
-            at = max(at, when)
-            heapq.heapreplace(soonest, (courses[row].when(request, ssn.now), row))
-    return Plan(at, {course.node.name: course.part(at) for course in courses.values() if course.kept})
+        return planner.plan()
+    finally:
+        trial.close()
 
 
-def _free(ssn: Session, rows: IntArray, request: Request) -> IntArray:
-    """The nodes that hold one such task now, in order."""
-    idle = ssn.node_table.idle
-    for column, amount in request.items:
-        rows = rows[idle[column, rows] > amount - EPSILON]
-    return np.sort(rows)
+class _Planner:
+    """Builds one plan inside a trial. A slot is a pair of an expected time and a node's row."""
+
+    def __init__(
+        self, ssn: Session, trial: Trial, taken: Container[str], ends_of: EndsOf, among: list[int] | None
+    ) -> None:
+        self._ssn = ssn
+        self._trial = trial
+        self._taken = taken
+        self._ends_of = ends_of
+        self._among = among
+        self._timelines: dict[int, _Timeline] = {}
+        self._at = ssn.now + SOONEST_S
+
+    def plan(self) -> Plan:
+        """Return the plan for the tasks that have been placed."""
+        used = [timeline for timeline in self._timelines.values() if timeline.kept]
+        return Plan(self._at, {timeline.node.name: timeline.part(self._at) for timeline in used})
+
+    def place_all(self, tasks: list[Task]) -> bool:
+        """Give each of these tasks of one form the earliest slot. Returns False if one of them finds none."""
+        search = self._ssn.search
+        spreads = bool(tasks[0].form.spec.topology_spread_constraints)
+        slots: list[tuple[float, int]] = []
+        shape: object = None
+        for task in tasks:
+            ask = search.ask(task)
+            if ask.shape is not shape:  # pods of one form can differ in their volumes, and so in their nodes
+                shape = ask.shape
+                slots = self._slots(search.openable(ask), task.request, max(LOOKED_AT, 2 * len(tasks)))
+            refused: list[tuple[float, int]] = []
+            # Spread constraints refuse whole domains for a while, and draining each of their nodes would be slow.
+            is_placed = spreads and self._place(task, slots, refused, skips_refusing=True)
+            if not is_placed:
+                _move(refused, slots)
+                if not self._place(task, slots, refused, skips_refusing=False):
+                    return False
+            if spreads:
+                _move(refused, slots)
+        return True
+
+    def _slots(self, rows: IntArray, request: Request, count: int) -> list[tuple[float, int]]:
+        """Return a heap of the first slots of up to `count` of these nodes, leaving out nodes that never have one."""
+        ssn = self._ssn
+        if self._among is not None:
+            rows = rows[np.isin(rows, self._among)]
+        for column, amount in request.items:
+            rows = rows[ssn.node_table.alloc[column, rows] > amount - EPSILON]
+        slots: list[tuple[float, int]] = []
+        for row in (_nearest_first(ssn, rows, request) if len(rows) > count else rows).tolist():
+            node = ssn.cluster.node_at[row]
+            if node is None or node.name in self._taken or not _could_hold(ssn, node, request):
+                continue
+            if row not in self._timelines:
+                self._timelines[row] = _Timeline(ssn, node, self._ends_of)
+            slots.append((self._timelines[row].when(request, ssn.now), row))
+            if len(slots) == count:
+                break
+        heapq.heapify(slots)
+        return slots
+
+    def _place(
+        self, task: Task, slots: list[tuple[float, int]], refused: list[tuple[float, int]], *, skips_refusing: bool
+    ) -> bool:
+        """Place a task in the earliest slot of the heap that the filters accept, and move the slots that they refuse to
+        `refused`. With `skips_refusing`, a node that a filter refuses because of other pods is not drained first."""
+        ssn, trial = self._ssn, self._trial
+        while slots and slots[0][0] < math.inf:
+            when, row = heapq.heappop(slots)
+            if skips_refusing and ssn.search.pods_refuse(ssn.search.ask(task), row):
+                refused.append((when, row))
+                continue
+            timeline, mark = self._timelines[row], trial.mark()
+            ready = self._drain(timeline, task, when)
+            if when < ready < math.inf:  # a filter needs more pods to end, so another node may be sooner
+                heapq.heappush(slots, (ready, row))
+            elif ready == math.inf or not trial.place(task, timeline.node):
+                refused.append((when, row))
+            else:
+                timeline.keep(task.request)
+                self._at = max(self._at, when)
+                heapq.heappush(slots, (timeline.when(task.request, ssn.now), row))
+                return True
+            trial.rollback(mark)
+        return False
+
+    def _drain(self, timeline: _Timeline, task: Task, when: float) -> float:
+        """Remove the node's pods that end by `when`, and then further ones until the task fits. Returns the time at
+        which it fits, or infinity if it never does."""
+        trial = self._trial
+        for end, other in timeline.ends():
+            if end > when:
+                if trial.fits(task, timeline.node):
+                    return when
+                when = end
+            trial.remove(other)
+        return when if trial.fits(task, timeline.node) else math.inf
 
 
-def _nearest(ssn: Session, rows: IntArray, request: Request, count: int) -> IntArray:
-    """The nodes that lack least of what is asked, and of equals those with the fewest pods: one large pod ends sooner
-    than the last of eight small ones."""
-    if len(rows) <= count:
-        return rows
+def _move(refused: list[tuple[float, int]], slots: list[tuple[float, int]]) -> None:
+    """Move all refused slots back to the heap."""
+    while refused:
+        heapq.heappush(slots, refused.pop())
+
+
+def _could_hold(ssn: Session, node: Node, request: Request) -> bool:
+    """Return whether a request fits on a node beside the pods that never end."""
+    alloc = ssn.node_table.cells.alloc
+    left = {column: alloc[column][node.row] - amount for column, amount in request.items}
+    for task in node.tasks.values():
+        if never_ends(task, ssn.now):
+            for column, amount in task.request.items:
+                if column in left:
+                    left[column] -= amount
+    return all(amount > -EPSILON for amount in left.values())
+
+
+def _nearest_first(ssn: Session, rows: IntArray, request: Request) -> IntArray:
+    """Sort nodes by how much of the request they lack, and then by their number of pods, because one large pod tends to
+    end sooner than the last of eight small ones."""
     future, lacking = ssn.node_table.future, np.zeros(len(rows))
     for column, amount in request.items:
         if amount > 0:
             lacking += np.clip(amount - future[column, rows], 0.0, None) / amount
-    return rows[np.lexsort((ssn.node_table.view_pods[rows], lacking))[:count]]
+    return rows[np.lexsort((ssn.node_table.view_pods[rows], lacking))]
 
 
 def _size(ssn: Session, request: Request) -> float:
-    """The largest part of the cluster that a request takes, over all resources."""
+    """Return the largest fraction of the cluster's total that a request takes of any resource."""
     return max((amount / ssn.total[column] for column, amount in request.items if ssn.total[column]), default=0.0)

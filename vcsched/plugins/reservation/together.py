@@ -1,7 +1,7 @@
-"""All reservations at once, in columns by node: which of them a task must respect, and what these leave it.
+"""The table of all reservations, in columns by node: which of them a task must respect, and what they leave to it.
 
-Each queue may have one, so there may be hundreds, and every shape of pods asks. They are kept from session to session,
-and one is looked at again when something has changed on its nodes.
+Each queue can have a reservation, so there may be hundreds, and the filter runs for every pod shape. The table lasts
+across sessions, and a reservation's entries are recomputed when one of its nodes has changed.
 """
 
 from __future__ import annotations
@@ -28,36 +28,40 @@ if TYPE_CHECKING:
     from vcsched.search.openings import Openings
 
 PRIORITY, AT, NUMBER, SPARE = range(4)
-"""The terms of a node's reservation; what is to spare has one for each resource. Infinity where nothing is kept."""
+"""Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
+infinity for a node that is not reserved."""
 
 REVIEWED = 4
-"""So many are looked at in each session besides, in turn: what is known of when pods end changes unannounced."""
+"""The number of unchanged reservations that each session refreshes in turn, because no event announces new run
+times."""
 
 
 class Asker(NamedTuple):
-    """What decides which reservations a task must respect."""
+    """The properties of a task that decide which reservations it must respect."""
 
-    priority: float  # those of less important jobs do not count
-    end: float  # when it is known to be over; nor do those that begin then or later
-    made: float  # the number of its job's own; nor does that, or a later one
+    priority: float  # reservations of a lower priority do not apply
+    end: float  # its known end; reservations that start then or later do not apply
+    made: float  # the number of its job's reservation; that one and later ones of equal priority do not apply
 
 
 class Beside(NamedTuple):
-    """The first of the gangs that a task must respect, and a request for all of them and the task."""
+    """The job key of the oldest reservation that a task must respect, and the request of the task plus all of them."""
 
     gang: str
     request: Request
 
 
 def named(key: str, namespace: str) -> str:
-    """A gang as a pod of this namespace is told of it. Its events must not name jobs of other namespaces."""
+    """Return a gang's name for a message to this namespace. Events must not name jobs of other namespaces."""
     return key if key.startswith(f"{namespace}/") else "a gang of another namespace"
 
 
 class Together:
-    """`all` has the reservations by job key, in the order in which they were made; `nodes` the names of their nodes.
-    `changes` grows whenever they may refuse something else, but for the room of nodes; `outdated` when a reason that
-    was given is no longer true."""
+    """The table of reservations. `all` has them by job key, oldest first, and `nodes` has the names of their nodes.
+
+    `changes` grows whenever they may refuse something else for a reason other than the free resources of nodes.
+    `outdated` grows when a reservation ends that the reason of a pending pod may name.
+    """
 
     def __init__(self) -> None:
         self.all: dict[str, Kept] = {}
@@ -70,27 +74,35 @@ class Together:
         self._at_row: dict[int, tuple[Kept, list[float]]] = {}  # with what is to spare there
         self._terms: FloatArray = np.zeros((0, 0))  # [terms, rows]
         self._made_for: tuple[int, ...] = ()
-        self._seen = -1  # where the log of room ended
+        self._seen = -1  # the position in `room_log` at the last refresh
+        self._seen_nodes = -1  # the same in `node_log`
         self._beside: dict[tuple[Asker, Queue, Request], Beside | None] = {}
         self._withheld: dict[Openings, tuple[int, object, list[tuple[Kept, int]]]] = {}  # as of when, of which rows
 
     # ------------------------------------------------------------------ upkeep
 
     def begin(self, ssn: Session) -> list[str]:
-        """A session opens. Returns the keys of jobs that have lost one of their nodes."""
+        """Refresh the reservations that may be stale when a session opens. Returns the keys of jobs that lost a
+        node."""
         log = ssn.cluster.room_log
         rows, self._seen = log.all_since(self._seen) if self.all else None, log.position
-        made_for = ssn.cluster.epoch, ssn.node_table.n, ssn.space.width
+        log = ssn.cluster.node_log
+        changed, self._seen_nodes = log.all_since(self._seen_nodes) if self.all else None, log.position
+        made_for = ssn.cluster.epoch, ssn.node_table.n, ssn.space.width, ssn.cluster.lengths.credit_changes
         if made_for != self._made_for:
             self._made_for, rows = made_for, None
             self._terms = np.full((SPARE + ssn.space.width, ssn.node_table.n), inf)
             self._at_row.clear()
-        due = dict.fromkeys(self.all.values()) if rows is None else self._due(rows.tolist())
+        if rows is None or changed is None:
+            due = dict.fromkeys(self.all.values())
+        else:
+            due = self._due(rows.tolist() + changed.tolist())
         self._changed()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
 
     def _due(self, rows: list[int]) -> dict[Kept, None]:
-        """Those on these rows, those of jobs that have got another priority, and those whose turn it is."""
+        """Return the reservations to refresh: those on these rows, those whose job's priority has changed, and the next
+        `REVIEWED` in turn."""
         due = {self._at_row[row][0]: None for row in rows if row in self._at_row}
         due.update({kept: None for kept in self.all.values() if kept.priority != kept.job.priority})
         if not self._in_turn:
@@ -109,7 +121,7 @@ class Together:
         return True
 
     def add(self, kept: Kept) -> None:
-        """A reservation begins."""
+        """Add a reservation. Its nodes must not belong to another one."""
         self.all[kept.job.key] = kept
         self._keys[kept.number] = kept.job.key
         self.nodes.update(kept.plan.parts)
@@ -118,7 +130,7 @@ class Together:
         self._changed()
 
     def remove(self, key: str) -> Kept:
-        """That of a job ends."""
+        """Remove and return the reservation of the job with this key."""
         kept = self.all.pop(key)
         del self._keys[kept.number]
         self.nodes.difference_update(kept.plan.parts)
@@ -138,7 +150,7 @@ class Together:
             self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, *spare]
 
     def _clear(self, kept: Kept) -> None:
-        """Rows may have got other numbers since, and belong to somebody else."""
+        """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
         for row in kept.rows:
             if row in self._at_row and self._at_row[row][0] is kept:
                 del self._at_row[row]
@@ -152,15 +164,18 @@ class Together:
     # ------------------------------------------------------------------ shares
 
     def has_some_in(self, queue: Queue | None) -> bool:
-        """Whether something is kept for a gang of this queue."""
+        """Return whether a gang of this queue has a reservation."""
         return queue in self._in_queue
 
     def before(self, asker: Asker, queue: Queue) -> list[Kept]:
-        """Those of a queue that a task must respect."""
+        """Return the reservations in a queue that a task must respect, oldest first."""
         return [kept for kept in self._in_queue.get(queue, ()) if _respects(asker, kept)]
 
     def beside(self, asker: Asker, queue: Queue, request: Request) -> Beside | None:
-        """What the queue must have room for if such a task starts; None if it has to respect nobody there."""
+        """Return what the queue's share must cover for such a task to start; None if it respects no reservation there.
+
+        The result is cached by the arguments until the table changes or a session opens.
+        """
         key = asker, queue, request
         if key not in self._beside:
             before = self.before(asker, queue)
@@ -170,25 +185,27 @@ class Together:
     # ------------------------------------------------------------------ nodes
 
     def refuse(self, asker: Asker, request: Request, nodes: Nodes, verdict: Any, namespace: str) -> None:
-        """Fail the nodes where a gang needs what such a task of this namespace asks; of many rows or of one."""
+        """Fail the nodes on which the request would take reserved resources. `nodes` may be many rows or one."""
         rows, terms, idle = nodes.rows, self._terms, nodes.table.idle
         refused: Any = False
         for column, amount in request.items:
             if amount > 0:
                 refused |= idle[column, rows] + terms[SPARE + column, rows] <= amount - EPSILON
-        refused &= terms[PRIORITY, rows] >= asker.priority
-        refused &= (terms[AT, rows] < asker.end) & (terms[NUMBER, rows] < asker.made)
+        priority = terms[PRIORITY, rows]
+        refused &= (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
+        refused &= terms[AT, rows] < asker.end
         if np.count_nonzero(refused):
             numbers = terms[NUMBER, rows][refused]
             whom = "gangs that have waited longer"
-            # Node by node each gang would get a text, and a filter has only so many.
+            # Asked node by node, each gang would get its own reason, and a filter can have only 255.
             if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
                 whom = named(self._keys[int(numbers[0])], namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: Asker, openings: Openings, request: Request) -> int:
-        """Of the pods for which there is room, how many would find it kept from them. `openings` must be up to date."""
+        """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
+        task."""
         position = ssn.cluster.room_log.position
         seen, rows, by_gang = self._withheld.get(openings, (-1, None, []))
         if seen != position or rows is not openings.rows:
@@ -201,8 +218,10 @@ class Together:
         return pods
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> list[tuple[Kept, int]]:
-        """Rows have room for so many pods: of how many of them a gang needs it. Room that is only promised to a pod
-        stays idle, so where all that is idle may be taken, nothing is kept."""
+        """Return for each reserved node its reservation and how many of its free slots in `takes` that needs.
+
+        Resources of pipelined pods still count as idle, so nothing is withheld where all idle resources may be used.
+        """
         found: list[tuple[Kept, int]] = []
         nothing = [0.0] * len(idle)
         for row, count in takes.items():
@@ -214,7 +233,7 @@ class Together:
 
 
 def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
-    """How many such pods fit what is idle on a node and so much more."""
+    """Return how many pods with this request fit the idle resources of a node plus `more`, given by column."""
     most = float(sys.maxsize >> 2)
     for column, amount in request.items:
         if amount > 0:
@@ -223,4 +242,6 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
 
 
 def _respects(asker: Asker, kept: Kept) -> bool:
-    return kept.number < asker.made and kept.priority >= asker.priority and kept.plan.at < asker.end
+    """Return whether a task must leave a reservation's resources alone."""
+    goes_first = kept.priority > asker.priority or (kept.priority == asker.priority and kept.number < asker.made)
+    return goes_first and kept.plan.at < asker.end

@@ -55,6 +55,7 @@ ROWS = {
     "laterQueuesLose": 40,
     "firstChoiceStands": 50,
     "admissionIgnoresEvictions": 51,
+    "sharesCountAll": 50,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

@@ -254,6 +254,13 @@ class Compatibility:
         "capacity all deserve less where that is less than they deserve together. true: shares of all of it, so that "
         "one queue may keep everything that is left.",
     )
+    shares_count_all: bool = _switch(
+        "sharesCountAll",
+        False,
+        True,
+        "Shares of queues are computed from capacity that pending pods can use and from pods that could start; true: "
+        "idle cordoned and tainted nodes count, and so do pods that no node could take.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

@@ -190,7 +190,8 @@ def _with_defaults(key: Callable[[Job], tuple[Any, ...]]) -> Callable[[Job], tup
 def revalidate_lines(ssn: Session) -> None:
     """Drop the cached sort keys of blocked jobs that may be stale. Call it before reading their lines in order."""
     plugins = [entry.plugin for entry in ssn.job_order.registered]  # one may have failed to open
-    ssn.blocked_jobs.sorted_by((plugins, ssn.total.tobytes()))  # shares are fractions of the cluster's total
+    totals = ssn.total.tobytes(), ssn.usable.in_service.tobytes()  # shares are fractions of them
+    ssn.blocked_jobs.sorted_by((plugins, totals))
     ssn.blocked_jobs.changed(ssn.touched.values())
 
 

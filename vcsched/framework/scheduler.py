@@ -20,6 +20,7 @@ from vcsched.framework.faults import FAULTS, Faults
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.queues.statuses import QueueStatuses
+from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
 from vcsched.framework.session import Session
 from vcsched.metrics.metrics import Metrics
@@ -89,6 +90,7 @@ class Scheduler:
                 plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))
         self.configuration = configuration
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
+        self._usable = Usable(self.cache.cluster_state, configuration)
         self.plugins = plugins
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
@@ -143,6 +145,7 @@ class Scheduler:
             self._eviction_policy,
             self.blocked_jobs,
             self.queue_statuses,
+            self._usable,
         )
         ssn.open()
         self.metrics.set_plugins_work(self._all_built and not self.faults.left_out)

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from vcsched.conf.eviction_policy import EvictionPolicy
     from vcsched.framework.blocked_jobs import BlockedJobs
     from vcsched.framework.queues.statuses import QueueStatuses
+    from vcsched.framework.queues.usable import Usable
     from vcsched.metrics.metrics import Metrics
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -71,6 +72,7 @@ class Session(SessionAliases):
         eviction_policy: EvictionPolicy,
         blocked_jobs: BlockedJobs,
         queue_statuses: QueueStatuses,
+        usable: Usable,
     ) -> None:
         compat: Compatibility = configuration.compatibility
         super().__init__(victim_restart=compat.victim_restart)
@@ -113,6 +115,7 @@ class Session(SessionAliases):
         self.blocked_jobs = blocked_jobs
         self._conditions_of: dict[str, list[RetryCondition]] = {}  # by job, of its refusals in this session
         self._queue_statuses = queue_statuses
+        self.usable = usable
         self._plugins = plugins
         self.refusals = Refusals(self)
 

@@ -54,6 +54,8 @@ ZONE = "topology.kubernetes.io/zone"
 REGION = "topology.kubernetes.io/region"
 OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"
 OLD_REGION = "failure-domain.beta.kubernetes.io/region"
+TAINT_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+TAINTS_OF_NODE_STATE = "node.kubernetes.io/"  # prefix: not-ready, unreachable, unschedulable, disk-pressure …
 TAINT_UNSCHEDULABLE = "node.kubernetes.io/unschedulable"
 
 # ---------------------------------------------------------------- claims and volumes

@@ -5,7 +5,8 @@ plugin never revokes an admission.
 
 A job that was passed over, because no node takes it or its pods were not made in time, keeps nobody from room
 that is idle. It counts against the enlargement alone, for jobs that are no more important: else a full cluster
-would admit its whole backlog, part by part.
+would admit its whole backlog, part by part. Idle resources of cordoned, unhealthy and control-plane nodes count as
+part of the enlargement.
 """
 
 from __future__ import annotations
@@ -57,7 +58,8 @@ class Overcommit(Plugin):
         self._column = ssn.space.index
         self._used: list[float] = ssn.total_used.tolist()
         self._enlarged: list[float] = (ssn.total * self.factor).tolist()
-        self._enlargement: list[float] = (ssn.total * (self.factor - 1.0)).tolist()
+        ssn.usable.refresh()
+        self._enlargement: list[float] = (ssn.total * (self.factor - 1.0) + ssn.usable.out_of_service).tolist()
         self._promised: list[float] = (queues.admitted + queues.running_reserve).sum(axis=1).tolist()
         self._passed_over: dict[int, Mapping[str, float]] = {}
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)

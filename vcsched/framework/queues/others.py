@@ -1,20 +1,28 @@
-"""What pods of other schedulers leave of the cluster to the queues."""
+"""What there is to divide among the queues: the usable part of the cluster, less the pods of other schedulers."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
 
 
+def usable_total(ssn: Session) -> FloatArray:
+    """Return the cluster's resources by column, without idle ones that no pending pod can use."""
+    ssn.usable.refresh()
+    total: FloatArray = ssn.total - ssn.usable.unusable
+    return total
+
+
 def left_by_others(ssn: Session, held: list[float] | None = None) -> list[float]:
-    """By column what is free and what queues hold; all of the cluster where Volcano's sums are asked for. Who
-    knows what all queues hold together says so."""
-    total: list[float] = ssn.total.tolist()
+    """Return by column what queues hold plus what is free and usable; with `othersHoldNothing` the usable total.
+    `held` is what all queues hold together, if the caller knows it."""
+    total: list[float] = usable_total(ssn).tolist()
     if ssn.compat.others_hold_nothing:
         return total
     if held is None:
         held = ssn.queue_table.alloc.sum(axis=1).tolist()
-    future: list[float] = ssn.cluster_state.total("future").tolist()  # below 0 where nodes have shrunk
+    future: list[float] = (ssn.cluster_state.total("future") - ssn.usable.unusable).tolist()  # may be below 0
     return [min(max(free + ours, 0.0), most) for free, ours, most in zip(future, held, total, strict=True)]

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
+from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of, only_unusable
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, Why
 
@@ -92,6 +92,10 @@ class Refusals:
             except FAULTS as error:
                 self.by_fault(job, error)
 
+    def _unusable(self) -> dict[str, float]:
+        """Return the idle amounts on tainted nodes that no pending pod can use, by resource."""
+        return dict(zip(self._ssn.space.names, self._ssn.usable.unusable.tolist(), strict=False))
+
     def _conclude(self, job: Job) -> None:
         refusal = job.refusal
         if job.queue is None or (not job.pending and not job.pending_phase):
@@ -102,6 +106,8 @@ class Refusals:
         found = self._ssn.limited(job, needs)
         if found is None and (refusal is None or refusal.stage in (SHARE, NO_ROOM)):
             found = lack_of_nodes(self._ssn.cache.holdings, job, needs)
+        if found is None and refusal is not None and refusal.stage == SHARE and not job.pending_phase:
+            found = only_unusable(self._ssn.cache.holdings, needs, self._unusable())
         if found is None and (why := self._whys.get(job.key)) is not None:
             said = why()
             found = said if isinstance(said, Why) else Why(LIMIT, str(said)) if said else None

@@ -111,6 +111,16 @@ def lack_of_nodes(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
     return _nowhere(holdings, needs) or _too_large(holdings, job) or _no_room(holdings, job, needs)
 
 
+def only_unusable(holdings: Holdings, needs: Needs, unusable: Mapping[str, float]) -> Why | None:
+    """Explain that too little is free apart from the `unusable` amounts on tainted nodes, or return None."""
+    for name in _dearest_first(needs.amounts):
+        asked, idle = needs.amounts[name], unusable.get(name, 0.0)
+        if idle > 0 and asked > holdings.free(name) - idle:
+            free = f"{name} {human(name, holdings.free(name))} free, {human(name, idle)} of it"
+            return Why(NO_ROOM, f"{free} on cordoned or tainted nodes; {needs.who} needs {human(name, asked)}", ANY)
+    return None
+
+
 def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
     """Explain that no node offers a needed resource, or return None."""
     missing = [name for name, amount in needs.amounts.items() if amount and not holdings.total(name)]

@@ -49,8 +49,9 @@ class Parts:
             self._hierarchy, self._made_of = hierarchy, ()
         self.smallest.begin(ssn)
         table, n = ssn.queue_table, ssn.queue_table.n
-        asked = self._requests.highest(ssn.steady, table.requested[:, :n].copy())
-        made_of = np.array(left_by_others(ssn)), asked, table.charged[:, :n]
+        left = np.array(left_by_others(ssn))
+        asked = self._requests.highest(ssn.steady, ssn.usable.requested())
+        made_of = left, asked, table.charged[:, :n]
         if self._made_of and all(map(np.array_equal, self._made_of, made_of)):
             return
         self._made_of = total, _, held = *made_of[:2], made_of[2].copy()

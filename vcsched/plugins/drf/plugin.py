@@ -43,7 +43,8 @@ class Drf(Plugin):
         self._parts = Parts()
 
     def open(self, ssn: Session) -> None:
-        self._shares = Shares(ssn.space, ssn.total, ssn.job_table.cells.charged)
+        ssn.usable.refresh()
+        self._shares = Shares(ssn.space, ssn.usable.in_service, ssn.job_table.cells.charged)
         ssn.job_order.add(self, self.smaller_share_first, key=self._shares.of, lasts=True)
         self._pods_of = ssn.job_table.cells.charged[PODS]
         self._leaves_some = ssn.eviction_policy.protects

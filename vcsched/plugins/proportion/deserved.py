@@ -99,6 +99,14 @@ def shares(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> Flo
     return most
 
 
+def admission_limits(
+    total: FloatArray, alive: BoolArray, takes_part: BoolArray, capability: FloatArray, guarantee: FloatArray
+) -> FloatArray:
+    """The most that queues may use of `total`, by row of the queue table; 0 for those that take no part."""
+    most, _ = limits(total, guarantee[:, alive].sum(axis=1), guarantee, capability)
+    return np.where(takes_part, most, 0.0)
+
+
 def divide(
     tolerance: FloatArray,
     total: FloatArray,

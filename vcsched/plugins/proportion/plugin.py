@@ -16,7 +16,7 @@ from vcsched.columns.space import PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.queues.gauges import QueueGauges
-from vcsched.framework.queues.others import left_by_others
+from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
 from vcsched.framework.queues.surplus import Surplus
 from vcsched.framework.reporting.shortages import (
@@ -33,7 +33,7 @@ from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
 from vcsched.model.waiting.blocked import STANDS, RetryHint
 from vcsched.model.waiting.notes import Why
-from vcsched.plugins.proportion.deserved import divide
+from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import without_gaps
 
@@ -52,7 +52,7 @@ class Proportion(Plugin):
     """`deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
 
     A queue deserves its share of what pods of other schedulers leave of the cluster: that it may take back and keep.
-    Where there is room it is given more, up to its allowance, a share of the whole cluster: pods cannot be cut to fill
+    Where there is room it is given more, up to its allowance, a share of all usable nodes: pods cannot be cut to fill
     what it deserves exactly, and the rest would lie idle.
     """
 
@@ -65,6 +65,7 @@ class Proportion(Plugin):
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         self._inputs: tuple[np.ndarray, ...] = ()
+        self._total: FloatArray = np.zeros(0)
         self._requests = Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._gauges = QueueGauges()
@@ -112,14 +113,18 @@ class Proportion(Plugin):
         table, n = ssn.queue_table, ssn.queue_table.n
         alive = table.alive[:n]
         inputs = (
-            np.array(left_by_others(ssn)), ssn.total, alive, alive & (table.jobs[:n] > 0), table.weight[:n],
-            table.requested[:, :n], table.capability[:, :n], table.guarantee[:, :n],
+            np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), table.weight[:n],
+            ssn.usable.requested(), table.capability[:, :n], table.guarantee[:, :n],
         )  # fmt: skip
-        if len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs)):
+        is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))
+        if is_same and np.array_equal(self._total, ssn.total):
             return
+        self._total = ssn.total
         self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
+        if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
+            self.limit = admission_limits(ssn.total, others[0], others[1], others[4], others[5])
         self._due = self.allowance
         if not np.array_equal(shared, total):
             self._due, _ = divide(self._tolerance, shared, *others)
@@ -160,7 +165,7 @@ class Proportion(Plugin):
     def is_overused(self, queue: Queue) -> bool:
         """Whether the queue holds its allowance of every resource, including `pods`."""
         row = queue.row
-        overused = bool(queue.jobs)
+        overused = bool(queue.jobs) and not self._ssn.usable.has_unmet(queue)
         for charged, allowance, least in self._terms:
             if allowance[row] - charged[row] >= least:
                 overused = False
@@ -174,8 +179,16 @@ class Proportion(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open and may hold one more such task. Partially bound gangs may have more."""
-        return self._is_open(queue) and self._covers(self._bounds[_is_partially_bound(task)], queue, task)
+        """Whether the queue is open and may hold one more such task. Partially bound gangs may have more.
+
+        A task that cannot start has no part in the allowance. It is let through, so that its reason comes from the
+        nodes and autoscalers see it.
+        """
+        if not self._is_open(queue):
+            return False
+        if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
+            return True
+        return self._ssn.usable.is_unmet(queue, task) and self._covers(_cells(self.limit), queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""

@@ -1,0 +1,133 @@
+"""Which nodes a pod could ever run on, judged by taints, node affinity and size alone.
+
+The answers are upper bounds: other filters may still refuse a node. They do not depend on which pods run, so they
+hold until a node changes.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.space import PODS
+from vcsched.columns.table import BoolArray, FloatArray, IntArray
+from vcsched.kube.keys import TAINT_CONTROL_PLANE, TAINTS_OF_NODE_STATE
+from vcsched.kube.objects import Taint, Toleration
+from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
+from vcsched.model.rules.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE, untolerated
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.form import Form
+    from vcsched.model.node import Node
+    from vcsched.model.rules.selectors import Requirement
+
+_CACHED: Final = 10_000  # forms; all answers are dropped when there are more
+_MANY: Final = 1e9  # pods on one node, for a pod that requests nothing
+
+
+class Filters(NamedTuple):
+    """Which of the node filters the configuration has enabled."""
+
+    cordons: bool
+    taints: bool
+    affinity: bool
+
+
+def filters_of(configuration: Configuration) -> Filters:
+    """Return the node filters that the `predicates` plugin applies under a configuration."""
+    for entry in configuration.entries():
+        if entry.name == "predicates" and entry.is_enabled("enablePredicate"):
+            taints = entry.arguments.bool("predicate.TaintTolerationEnable", True)
+            return Filters(True, taints, entry.arguments.bool("predicate.NodeAffinityEnable", True))
+    return Filters(False, False, False)
+
+
+class Reach(NamedTuple):
+    """Where pods of one form could run. `slots` of them fit those nodes when empty. `pools` are the tainted pools
+    among the nodes. `is_confined` is set if affinity excludes an untainted node."""
+
+    slots: int
+    pools: tuple[int, ...]
+    is_confined: bool
+
+
+class NodePools:
+    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint.
+
+    `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
+    cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload.
+    """
+
+    def __init__(self, cluster_state: ClusterState, filters: Filters) -> None:
+        self._cluster_state = cluster_state
+        self._filters = filters
+        n = self._n = cluster_state.nodes.n
+        self._alive: BoolArray = cluster_state.nodes.alive[:n].copy()
+        column = cluster_state.attribute(_taints if filters.taints else _cordon)
+        self._taints: list[tuple[Taint, ...]] = [(each or ()) if filters.cordons else () for each in column.values]
+        self._ids = column.ids[:n].copy()
+        is_tainted = np.array([bool(taints) for taints in self._taints])[self._ids]
+        self._untainted: BoolArray = self._alive & ~is_tainted
+        self.tainted: IntArray = np.flatnonzero(self._alive & is_tainted)
+        self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
+        self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
+        self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule], BoolArray] = {}
+        self._reach: dict[Form, Reach] = {}
+
+    def reach(self, form: Form) -> Reach:
+        """Return where pods of a form could run."""
+        found = self._reach.get(form)
+        if found is None:
+            if len(self._reach) > _CACHED:
+                self._reach.clear()
+                self._allowed.clear()
+            slots = self.slots(form, self._cluster_state.nodes.alloc[:, : self._n])
+            pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
+            is_confined = bool((self._untainted & ~self._allowed_for(form)).any())
+            found = self._reach[form] = Reach(int(slots.sum()), tuple(pools), is_confined)
+        return found
+
+    def slots(self, form: Form, capacity: FloatArray) -> FloatArray:
+        """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
+        slots: FloatArray = self._allowed_for(form) * _MANY
+        for column, amount in form.request.items:
+            if amount > 0 and column != PODS:
+                np.minimum(slots, np.floor(np.maximum(capacity[column], 0.0) / amount), out=slots)
+        return slots
+
+    def _allowed_for(self, form: Form) -> BoolArray:
+        tolerations, rule = form.spec.tolerations, rule_of(form)
+        allowed = self._allowed.get((tolerations, rule))
+        if allowed is None:
+            tolerated = np.array([untolerated(taints, tolerations) is None for taints in self._taints])
+            allowed = self._alive & tolerated[self._ids]
+            if self._filters.affinity and rule.restricts:
+                allowed = evaluate(rule, allowed, self._with_label, self._with_name)
+            assert allowed is not None
+            self._allowed[tolerations, rule] = allowed
+        return allowed
+
+    def _with_label(self, part: Requirement) -> BoolArray:
+        return self._cluster_state.label(part.key).select(slice(self._n)).where(part.accepts)
+
+    def _with_name(self, part: Requirement) -> BoolArray:
+        return self._cluster_state.attribute(_name).select(slice(self._n)).where(part.accepts)
+
+
+def _is_out_of_service(taints: tuple[Taint, ...]) -> bool:
+    return any(taint.key == TAINT_CONTROL_PLANE or taint.key.startswith(TAINTS_OF_NODE_STATE) for taint in taints)
+
+
+def _cordon(node: Node) -> tuple[Taint, ...]:
+    return (UNSCHEDULABLE,) if node.obj.spec.unschedulable else ()
+
+
+def _taints(node: Node) -> tuple[Taint, ...]:
+    return (*_cordon(node), *[taint for taint in node.obj.spec.taints if taint.effect in (NO_SCHEDULE, NO_EXECUTE)])
+
+
+def _name(node: Node) -> str:
+    return node.name

@@ -1,0 +1,236 @@
+"""The inputs of fair shares: capacity that can be used, and demand that can be met.
+
+Idle resources of a cordoned or tainted node count only as far as pending pods could use them. Pending pods count only
+if some node could take them, and their gang could reach its minimum. Otherwise one queue would deserve resources that
+nobody can have, or resources would idle for a queue that cannot use them.
+
+Pending pods are classified when their job changes, and all of them when a node or queue changes. In a cluster without
+taints whose pods all fit somewhere, nothing is stored.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.space import MEMORY
+from vcsched.columns.table import FloatArray
+from vcsched.framework.queues.reach import NodePools, filters_of
+from vcsched.model import readiness
+from vcsched.model.form import Form
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+_DAEMONS_S: Final = 60.0  # how long the requests of DaemonSet pods are cached
+
+
+class Demand(NamedTuple):
+    """Pending pods of one form in the queue of table row `row`, and whether they could ever start."""
+
+    row: int
+    form: Form
+    can_be_met: bool
+
+
+class Usable:
+    """Usable capacity and satisfiable demand, for the sessions of one configuration. `refresh` brings it up to date;
+    only plugins that need it call it, when they open.
+
+    `unusable` (float64[C]) is what is idle on tainted nodes and of no use to pending pods, and `out_of_service` the
+    part of it on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those.
+    """
+
+    def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
+        self._cluster_state = cluster_state
+        self._is_on = not configuration.compatibility.shares_count_all
+        self._stateless_is_closed = configuration.compatibility.stateless_queue_closed
+        self._filters = filters_of(configuration)
+        self._pools: NodePools | None = None
+        self._nodes_version: tuple[int, ...] = ()
+        self._version: tuple[int, ...] = ()
+        self._touched: dict[str, Job] | None = None  # `ClusterState.touched` of the last refresh
+        self._of_job: dict[str, dict[Demand, int]] = {}  # without pods that may run on just the untainted nodes
+        self._pods: dict[Demand, int] = {}  # the sum of `_of_job`
+        self._is_summed = False
+        self._unmet: FloatArray = np.zeros((0, 0))  # by resource and queue row
+        self._unmet_rows: set[int] = set()
+        self._for_pool: FloatArray = np.zeros((0, 0))  # by resource and pool: requests of pods that could run there
+        self._for_any_pool: FloatArray = np.zeros(0)
+        self._beside_daemons: tuple[float, FloatArray] | None = None  # until when, and what nodes have left
+        self.unusable: FloatArray = np.zeros(0)
+        self.out_of_service: FloatArray = np.zeros(0)
+        self.in_service: FloatArray = np.zeros(0)
+
+    def refresh(self) -> None:
+        """Take in the changes since the last call. Further calls in the same session do nothing."""
+        state = self._cluster_state
+        if self._touched is state.touched:
+            return
+        is_next, self._touched = self._touched is state.earlier[0], state.touched
+        self.unusable = self.out_of_service = np.zeros(state.space.width)
+        if not self._is_on:
+            self.in_service = state.total("alloc")
+            return
+        pools = self._current_pools()
+        version = (*self._nodes_version, state.global_version, state.queue_table.n)
+        if is_next and version == self._version:
+            for key in state.departed:
+                self._replace(key, {})
+            changed = {**state.earlier[0], **state.touched}
+        else:
+            self._version, self._of_job, self._pods, self._is_summed = version, {}, {}, False
+            changed = dict(state.pending_jobs())
+        for key, job in changed.items():
+            if job.pending or key in self._of_job:
+                self._replace(key, self._classify(job, pools))
+        if not self._is_summed:
+            self._sum_up(pools)
+        if len(pools.tainted):
+            self._find_unusable(pools)
+
+    # ------------------------------------------------------------------ answers
+
+    def requested(self) -> FloatArray:
+        """Return, by resource and queue row, what queues hold plus their demand that can be met. It is a new array."""
+        table = self._cluster_state.queue_table
+        requested: FloatArray = table.requested[:, : table.n].copy()
+        if self._unmet_rows:
+            requested -= self._unmet
+        return requested
+
+    def has_unmet(self, queue: Queue) -> bool:
+        """Return whether a queue has pending pods that `requested` leaves out."""
+        return queue.row in self._unmet_rows
+
+    def is_unmet(self, queue: Queue, task: Task) -> bool:
+        """Return whether a pending task cannot start, however much becomes free."""
+        demands = self._of_job.get(task.job_key)
+        return demands is not None and Demand(queue.row, task.form, False) in demands
+
+    def could_start(self, job: Job, now_s: float) -> bool:
+        """Return whether the nodes could take a job's minimum if only the pods of DaemonSets ran on them."""
+        pools, state = self._current_pools(), self._cluster_state
+        if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
+            self._beside_daemons = now_s + _DAEMONS_S, _beside_daemons(state)
+        capacity = self._beside_daemons[1]
+        fitting = sum(min(pods, int(pools.slots(form, capacity).sum())) for form, pods in _by_form(job)[0].items())
+        return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
+
+    # ------------------------------------------------------------------ demand
+
+    def _current_pools(self) -> NodePools:
+        state = self._cluster_state
+        version = (state.epoch, state.node_log.position, state.space.width)
+        if self._pools is None or version != self._nodes_version:
+            self._pools, self._nodes_version = NodePools(state, self._filters), version
+            self._beside_daemons = None
+            total, rows = state.total("alloc"), self._pools.tainted[self._pools.out_of_service[self._pools.pool_of]]
+            left = total - state.nodes.alloc[:, rows].sum(axis=1)
+            self.in_service = np.where(left > 0, left, total) if self._is_on else total
+        return self._pools
+
+    def _classify(self, job: Job, pools: NodePools) -> dict[Demand, int]:
+        """Count the pending pods of a job that cannot start, are confined to some nodes, or tolerate a taint."""
+        queue = job.queue
+        if queue is None or not job.pending:
+            return {}
+        free, held = _by_form(job)
+        fitting = 0
+        for form, pods in free.items():
+            fitting += min(pods, pools.reach(form).slots)
+        to_come = job.min_available - readiness.valid(job.counts)
+        if to_come < 0 or job.key in self._cluster_state.passed_over:
+            to_come = 0
+        can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self._is_held_back(job)
+        found = {Demand(queue.row, form, False): pods for form, pods in held.items()}
+        for form, pods in free.items():
+            reach = pools.reach(form)
+            can_be_met = can_start and reach.slots > 0
+            if not can_be_met or reach.pools or reach.is_confined:
+                demand = Demand(queue.row, form, can_be_met)
+                found[demand] = found.get(demand, 0) + pods
+        return found
+
+    def _is_held_back(self, job: Job) -> bool:
+        """Return whether a job's queue is closed, or has a capability below the minimum that the job needs."""
+        queue, state = job.queue, self._cluster_state
+        if queue is None or not queue.is_open(self._stateless_is_closed):
+            return True
+        if job.min_resources and queue.obj.spec.capability and job.pending_phase:
+            for name, amount in job.min_resources.items():
+                column = state.space.index[name]
+                most = state.queue_table.cells.capability[column][queue.row]
+                if amount > (math.inf if most <= 0 and column <= MEMORY else most):
+                    return True
+        return False
+
+    def _replace(self, key: str, demands: dict[Demand, int]) -> None:
+        old = self._of_job.pop(key, {})
+        if demands:
+            self._of_job[key] = demands
+        if old == demands:
+            return
+        self._is_summed = False
+        for sign, counted in ((-1, old), (1, demands)):
+            for demand, pods in counted.items():
+                if total := self._pods.pop(demand, 0) + sign * pods:
+                    self._pods[demand] = total
+
+    def _sum_up(self, pools: NodePools) -> None:
+        """Sum the classified pods by queue and by pool. Pods beyond what their nodes could hold count as unmet."""
+        width = self._cluster_state.space.width
+        self._is_summed, self._unmet_rows = True, set()
+        self._unmet = np.zeros((width, self._cluster_state.queue_table.n))
+        self._for_pool, self._for_any_pool = np.zeros((width, len(pools.out_of_service))), np.zeros(width)
+        for demand, pods in self._pods.items():
+            reach = pools.reach(demand.form)
+            met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
+            if met < pods:
+                self._unmet_rows.add(demand.row)
+            for column, amount in demand.form.request.items:
+                self._unmet[column, demand.row] += (pods - met) * amount
+                if met and reach.pools:
+                    self._for_pool[column, list(reach.pools)] += met * amount
+                    self._for_any_pool[column] += met * amount
+
+    # ------------------------------------------------------------------ capacity
+
+    def _find_unusable(self, pools: NodePools) -> None:
+        """Set `unusable` and `out_of_service`. A resource that no pod waits for is not contested, and counts in full:
+        the idle GPUs of a dedicated pool remain in what queues deserve."""
+        state, count = self._cluster_state, len(pools.out_of_service)
+        free = np.maximum(state.nodes.future[:, pools.tainted], 0.0)
+        idle = np.array([np.bincount(pools.pool_of, weights=amounts, minlength=count) for amounts in free])
+        wanted = np.minimum(idle, self._for_pool)
+        self.out_of_service = (idle - wanted)[:, pools.out_of_service].sum(axis=1)
+        unusable = idle.sum(axis=1) - np.minimum(wanted.sum(axis=1), self._for_any_pool)
+        pending = (self.requested() - state.queue_table.alloc[:, : state.queue_table.n]).sum(axis=1)
+        self.unusable = np.where(pending > 0, unusable, 0.0)
+
+
+def _by_form(job: Job) -> tuple[dict[Form, int], dict[Form, int]]:
+    """Count a job's pending pods by form: those that may be placed, and those that gates hold back."""
+    free: dict[Form, int] = {}
+    held: dict[Form, int] = {}
+    for task in job.pending.values():
+        counts = held if task.gated and task.is_held else free
+        counts[task.form] = counts.get(task.form, 0) + 1
+    return free, held
+
+
+def _beside_daemons(state: ClusterState) -> FloatArray:
+    """Return, by resource and node row, the allocatable amounts without the requests of DaemonSet and static pods."""
+    left: FloatArray = state.nodes.alloc[:, : state.nodes.n].copy()
+    for node in state.nodes_by_name.values():
+        for task in node.tasks.values():
+            if any(owner.kind in ("DaemonSet", "Node") for owner in task.pod.metadata.owner_references):
+                for column, amount in task.request.items:
+                    left[column, node.row] -= amount
+    return left

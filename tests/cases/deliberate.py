@@ -56,6 +56,7 @@ ROWS = {
     "firstChoiceStands": 50,
     "admissionIgnoresEvictions": 51,
     "sharesCountAll": 50,
+    "quotaAsWritten": 51,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

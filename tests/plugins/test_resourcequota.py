@@ -20,6 +20,12 @@ def world() -> SessionWorld:
     return world
 
 
+def podless(world: SessionWorld, name: str, **options) -> None:
+    """A PodGroup whose controller creates the pods after admission."""
+    for pod in world.gang(name, **options).pods:
+        world.remove("Pod", pod["metadata"]["name"], pod["metadata"]["namespace"])
+
+
 def quota(world: SessionWorld, hard: Amounts, used: Amounts | None = None, name: str = "q") -> None:
     """A quota whose status the quota controller has written."""
     made = world.quota(name, hard)
@@ -32,7 +38,7 @@ def quota(world: SessionWorld, hard: Amounts, used: Amounts | None = None, name:
 @pytest.mark.parametrize(("cpu", "phase"), [(2, "Inqueue"), (20, "Pending")])
 def test_a_gang_within_the_quota_is_admitted_and_one_beyond_is_not(world: SessionWorld, cpu: int, phase: str) -> None:
     quota(world, {"cpu": 2, "memory": "2G"})
-    world.gang("job", cpu=cpu)
+    podless(world, "job", cpu=cpu)
 
     world.session()
 
@@ -40,10 +46,10 @@ def test_a_gang_within_the_quota_is_admitted_and_one_beyond_is_not(world: Sessio
 
 
 def test_without_a_quota_and_without_a_minimum_there_is_no_limit(world: SessionWorld) -> None:
-    world.gang("free", cpu=50)
+    podless(world, "free", cpu=50)
     world.session()
     quota(world, {"cpu": 1})
-    world.gang("says-nothing", cpu=50, min_resources=None)
+    podless(world, "says-nothing", cpu=50, min_resources=None)
     world.session()
 
     assert world.job("free").phase == world.job("says-nothing").phase == "Inqueue"
@@ -51,17 +57,17 @@ def test_without_a_quota_and_without_a_minimum_there_is_no_limit(world: SessionW
 
 def test_what_is_used_and_what_was_admitted_in_the_session_count(world: SessionWorld) -> None:
     quota(world, {"cpu": 4}, {"cpu": "1500m"})
-    world.gang("first", cpu=2)
-    world.gang("second", cpu=1)
+    podless(world, "first", cpu=2)
+    podless(world, "second", cpu=1)
 
     world.session()
 
     assert [world.job(name).phase for name in ("first", "second")] == ["Inqueue", "Pending"]
 
 
-def test_only_names_that_the_quota_has_are_compared(world: SessionWorld) -> None:
-    quota(world, {"requests.cpu": 1, "memory": "1Gi"})
-    world.gang("job", cpu=50, memory="1Gi")
+def test_only_resources_that_the_quota_has_are_compared(world: SessionWorld) -> None:
+    quota(world, {"limits.cpu": 1, "memory": "1Gi"})
+    podless(world, "job", cpu=50, memory="1Gi")
 
     world.session()
 
@@ -70,7 +76,7 @@ def test_only_names_that_the_quota_has_are_compared(world: SessionWorld) -> None
 
 def test_quotas_of_other_namespaces_do_not_matter(world: SessionWorld) -> None:
     quota(world, {"cpu": 1})
-    world.gang("job", cpu=2, namespace="elsewhere")
+    podless(world, "job", cpu=2, namespace="elsewhere")
 
     world.session()
 
@@ -79,8 +85,8 @@ def test_quotas_of_other_namespaces_do_not_matter(world: SessionWorld) -> None:
 
 def test_amounts_are_compared_exactly(world: SessionWorld) -> None:
     quota(world, {"memory": "20000000000000001"}, {"memory": "20000000000000000"})
-    world.gang("fits", memory="1")
-    world.gang("beyond", memory="1")
+    podless(world, "fits", memory="1")
+    podless(world, "beyond", memory="1")
 
     world.session()
 
@@ -89,7 +95,7 @@ def test_amounts_are_compared_exactly(world: SessionWorld) -> None:
 
 def test_the_refusal_names_quota_and_numbers(world: SessionWorld) -> None:
     quota(world, {"cpu": 2, "memory": "1Gi"}, {"cpu": 1}, name="team")
-    world.gang("job", cpu=4, memory="1Gi")
+    podless(world, "job", cpu=4, memory="1Gi")
 
     world.session()
 
@@ -101,7 +107,7 @@ def test_the_refusal_names_quota_and_numbers(world: SessionWorld) -> None:
 
 def test_a_quantity_that_cannot_be_read_limits_nothing(world: SessionWorld) -> None:
     quota(world, {"cpu": "many", "memory": "1Gi"})
-    world.gang("job", cpu=4, memory="2Gi")
+    podless(world, "job", cpu=4, memory="2Gi")
 
     world.session()
 

@@ -234,6 +234,11 @@ class Accounting:
         self.cluster_state.passed_over.add(job)
         self.touch(job)
 
+    def keep_minimum(self, job: Job) -> None:
+        """Undo `pass_over`: the job's minimum is kept from others again."""
+        self.cluster_state.passed_over.discard(job)
+        self.touch(job)
+
     def set_phase(self, job: Job, phase: str) -> None:
         """Change the phase as this scheduler sees it."""
         if phase != job.phase:

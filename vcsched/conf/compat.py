@@ -261,6 +261,13 @@ class Compatibility:
         "Shares of queues are computed from capacity that pending pods can use and from pods that could start; true: "
         "idle cordoned and tainted nodes count, and so do pods that no node could take.",
     )
+    quota_as_written: bool = _switch(
+        "quotaAsWritten",
+        False,
+        True,
+        "The plugin resourcequota asks a quota only for the pods that a gang has yet to create, by the names and "
+        "scopes of Kubernetes; true: for the whole minimum, by the names as written, whatever the scopes.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

@@ -63,17 +63,20 @@ class Reminders:
                 ssn.cluster_state.untried[job] = None
 
 
-def is_due(ssn: Session, job: Job, why: Why) -> bool:
-    """Whether the job is to be told why it waits; if so, it counts as told."""
+def is_due(ssn: Session, job: Job, why: Why, *, is_setback: bool = False) -> bool:
+    """Whether the job is to be told why it waits; if so, it counts as told. `is_setback`: its PodGroup still says that
+    it is scheduled, so the obstacle is news even if it was told before."""
     said, now, obstacle = job.verdict, ssn.steady, why.obstacle
     if said is None:
         said = job.verdict = Said("", now)
-    if said.obstacle == obstacle:
+    if said.obstacle == obstacle and not is_setback:
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
     else:
         holds_s = INCOMPLETE_S if why.stage == INCOMPLETE else HOLDS_S if said.obstacle else 0.0
+        if is_setback:
+            holds_s = min(holds_s, HOLDS_S)
         if said.other != obstacle:
             said.other, said.since = obstacle, now
             if holds_s:

@@ -19,9 +19,11 @@ from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.queues.admitted import AdmittedJobs
 from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
+from vcsched.framework.reporting.node_requests import NodeRequests
 from vcsched.framework.session import Session
 from vcsched.metrics.metrics import Metrics
 from vcsched.search.sampling import Sampling, SamplingFlags
@@ -91,6 +93,7 @@ class Scheduler:
         self.configuration = configuration
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self._usable = Usable(self.cache.cluster_state, configuration)
+        self._admitted_jobs, self._node_requests = AdmittedJobs(), NodeRequests()
         self.plugins = plugins
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
@@ -146,6 +149,8 @@ class Scheduler:
             self.blocked_jobs,
             self.queue_statuses,
             self._usable,
+            self._admitted_jobs,
+            self._node_requests,
         )
         ssn.open()
         self.metrics.set_plugins_work(self._all_built and not self.faults.left_out)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import random
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -41,8 +41,10 @@ if TYPE_CHECKING:
     from vcsched.conf.configuration import Configuration
     from vcsched.conf.eviction_policy import EvictionPolicy
     from vcsched.framework.blocked_jobs import BlockedJobs
+    from vcsched.framework.queues.admitted import AdmittedJobs
     from vcsched.framework.queues.statuses import QueueStatuses
     from vcsched.framework.queues.usable import Usable
+    from vcsched.framework.reporting.node_requests import NodeRequests
     from vcsched.metrics.metrics import Metrics
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -73,6 +75,8 @@ class Session(SessionAliases):
         blocked_jobs: BlockedJobs,
         queue_statuses: QueueStatuses,
         usable: Usable,
+        admitted_jobs: AdmittedJobs,
+        node_requests: NodeRequests,
     ) -> None:
         compat: Compatibility = configuration.compatibility
         super().__init__(victim_restart=compat.victim_restart)
@@ -116,6 +120,9 @@ class Session(SessionAliases):
         self._conditions_of: dict[str, list[RetryCondition]] = {}  # by job, of its refusals in this session
         self._queue_statuses = queue_statuses
         self.usable = usable
+        self.admitted_jobs = admitted_jobs
+        self.node_requests = node_requests
+        self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self._plugins = plugins
         self.refusals = Refusals(self)
 
@@ -161,6 +168,7 @@ class Session(SessionAliases):
                 self.faults.caught(error, f"plugin {opening.plugin} did not close")
             self.metrics.observe_plugin(opening.plugin, "OnSessionClose", time.perf_counter() - began)
         try:
+            self.admitted_jobs.update(self)
             statuses.write_statuses(self)
             self._queue_statuses.write(self)
             self.metrics.observe_tasks("Assumed", self.assumed, self.now)
@@ -220,9 +228,14 @@ class Session(SessionAliases):
 
     def pass_over(self, job: Job) -> None:
         """Mark an admitted job as unable to start. It keeps its phase, but its minimum no longer keeps other jobs from
-        being admitted."""
-        cluster_state = self.cluster_state
-        if job.phase == "Inqueue" and job.key not in cluster_state.passed_over and not self.compat.stuck_holds_room:
+        being admitted, unless `keeps_minimum` says so."""
+        if job.phase != "Inqueue" or self.compat.stuck_holds_room:
+            return
+        is_passed_over = job.key in self.cluster_state.passed_over
+        if self.keeps_minimum is not None and self.keeps_minimum(job):
+            if is_passed_over:
+                self.accounting.keep_minimum(job)
+        elif not is_passed_over:
             self.accounting.pass_over(job)
             self._has_offered = True
 

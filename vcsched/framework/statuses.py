@@ -5,25 +5,28 @@ Only jobs that changed are examined, and only new information is written: an idl
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from vcsched.framework import reasons
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
-from vcsched.framework.reporting.conditions import Listed, write_status
-from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.framework.reporting.conditions import Listed, says_scheduled, write_status
+from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import podflags, readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED, RUNNING
 from vcsched.model.waiting import texts
-from vcsched.model.waiting.notes import INCOMPLETE, NOTHING, Why
+from vcsched.model.waiting.notes import INCOMPLETE, NOTHING, WAITS, Why
 
 if TYPE_CHECKING:
     from vcsched.conf.compat import Compatibility
+    from vcsched.framework.reporting.node_requests import Cap
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
 
 WAITING = ("Unknown", "Pending", "Inqueue")
+_MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in one session
 
 
 def write_statuses(ssn: Session) -> None:
@@ -32,6 +35,7 @@ def write_statuses(ssn: Session) -> None:
         _keep(ssn)
         return
     ssn.refusals.conclude()
+    ssn.node_requests.begin(ssn)
     for job in list(ssn.touched.values()):
         if not job.attached and job.key not in ssn.cluster_state.jobs:
             continue
@@ -40,6 +44,25 @@ def write_statuses(ssn: Session) -> None:
             note(ssn, job)
         except FAULTS as error:  # an error of a plugin about one job must not prevent the statuses of others
             ssn.faults.caught(error, f"the status of job {job.key} is not written")
+    for cap in ssn.node_requests.caps_that_changed(ssn):
+        _rebalance(ssn, cap)
+
+
+def _rebalance(ssn: Session, cap: Cap) -> None:
+    """Let fewer or more pods ask for nodes after the use of a capability has changed, also those of unchanged jobs."""
+    for key in list(cap.granted)[::-1] if (cap.left(ssn) < 0).any() else []:
+        _mark_again(ssn, key)
+        if not (cap.left(ssn) < 0).any():
+            break
+    for key in list(islice(cap.denied, _MOST_RETRIED)):
+        _mark_again(ssn, key)
+        if key in cap.denied:
+            break
+
+
+def _mark_again(ssn: Session, key: str) -> None:
+    job = ssn.jobs[key]
+    _mark_pods(ssn, job, reasons.why(ssn.cache, ssn.compat, job) or NOTHING)
 
 
 def _keep(ssn: Session) -> None:
@@ -67,7 +90,10 @@ def _write_job(ssn: Session, job: Job) -> None:
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
     waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]
-    told = bool(unready or waiting) and (why is not NOTHING or whole) and is_due(ssn, job, why)
+    if why.stage == WAITS and job.blocked is None:
+        job.refusal = why  # for `explain`: the statements that this follows from end with the session
+    is_setback = unready and not job.releasing_placed and says_scheduled(job)
+    told = bool(unready or waiting) and (why is not NOTHING or whole) and is_due(ssn, job, why, is_setback=is_setback)
     written = False
     if job.obj is not None:
         written = write_status(ssn, job, phase, found, why, told=told and unready)
@@ -131,10 +157,15 @@ def _was_stopped(job: Job) -> bool:
 
 def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
     """Write on each waiting pod why it waits. Gated pods keep the API server's own condition. While another obstacle
-    has not held for long enough to be told, only pods that know nothing yet hear of it."""
+    has not held for long enough to be told, only pods that know nothing yet hear of it.
+
+    Autoscalers add nodes for the set of `Unschedulable` pods. So all pods of a gang that lacks nodes are in it, also
+    those that would fit, and no more pods than their queue could hold.
+    """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
     obstacle = why.obstacle
     settled = job.verdict is not None and job.verdict.obstacle == obstacle
+    denied = ssn.node_requests.ask(ssn, job) if why.is_lack_of_nodes and not whole else None
     job_text = ""  # most pods have a text of their own
     for status in (ALLOCATED, PENDING, PIPELINED):
         if not job.counts[status]:
@@ -147,8 +178,14 @@ def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
             reason, message, nominated = said.reason, said.message, said.nominated
             if not (whole or nominated or why.is_lack_of_nodes):
                 reason, message = why.reason, ""  # whatever the nodes say: another one would not help
+            elif reason == REASON_SCHEDULABLE and not whole:
+                reason, message = REASON_UNSCHEDULABLE, ""
             is_due = settled or (task.marked is None and why.stage != INCOMPLETE)
             if not nominated and (not is_due or is_doubtful(ssn, task, reason)):
+                continue
+            if denied is not None and task.uid in denied.pods and not nominated:
+                job_text, limit = job_text or texts.job_message(job, whole=False), denied.why
+                writer.mark(task, limit.reason, job_text, "", limit.sentence, limit.obstacle)
                 continue
             sentence = "" if whole and message else why.sentence
             if not message:

@@ -13,11 +13,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.reporting.shortages import dearest, needs_of, promised_away
-from vcsched.model import readiness
 from vcsched.model.amounts.limits import Excess, excesses, listed
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import Why
@@ -32,13 +31,6 @@ _DEFAULT = 1.2
 _TEXT = "resource in cluster is overused"
 
 
-class _Expected(NamedTuple):
-    """Until when a job's missing pods are waited for; a namesake made again is another job."""
-
-    uid: str
-    until: float
-
-
 class Overcommit(Plugin):
     name = "overcommit"
 
@@ -50,10 +42,10 @@ class Overcommit(Plugin):
         if not self.factor >= 1.0:
             self.factor = args.unusable(_FACTOR, self.factor, "at least 1", _DEFAULT)
         self._pods_within_s = args.duration_s("pods-within", "5m")
-        self._expected: dict[str, _Expected] = {}  # by job key, the earliest first
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
+        ssn.admitted_jobs.pods_within_s = self._pods_within_s
         queues = ssn.queue_table
         self._column = ssn.space.index
         self._used: list[float] = ssn.total_used.tolist()
@@ -64,24 +56,6 @@ class Overcommit(Plugin):
         self._passed_over: dict[int, Mapping[str, float]] = {}
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
-
-    def close(self, ssn: Session) -> None:
-        """Admitted jobs whose pods should have been made by now are passed over."""
-        expected = self._expected
-        for key, job in ssn.touched.items():
-            if job.phase != "Inqueue" or readiness.valid(job.counts) >= job.min_available:
-                expected.pop(key, None)
-            elif key not in expected or expected[key].uid != job.uid:
-                expected.pop(key, None)
-                expected[key] = _Expected(job.uid, ssn.steady + self._pods_within_s)
-        while expected:
-            key, (_, until) = next(iter(expected.items()))
-            if until > ssn.steady:
-                ssn.wake_in(until - ssn.steady)
-                break
-            del expected[key]
-            if key in ssn.jobs:
-                ssn.pass_over(ssn.jobs[key])
 
     def vote(self, job: Job) -> int:
         """Whether the job's minimum fits together with what is running and what was admitted before."""

@@ -1,19 +1,29 @@
 """resourcequota: admits no gang whose pods a ResourceQuota of its namespace would refuse (spec 05 §11.3).
 
-The used amount in the quota's status, what this session has admitted and the job's minimum must together fit the
-quota. Names are compared as written: a quota on `requests.cpu` does not apply to a minimum of `cpu`. Scopes are
-ignored.
+The API server charges a pod when it is created. So a gang is asked only for the part of its minimum whose pods do not
+exist yet, and the same part of gangs that were admitted before counts as used. Names and scopes mean what they mean to
+the API server. A scope is judged by a pod of the gang or else by its PodGroup; where neither tells, the quota is left
+to the API server.
+
+With `quotaAsWritten`, the whole minimum is asked, names are compared as written, scopes are ignored, and only the
+admissions of the same session count.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
+from vcsched.framework.queues.admitted import holds_minimum, lacks_pods
+from vcsched.framework.reporting.shortages import named
+from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.rules import quota as rules
+from vcsched.model.rules.quota import NONE, Amounts, Traits, read
+from vcsched.model.status import RELEASING, TERMINATED
 from vcsched.model.waiting.notes import QUOTA, Why
 
 if TYPE_CHECKING:
@@ -22,17 +32,23 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Quantity, ResourceQuota
     from vcsched.model.job import Job
 
-Amounts = dict[str, Fraction]
-_NONE = Fraction(0)
-
 
 class Excess(NamedTuple):
-    """A resource of a quota of which too much is requested; quantities are as written."""
+    """A resource of a quota of which too much is requested. `holder` is an admitted job for which a part is kept."""
 
     name: str
     asked: Quantity
     used: Quantity
     hard: Quantity
+    holder: Job | None = None
+
+
+class _Promised:
+    """What admitted jobs have yet to be charged by one quota, and the first such job for each of its entries."""
+
+    def __init__(self) -> None:
+        self.amounts: Amounts = {}
+        self.holders: dict[str, Job] = {}
 
 
 class QuotaAdmission(Plugin):
@@ -42,7 +58,9 @@ class QuotaAdmission(Plugin):
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
-        self._admitted: dict[str, Amounts] = {}  # namespace -> admitted in this session
+        self._as_written = ssn.compat.quota_as_written
+        self._promised: dict[tuple[str, str], _Promised] = {}  # by namespace and name of the quota
+        self._is_counted = self._as_written  # whether `_promised` has the admissions of earlier sessions
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_enqueued.add(self, self.admit)
         ssn.limited.add(self, self.limited)
@@ -65,30 +83,78 @@ class QuotaAdmission(Plugin):
             f"{e.name} {_human(e.name, e.used)} of {_human(e.name, e.hard)} used, {_human(e.name, e.asked)} asked"
             for e in excesses
         )
-        return Why(QUOTA, f"quota {name} of namespace {job.namespace} full: {numbers}")
+        holder = next((e.holder for e in excesses if e.holder is not None), None)
+        kept = f"; a part is kept for the missing pods of {named(holder, job)}" if holder is not None else ""
+        return Why(QUOTA, f"quota {name} of namespace {job.namespace} full: {numbers}{kept}")
 
     def admit(self, job: Job) -> None:
-        """From now on the job's minimum is taken in its namespace."""
-        pending = self._admitted.setdefault(job.namespace, {})
-        for name, amount in read(minimum_of(job)).items():
-            pending[name] = pending.get(name, _NONE) + amount
+        """From now on what the job has yet to be charged counts as used."""
+        for name, quota in self._quotas(job):
+            promised = self._promised.setdefault((job.namespace, name), _Promised())
+            asked = self._asked(job, quota)
+            rules.add(promised.amounts, asked)
+            for entry in () if self._as_written else asked:
+                promised.holders.setdefault(entry, job)
+
+    def _quotas(self, job: Job) -> list[tuple[str, ResourceQuota]]:
+        """The quotas of the job's namespace, by name. The first call with any counts the earlier admissions."""
+        quotas = sorted(self._ssn.cluster.quotas.get(job.namespace, {}).items())
+        if quotas and not self._is_counted:
+            self._is_counted = True
+            for other in {**self._ssn.admitted_jobs.holding, **self._ssn.touched}.values():
+                if holds_minimum(self._ssn, other):
+                    self.admit(other)
+        return quotas
 
     def _full(self, job: Job) -> tuple[str, list[Excess]] | None:
         """The first quota without room for the job's minimum, and what it lacks."""
-        for name, quota in sorted(self._ssn.cluster.quotas.get(job.namespace, {}).items()):
-            if found := self._excesses(job, quota):
+        for name, quota in self._quotas(job):
+            if found := self._excesses(job, quota, self._promised.get((job.namespace, name)) or _Promised()):
                 return name, found
         return None
 
-    def _excesses(self, job: Job, quota: ResourceQuota) -> list[Excess]:
+    def _excesses(self, job: Job, quota: ResourceQuota, promised: _Promised) -> list[Excess]:
         listed, status = minimum_of(job), quota.status
-        hard, used = read(status.hard), read(status.used)
-        pending = self._admitted.get(job.namespace, {})
+        hard, used, written = read(status.hard), read(status.used), read(listed)
         return [
-            Excess(name, listed[name], status.used.get(name, "0"), status.hard[name])
-            for name, amount in read(listed).items()
-            if name in hard and used.get(name, _NONE) + pending.get(name, _NONE) + amount > hard[name]
+            Excess(
+                name,
+                listed[name] if written.get(name) == amount else _quantity(amount),
+                status.used.get(name, "0"),
+                status.hard[name],
+                promised.holders.get(name),
+            )
+            for name, amount in self._asked(job, quota).items()
+            if used.get(name, NONE) + promised.amounts.get(name, NONE) + amount > hard[name]
         ]
+
+    def _asked(self, job: Job, quota: ResourceQuota) -> Amounts:
+        """What the job has yet to be charged, by entry of the quota."""
+        hard = read(quota.status.hard)
+        if self._as_written:
+            return {name: amount for name, amount in read(minimum_of(job)).items() if name in hard}
+        if not lacks_pods(job) or not rules.applies(quota, _traits(job)):
+            return {}
+        missing = _uncharged(job)
+        return {name: amount for name in hard if (amount := missing.get(rules.charged_as(name), NONE)) > 0}
+
+
+def _uncharged(job: Job) -> Amounts:
+    """The quota usage of the job's minimum, less that of its pods that exist and will stay."""
+    usage = rules.minimum_usage(minimum_of(job), job.min_available)
+    staying = [task for task in job.tasks.values() if task.status not in TERMINATED and task.status != RELEASING]
+    specs = {(task.form, task.role): task.pod.spec for task in staying}
+    for kind, pods in Counter((task.form, task.role) for task in staying).items():
+        rules.add(usage, rules.pod_usage(specs[kind]), -pods)
+    return usage
+
+
+def _traits(job: Job) -> Traits:
+    """What is known about the pods that the job lacks."""
+    if (task := next(iter(job.tasks.values()), None)) is not None:
+        return rules.traits_of(task.pod.spec)
+    minimum = job.min_resources or {}
+    return Traits(job.priority_class or None, False if minimum.get(CPU) or minimum.get(MEMORY) else None)
 
 
 def _text(found: list[Excess]) -> str:
@@ -105,15 +171,8 @@ def minimum_of(job: Job) -> Mapping[str, Quantity]:
     return (job.obj.spec.min_resources if job.obj is not None else None) or {}
 
 
-def read(quantities: Mapping[str, Quantity]) -> Amounts:
-    """The amounts that can be read, in order of their names; an amount that cannot be read is ignored."""
-    amounts: Amounts = {}
-    for name in sorted(quantities):
-        try:
-            amounts[name] = exact(quantities[name])
-        except QuantityError:
-            continue
-    return amounts
+def _quantity(amount: Fraction) -> str:
+    return str(amount) if amount.denominator == 1 else f"{round(amount * 1000)}m"
 
 
 def _human(name: str, quantity: Quantity) -> str:

@@ -1,7 +1,9 @@
 """sla: a job that has waited too long comes first, and passes limits of later plugins (spec 05 §11.2).
 
 The waiting time is in the job's PodGroup, or else in the argument `sla-waiting-time`. After it, the plugin votes for
-admission and for keeping promised room; this overrules only plugins of later tiers.
+admission and for keeping promised room; this overrules only plugins of later tiers. In any tier, an admitted
+job that has waited too long keeps its minimum from jobs that ask for admission, as long as the nodes could ever take
+it.
 """
 
 from __future__ import annotations
@@ -27,6 +29,8 @@ class Sla(Plugin):
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         self._default: float | None = None  # seconds
+        self._overdue: dict[str, Job] = {}  # admitted jobs past their deadline that could not start, by key
+        self._nodes_version = -1
         text = args.str(SLA_WAITING_TIME_SHORT)
         if text:
             waiting = parse_duration(text)
@@ -40,6 +44,26 @@ class Sla(Plugin):
         ssn.job_order.add(self, self.earlier_deadline_first, key=self.order_key, lasts=True)
         ssn.job_enqueueable.add(self, self.vote)
         ssn.job_pipelined.add(self, self.vote)
+        ssn.keeps_minimum = self.keeps_minimum
+
+    def close(self, ssn: Session) -> None:
+        """Decide again whether overdue jobs keep their minimum, for all of them if a node has changed."""
+        version, self._nodes_version = self._nodes_version, ssn.cluster.node_log.position
+        changed = [*ssn.touched, *ssn.cluster.departed] if version == self._nodes_version else list(self._overdue)
+        for key in changed if self._overdue else ():
+            job = self._overdue.pop(key, None)
+            if job is not None and job.attached and not job.has_started():
+                ssn.pass_over(job)
+
+    def keeps_minimum(self, job: Job) -> bool:
+        """Whether an admitted job that cannot start now is overdue, and only lacks resources that others use."""
+        if self.vote(job) != PERMIT:
+            return False
+        self._overdue[job.key] = job
+        ssn = self._ssn
+        if job.retry_at > ssn.steady or any(fit.counts and not fit.is_for_room for fit in job.fit_errors.values()):
+            return False
+        return ssn.usable.could_start(job, ssn.steady)
 
     def deadline(self, job: Job) -> float | None:
         """The unix time from which the job has waited too long, or None if it may wait for ever."""

@@ -76,7 +76,7 @@ def test_only_an_open_queue_takes_work_and_one_without_a_state_counts_as_open(st
     assert ssn.job_enqueueable(world.job("job")) == is_open
     assert ssn.allocatable(queue, task) == is_open
     assert ssn.preemptive(queue, [task]) == is_open
-    assert ssn.simulate_allocatable(queue, task)
+    assert ssn.simulate_allocatable(queue, task) == is_open  # pods of a closed queue give it no share
     assert world.events() == []
     if not is_open:
         assert astuple(world.job("job").refusal)[:2] == ("queue closed", f"queue q is {state}; open it")

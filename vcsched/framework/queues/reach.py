@@ -92,7 +92,7 @@ class NodePools:
 
     def slots(self, form: Form, capacity: FloatArray) -> FloatArray:
         """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
-        slots: FloatArray = self._allowed_for(form) * _MANY
+        slots: FloatArray = np.where(self._allowed_for(form), _MANY, 0.0)
         for column, amount in form.request.items:
             if amount > 0 and column != PODS:
                 np.minimum(slots, np.floor(np.maximum(capacity[column], 0.0) / amount), out=slots)

@@ -81,6 +81,12 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *,
     return True
 
 
+def says_scheduled(job: Job) -> bool:
+    """Return whether the job has a PodGroup whose `Scheduled` condition is True."""
+    said = _standing(job, REASON_SCHEDULED) if job.obj is not None else None
+    return said is not None and said.status == "True"
+
+
 def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupCondition:
     """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
     none for a group without pods or queue, so the message may be built here."""

@@ -11,7 +11,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of, only_unusable
+from vcsched.framework.queues.admitted import lacks_pods
+from vcsched.framework.reporting.shortages import lack_of_nodes, named, needs_of, only_unusable
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, Why
 
@@ -31,6 +32,7 @@ class Refusals:
         self._ssn = ssn
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
         self._refused: dict[str, Job] = {}
+        self._holders: dict[str, Job] = {}  # as of `conclude`; see `AdmittedJobs.first_by_queue`
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
@@ -86,11 +88,22 @@ class Refusals:
 
     def conclude(self) -> None:
         """Determine the main obstacle of each refused job, and store it in `Job.refusal`."""
+        if self._whys:
+            self._holders = self._ssn.admitted_jobs.first_by_queue()
         for job in self._refused.values():
             try:
                 self._conclude(job)
             except FAULTS as error:
                 self.by_fault(job, error)
+
+    def _with_holder(self, job: Job, why: Why) -> Why:
+        """Add to the reason for a refused admission an admitted job whose minimum is kept from this one."""
+        holder = self._holders.get(job.queue_name) or (self._holders.get("") if why.stage == NO_ROOM else None)
+        if holder is None:
+            return why
+        state = "lacks pods" if lacks_pods(holder) else "waits to start"
+        kept = f"a part is kept for {named(holder, job)}, which is admitted and {state}"
+        return Why(why.stage, f"{why.sentence}; {kept}", why.cause or why.obstacle, why.text)
 
     def _unusable(self) -> dict[str, float]:
         """Return the idle amounts on tainted nodes that no pending pod can use, by resource."""
@@ -111,5 +124,7 @@ class Refusals:
         if found is None and (why := self._whys.get(job.key)) is not None:
             said = why()
             found = said if isinstance(said, Why) else Why(LIMIT, str(said)) if said else None
+            if found is not None and job.pending_phase:
+                found = self._with_holder(job, found)
         if found is not None:
             job.refusal = Why(found.stage, found.sentence, found.cause, refusal.text if refusal is not None else "")

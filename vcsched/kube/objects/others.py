@@ -9,9 +9,20 @@ from datetime import datetime
 from vcsched.kube.objects.base import LabelSelector, Object, Quantities, Wire, part
 
 
+class ScopeRequirement(Wire, frozen=True, kw_only=True):
+    scope_name: str = ""
+    operator: str = ""
+    values: tuple[str, ...] = ()
+
+
+class ScopeSelector(Wire, frozen=True, kw_only=True):
+    match_expressions: tuple[ScopeRequirement, ...] = ()
+
+
 class ResourceQuotaSpec(Wire, frozen=True, kw_only=True):
     hard: Quantities = {}
     scopes: tuple[str, ...] = ()
+    scope_selector: ScopeSelector | None = None
 
 
 class ResourceQuotaStatus(Wire, frozen=True, kw_only=True):

@@ -1,0 +1,161 @@
+"""Limits the pods that ask an autoscaler for nodes to what their queue could still hold.
+
+An autoscaler adds nodes for all pods whose reason is `Unschedulable`, and knows nothing of queues. So in a queue with a
+capability, the pods of all its jobs together get that reason only up to the unused part of the capability. The others
+get the reason `QueueLimit` until more of it is unused.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.table import FloatArray
+from vcsched.model import readiness
+from vcsched.model.amounts.resources import human
+from vcsched.model.queue import ROOT
+from vcsched.model.waiting.notes import ANY, LIMIT, Why
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+
+class Cap:
+    """The capability of one queue. `rows` are the table rows of the queue and its descendants. `granted` has what the
+    `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond that."""
+
+    def __init__(self, name: str, most: FloatArray) -> None:
+        self.name = name
+        self.most = most
+        self.rows: list[int] = []
+        self.granted: dict[str, FloatArray] = {}
+        self.asked: FloatArray = np.zeros(len(most))
+        self.denied: dict[str, None] = {}
+
+    def left(self, ssn: Session) -> FloatArray:
+        """Return, by resource, the capability that is neither in use nor asked for."""
+        left: FloatArray = self.most - ssn.queue_table.charged[:, self.rows].sum(axis=1) - self.asked
+        return left
+
+
+class Denied(NamedTuple):
+    """The uids of the pods of a job that must not ask for nodes, and the reason for them."""
+
+    pods: set[str]
+    why: Why
+
+
+class NodeRequests:
+    """The capabilities of queues with what is asked of each, across the sessions of one configuration. Everything is
+    computed again when a capability or the tree of queues changes."""
+
+    def __init__(self) -> None:
+        self._version: tuple[int, int] = (-1, 0)
+        self._layout: object = None
+        self._caps: dict[str, list[Cap]] = {}  # by queue name: its own and those of its ancestors
+        self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
+
+    def begin(self, ssn: Session) -> None:
+        """Drop the requests of jobs that changed or left; those that still wait ask again. Call it before `ask`."""
+        state = ssn.cluster_state
+        if self._version != (state.global_version, state.space.width):
+            self._version = (state.global_version, state.space.width)
+            self._find_caps(ssn)
+        if self._of_job:
+            for key in (*state.departed, *ssn.touched):
+                self._release(key)
+
+    def ask(self, ssn: Session, job: Job) -> Denied | None:
+        """Let a job's pending pods ask for nodes as far as capabilities allow, and return those that may not. The pods
+        that a gang lacks for its minimum ask together or not at all."""
+        caps = self._caps.get(job.queue_name)
+        if not caps:
+            return None
+        self._release(job.key)
+        tasks = [task for task in job.pending.values() if not task.gated]
+        lefts = [cap.left(ssn) for cap in caps]
+        left: list[float] = np.min(lefts, axis=0).tolist()
+        asked, count, short = [0.0] * len(left), 0, -1
+        for task in tasks:
+            if (short := _short_of(task, asked, left)) >= 0:
+                break
+            count += 1
+            for column, amount in task.request.items:
+                asked[column] += amount
+        if short >= 0 and count < job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts):
+            count = 0
+        self._of_job[job.key] = caps
+        for cap in caps if count else []:
+            cap.granted[job.key] = np.array(asked)
+            cap.asked = cap.asked + cap.granted[job.key]
+        if short < 0:
+            return None
+        full = caps[int(np.argmin([each[short] for each in lefts]))]
+        full.denied[job.key] = None
+        name = ssn.space.names[short]
+        text = f"queue {full.name} may use {name} {human(name, float(full.most[short]))}"
+        why = Why(LIMIT, f"{text}, which running pods and pods that wait for nodes take up: raise its capability", ANY)
+        return Denied({task.uid for task in tasks[count:]}, why)
+
+    def caps_that_changed(self, ssn: Session) -> list[Cap]:
+        """Return the capabilities with requests whose queues have changed in this session."""
+        if not self._of_job:
+            return []
+        names = ssn.cluster_state.touched_queues
+        found = {cap.name: cap for name in names for cap in self._caps.get(name, []) if cap.granted or cap.denied}
+        return list(found.values())
+
+    def _release(self, key: str) -> None:
+        for cap in self._of_job.pop(key, []):
+            cap.denied.pop(key, None)
+            if (amounts := cap.granted.pop(key, None)) is not None:
+                cap.asked = cap.asked - amounts
+
+    def _find_caps(self, ssn: Session) -> None:
+        """Read the capabilities, if a plugin enforces them. If they differ from before, waiting jobs are touched."""
+        is_enforced = any(entry.name in ("proportion", "capacity") for entry in ssn.configuration.entries())
+        own: dict[str, Cap] = {}
+        for queue in ssn.queues.values():
+            if is_enforced and queue.obj.spec.capability:
+                most = ssn.queue_table.capability[:, queue.row].copy()
+                always = most[: MEMORY + 1]
+                always[always <= 0] = np.inf
+                most[PODS] = np.inf
+                own[queue.name] = Cap(queue.name, most)
+        caps: dict[str, list[Cap]] = {}
+        is_tree = ssn.configuration.is_hierarchical("capacity")
+        for queue in list(ssn.queues.values()) if own else []:
+            names = _way_up(ssn, queue) if is_tree else [queue.name]
+            caps[queue.name] = [own[name] for name in names if name in own]
+            for cap in caps[queue.name]:
+                cap.rows.append(queue.row)
+        layout = [(cap.name, cap.rows, cap.most.tolist()) for cap in own.values()]
+        if layout != self._layout:
+            waiting = [] if self._layout is None else list(ssn.cluster_state.pending_jobs().values())
+            for job in waiting:
+                if job.queue is not None and (job.key in self._of_job or caps.get(job.queue_name)):
+                    ssn.touched.setdefault(job.key, job)
+            self._layout, self._caps, self._of_job = layout, caps, {}
+
+
+def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
+    """Return the column of a resource of which `left` does not cover `asked` plus the task, or -1."""
+    for column, amount in task.request.items:
+        if amount > 0 and asked[column] + amount > left[column]:
+            return column
+    return -1
+
+
+def _way_up(ssn: Session, queue: Queue) -> list[str]:
+    """Return the names of a queue and its ancestors. A loop or a missing parent ends the list."""
+    names: list[str] = []
+    at: Queue | None = queue
+    while at is not None and at.name not in names:
+        names.append(at.name)
+        at = ssn.queues.get(at.obj.spec.parent or ROOT)
+    return names

@@ -1,0 +1,133 @@
+"""ResourceQuotas as the API server applies them to pods: the names that a pod is charged under, and scopes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from fractions import Fraction
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.kube.keys import CPU, EPHEMERAL_STORAGE, HUGEPAGES_PREFIX, MEMORY, PODS
+from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.amounts.requests import is_restartable
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import PodSpec, Quantity, ResourceQuota
+
+Amounts = dict[str, Fraction]
+NONE = Fraction(0)
+POD_OBJECTS = "count/pods"
+_REQUESTS, _LIMITS = "requests.", "limits."
+_NATIVE = (CPU, MEMORY, EPHEMERAL_STORAGE)
+
+
+class Traits(NamedTuple):
+    """What scopes select pods by. None means unknown, and matches no scope."""
+
+    priority_class: str | None = None
+    is_best_effort: bool | None = None
+    is_terminating: bool | None = None
+    crosses_namespaces: bool | None = None
+
+
+def read(quantities: Mapping[str, Quantity]) -> Amounts:
+    """Return the amounts in order of their names. An amount that cannot be read is ignored."""
+    amounts: Amounts = {}
+    for name in sorted(quantities):
+        try:
+            amounts[name] = exact(quantities[name])
+        except QuantityError:
+            continue
+    return amounts
+
+
+def charged_as(name: str) -> str:
+    """Return the name under which `pod_usage` has what a quota's entry limits; "" if the entry limits no pods.
+
+    `cpu` means `requests.cpu`. Extended resources can be limited only with that prefix.
+    """
+    if name in _NATIVE or name.startswith(HUGEPAGES_PREFIX):
+        return _REQUESTS + name
+    if name in (PODS, POD_OBJECTS) or name.removeprefix(_LIMITS) in _NATIVE:
+        return name
+    resource = name.removeprefix(_REQUESTS)
+    is_of_pods = resource in _NATIVE or resource.startswith(HUGEPAGES_PREFIX) or "/" in resource
+    return name if is_of_pods and resource != name else ""
+
+
+def minimum_usage(listed: Mapping[str, Quantity], pods: int) -> Amounts:
+    """Return what a gang of `pods` pods with these `minResources` is charged, under the names of `pod_usage`."""
+    usage = {PODS: Fraction(pods), POD_OBJECTS: Fraction(pods)}
+    for name, amount in read(listed).items():
+        key = charged_as(name) or _REQUESTS + name
+        usage[key] = max(amount, usage.get(key, NONE))
+    return usage
+
+
+def pod_usage(spec: PodSpec) -> Amounts:
+    """Return what a pod that has not ended is charged."""
+    usage = {PODS: Fraction(1), POD_OBJECTS: Fraction(1)}
+    usage |= {_REQUESTS + name: amount for name, amount in _total(spec, "requests").items()}
+    usage |= {_LIMITS + name: amount for name, amount in _total(spec, "limits").items() if name in _NATIVE}
+    return usage
+
+
+def add(total: Amounts, more: Amounts, times: int = 1) -> Amounts:
+    """Add `more` to `total` so many times, and return `total`."""
+    for name, amount in more.items():
+        total[name] = total.get(name, NONE) + times * amount
+    return total
+
+
+def _total(spec: PodSpec, side: str) -> Amounts:
+    """Return the `requests` or `limits` of a pod: the most that its containers need at a time, plus its overhead."""
+    sidecars: Amounts = {}
+    peaks: list[Amounts] = []
+    for container in spec.init_containers:
+        peaks.append(add(read(getattr(container.resources, side)), sidecars))
+        if is_restartable(container):
+            sidecars = peaks[-1]
+    total = dict(sidecars)
+    for container in spec.containers:
+        add(total, read(getattr(container.resources, side)))
+    for peak in peaks:
+        total |= {name: amount for name, amount in peak.items() if amount > total.get(name, NONE)}
+    if spec.resources is not None:
+        total |= read(getattr(spec.resources, side))
+    return add(total, {name: n for name, n in read(spec.overhead).items() if side == "requests" or name in total})
+
+
+def traits_of(spec: PodSpec) -> Traits:
+    """Return what scopes see of a pod."""
+    listed = [container.resources for container in (*spec.init_containers, *spec.containers)]
+    listed += [spec.resources] if spec.resources is not None else []
+    asked = [read(side) for each in listed for side in (each.requests, each.limits)]
+    is_best_effort = not any(amounts.get(CPU) or amounts.get(MEMORY) for amounts in asked)
+    kinds = (spec.affinity.pod_affinity, spec.affinity.pod_anti_affinity) if spec.affinity is not None else ()
+    terms = [t for kind in kinds if kind for t in (*kind.required, *[p.pod_affinity_term for p in kind.preferred])]
+    crosses = any(term.namespaces or term.namespace_selector is not None for term in terms)
+    return Traits(spec.priority_class_name, is_best_effort, spec.active_deadline_seconds is not None, crosses)
+
+
+def applies(quota: ResourceQuota, traits: Traits) -> bool:
+    """Return whether pods with these traits are known to match all scopes of a quota."""
+    selector = quota.spec.scope_selector
+    if not all(_matches(scope, "Exists", (), traits) for scope in quota.spec.scopes):
+        return False
+    return selector is None or all(
+        _matches(each.scope_name, each.operator, each.values, traits) for each in selector.match_expressions
+    )
+
+
+def _matches(scope: str, operator: str, values: Iterable[str], traits: Traits) -> bool:
+    if scope == "PriorityClass":
+        name = traits.priority_class
+        is_in = name is not None and name != "" and name in values
+        answers = {"In": is_in, "NotIn": not is_in, "Exists": bool(name), "DoesNotExist": not name}
+        return name is not None and answers.get(operator, False)
+    return {
+        "Terminating": traits.is_terminating is True,
+        "NotTerminating": traits.is_terminating is False,
+        "BestEffort": traits.is_best_effort is True,
+        "NotBestEffort": traits.is_best_effort is False,
+        "CrossNamespacePodAffinity": traits.crosses_namespaces is True,
+    }.get(scope, False)

@@ -145,7 +145,7 @@ def test_a_gang_that_was_stopped_as_a_whole_has_not_ended(failed: bool) -> None:
         world.finish(f"old-{number}", failed=failed)
     world.play()
 
-    assert world.job("old").phase == "Inqueue"
+    assert world.job("old").phase == "Pending"
 
 
 @pytest.mark.parametrize("restarts", [False, True])

@@ -141,7 +141,7 @@ def test_a_gang_is_completed_though_its_queue_deserves_less_by_now() -> None:
 
 def test_beyond_their_share_gangs_get_what_they_need_and_no_more() -> None:
     """Of eight CPUs both queues may hold four. The others of `new` fit no node."""
-    world = LiveWorld(BUILT_IN)
+    world = LiveWorld(BUILT_IN + "\ncompatibility: {sharesCountAll: true}\n")
     world.nodes(4, cpu=2, memory="100Gi")
     world.queue("other")
     world.gang("old", pods=8, min_member=3, cpu=1, memory="1Gi", on=["n-0", "n-0", "n-1"])

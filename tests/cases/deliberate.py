@@ -57,6 +57,8 @@ ROWS = {
     "admissionIgnoresEvictions": 51,
     "sharesCountAll": 50,
     "quotaAsWritten": 51,
+    "forgetsSucceeded": 52,
+    "heldBindsStand": 53,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

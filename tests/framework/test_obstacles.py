@@ -18,6 +18,7 @@ from vcsched.simulator.world import World
 Obj = dict[str, Any]
 
 CONF = BUILT_IN.replace("- name: overcommit", "- name: overcommit\n  - name: resourcequota")
+CONF += "\ncompatibility: {quotaAsWritten: true}\n"  # so that a quota can stop a gang whose pods exist
 
 
 class Waiting:

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.notices import HOLDS_S, REPEAT_S
 from vcsched.kube.link import Event, PodGroupStatus, PodStatus
 from vcsched.kube.write.bodies import podgroup_status
@@ -85,8 +86,9 @@ def test_an_obstacle_that_goes_again_is_not_told(waiting: SessionWorld) -> None:
     assert news(waiting) == []
 
 
-def test_a_pod_that_was_told_that_it_fits_hears_once_that_it_does_not(world: SessionWorld) -> None:
-    """Autoscalers count the pods that are Unschedulable."""
+def test_a_pod_that_was_told_that_it_fits_hears_once_that_it_does_not() -> None:
+    """Autoscalers count the pods that are Unschedulable. Only Volcano's texts call a pod Schedulable."""
+    world = SessionWorld(BUILT_IN + "\ncompatibility: {wholeTexts: true}\n")
     world.nodes(1, cpu=2)
     world.gang("waits", pods=2, cpu=2, min_resources=None)
     world.session()

@@ -240,8 +240,8 @@ def test_a_gang_that_lost_pods_is_completed_before_all_but_more_important_jobs(
     assert (world.bound("lost-one"), world.bound("new"), world.bound("urgent")) == bound
 
 
-@pytest.mark.parametrize(("conf", "phase"), [("", "Inqueue"), ("\ncompatibility: {lossStartsAnew: true}\n", "Pending")])
-def test_a_job_that_ran_and_lost_its_pods_keeps_its_admission(conf: str, phase: str) -> None:
+@pytest.mark.parametrize("conf", ["", "\ncompatibility: {lossStartsAnew: true}\n"])
+def test_a_job_that_ran_and_lost_all_its_pods_is_pending_again(conf: str) -> None:
     world = SessionWorld(BUILT_IN + conf)
     world.nodes(1, cpu=4)
     ran = world.gang("ran", pods=2, cpu=2, on=["n-0", "n-0"], phase="Running")
@@ -255,7 +255,7 @@ def test_a_job_that_ran_and_lost_its_pods_keeps_its_admission(conf: str, phase: 
     world.session(2)
 
     assert world.bound("new") == 2
-    assert world.job("ran").phase == phase
+    assert world.job("ran").phase == "Pending"
 
 
 def test_a_failed_bind_tears_a_gang(world: SessionWorld) -> None:

@@ -147,7 +147,7 @@ def test_a_job_that_lost_its_pod_and_finds_no_room_keeps_none_from_others() -> N
 
     world.session(3)
 
-    assert world.job("lost").phase == "Inqueue"
+    assert world.job("lost").phase == "Pending"
     assert world.bound("next") == 1
 
 

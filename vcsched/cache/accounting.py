@@ -14,6 +14,8 @@ from vcsched.cache.contributions import CONTRIBUTIONS
 from vcsched.cache.deltas import Deltas, add
 from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS, status_on_node
 from vcsched.model.status import PENDING, RELEASING, STATUSES
+from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS
+from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -166,6 +168,22 @@ class Accounting:
             job.fit_errors.pop(task.uid, None)
             self.touch(job)
         task.node = None
+
+    def count_collected(self, job: Job, name: str, role: str) -> None:
+        """Count a pod without a task as succeeded, for its job and its role."""
+        if name not in job.collected:
+            job.collected[name] = role
+            job.counts[SUCCEEDED] += 1
+            job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
+            self.touch(job)
+
+    def forget_collected(self, job: Job) -> None:
+        """Undo every `count_collected` of a job."""
+        for role in job.collected.values():
+            job.counts[SUCCEEDED] -= 1
+            job.role_counts[role][SUCCEEDED] -= 1
+        job.collected = {}
+        self.touch(job)
 
     def _job_sums(self, job: Job, task: Task, sign: int) -> None:
         self._count(job, task, self._members[task.is_held][task.status], float(sign))

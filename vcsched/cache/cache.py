@@ -180,6 +180,7 @@ class SchedulerCache:
         """Hand everything that is decided to the I/O side: binds as far as their volumes are there, evictions when it
         is their turn."""
         self.binder.volume_binds.advance()
+        self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
         self.outbox.flush()
 

@@ -9,12 +9,13 @@ from __future__ import annotations
 from sys import intern
 from typing import TYPE_CHECKING
 
+from vcsched.cache.history import History
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
 from vcsched.model import podflags
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import MOST, QuantityError
 from vcsched.model.job import Job
-from vcsched.model.status import PENDING, STATUSES
+from vcsched.model.status import PENDING, STATUSES, SUCCEEDED
 from vcsched.model.subgroups import assignment
 from vcsched.model.subjob import SubJob
 
@@ -36,6 +37,7 @@ class Groups:
         self._cluster_state = cluster_state
         self._accounting = accounting
         self._default_queue = default_queue
+        self.history = History(accounting)
         self._gone = gone  # jobs that were deleted, for metrics and others that keep data about jobs
 
     # -- life of a job
@@ -51,6 +53,7 @@ class Groups:
         """Forget a job that has neither PodGroup nor pods."""
         if job.obj is not None or job.tasks:
             return
+        self.history.park(job)
         self._accounting.detach(job)
         self._forget_waiting(job)
         cluster_state = self._cluster_state
@@ -93,7 +96,7 @@ class Groups:
         """Handle the deletion of a PodGroup. The job stays as long as it has pods."""
         self._accounting.detach(job)
         self._forget_waiting(job)
-        self._accounting.touch(job)
+        self._accounting.forget_collected(job)
         job.obj = None
         job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
         job.partially_bound, job.whole_with = False, 0
@@ -200,6 +203,8 @@ class Groups:
         """Derive all sub-jobs again after the minimum or the policies changed. The sums of the job do not change."""
         job.subjobs = {}
         job.role_counts = {}
+        for role in job.collected.values():
+            job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
         for task in job.tasks.values():
             self._join_subjob(task, job)
             best_effort = task.best_effort and task.status == PENDING

@@ -40,6 +40,7 @@ class NumaNodes:
         self._table = cluster_state.nodes
         self._reports: dict[str, Cpus] = {}  # by node: its agent may know it before we do
         self._pods: dict[str, frozenset[str]] = {}  # that a report knows, by uid and by key, if any
+        self._nameless: set[str] = set()  # nodes whose last report names no pod
         self._numbers: dict[Cpus, int] = {}
         self._cpus: dict[int, Cpus] = {}
         self._last = 0
@@ -94,17 +95,22 @@ class NumaNodes:
         room are tried again."""
         is_first = name not in self._reports
         self._reports.pop(name, None)
+        counted = self._pods.pop(name, frozenset()) if name in self._nameless else frozenset()
         self._pods.pop(name, None)
+        self._nameless.discard(name)
         if cpus is not None:
             self._reports[name] = cpus
             if pods:
                 self._pods[name] = pods
+            elif not self.is_loose:
+                self._nameless.add(name)
         node = self._cluster_state.nodes_by_name.get(name)
         if node is None:
             return
         before = self.known(self._table.cells.numa[node.row])
         if is_first:
             self._find_pods(node)
+        self._count_pods(node, counted)
         chosen = _chosen_on(node) if self.is_loose else ()
         if all(self._knows(name, task) for task in chosen):
             for task in chosen:
@@ -116,7 +122,20 @@ class NumaNodes:
     def node_came(self, node: Node) -> None:
         """A node is new, or back."""
         self._find_pods(node)
+        self._count_pods(node, frozenset())
         self._settle(node)
+
+    def _count_pods(self, node: Node, counted: frozenset[str]) -> None:
+        """Decide which pods a report that names none knows: all that are bound to the node by now, if it has as many
+        CPUs in use as they were given together. Otherwise only those `counted` for an earlier report."""
+        report = self._reports.get(node.name)
+        if node.name not in self._nameless or report is None or report.free is None:
+            return
+        bound = {task.uid: cpus for task, cpus in _chosen_on(node).items() if task.pod.spec.node_name}
+        in_use = (report.layout.every & ~report.free & ~report.reserved).bit_count()
+        is_covered = sum(cpus.bit_count() for cpus in bound.values()) <= in_use
+        if known := frozenset(bound) if is_covered else counted.intersection(bound):
+            self._pods[node.name] = known
 
     def _find_pods(self, node: Node) -> None:
         for task in node.tasks.values():
@@ -177,8 +196,11 @@ class NumaNodes:
         if task.node is None:
             task.cpus = None
             return
+        is_new = task.cpus is None
         self._read(task)
         if task.cpus is not None:
+            if is_new:  # placed before this process began, so before the report was read
+                self._count_pods(task.node, self._pods.get(task.node.name, frozenset()))
             self._settle(task.node)
 
     def _read(self, task: Task) -> None:

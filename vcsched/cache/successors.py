@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Counts, Task
 
 WITHIN_S = 15.0  # the successor of a pod that failed is made after ten, by the controller of Jobs
+JOB_PAUSE_S, MOST_JOB_PAUSE_S = 10.0, 600.0  # of that controller; the pause doubles with each further failure
+_MOST_FAILURES = 7  # more do not lengthen the pause
 MOST_GONE = 1_000  # placeholders for one gang after a restart: a PodGroup may ask for any number
 MOST_GONE_IN_ALL = 10_000  # for all gangs together
 
@@ -53,11 +55,13 @@ class Successors:
     def lost(self, task: Task) -> None:
         """A pod has failed, has been told to end, or is gone."""
         job, pod = task.job, task.pod
+        if job is not None and job.min_available > 1 and _is_of_batch_job(pod) and task.uid not in job.failures:
+            job.failures = (*job.failures, task.uid)[:_MOST_FAILURES]
         if not self.are_awaited or job is None or not job.whole_with or task.best_effort or not job.is_partial_gang():
             return
         if podflags.makes_way(pod):
             return
-        until = self._cache.steady() + WITHIN_S
+        until = self._cache.steady() + _within_s(job)
         if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
             until += podflags.ends_in_s(pod, self._cache.clock())
         self._lost.setdefault(job, {})[task.uid] = Lost(pod, task.role, until)
@@ -66,6 +70,8 @@ class Successors:
         """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
         the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
         had been: what has run is not evicted because a part of it is lost."""
+        for job in self._cache.cluster_state.jobs.values():
+            self._cache.groups.history.restore(job)
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
         for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without
@@ -95,6 +101,8 @@ class Successors:
         now = self._cache.steady()
         for job, lost in list(self._lost.items()):
             left = {uid: each for uid, each in lost.items() if each.until > now}
+            if left and job.failures:
+                left = lost  # the controller creates all of them together, when its last pause is over
             needed = _needed(job, left.values()) if job.attached and job.is_partial_gang() else []
             if not needed:
                 del self._lost[job]
@@ -112,6 +120,16 @@ class Successors:
             for task in tasks:
                 pods.remove(self._cache, task)
         self.expected = {}
+
+
+def _is_of_batch_job(pod: Pod) -> bool:
+    return any((owner.api_version, owner.kind) == ("batch/v1", "Job") for owner in pod.metadata.owner_references)
+
+
+def _within_s(job: Job) -> float:
+    """Return in how many seconds a lost pod's successor is due: the pause of the Job controller and a margin."""
+    pause_s: float = min(MOST_JOB_PAUSE_S, JOB_PAUSE_S * 2.0 ** max(0, len(job.failures) - 1))
+    return pause_s + WITHIN_S - JOB_PAUSE_S
 
 
 def _missing(job: Job) -> int:

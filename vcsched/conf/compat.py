@@ -268,6 +268,21 @@ class Compatibility:
         "The plugin resourcequota asks a quota only for the pods that a gang has yet to create, by the names and "
         "scopes of Kubernetes; true: for the whole minimum, by the names as written, whatever the scopes.",
     )
+    forgets_succeeded: bool = _switch(
+        "forgetsSucceeded",
+        False,
+        True,
+        "Pods that have succeeded count for their gang's minimum also after their objects are deleted; true: only "
+        "while they exist, so that the last pods of a Job may wait for ever.",
+    )
+    held_binds_stand: bool = _switch(
+        "heldBindsStand",
+        False,
+        True,
+        "A bind that waits for volumes nominates its node and is given up when the node no longer takes the pod; "
+        "after a timeout the job pauses until its claims change. true: the pod is bound there in any case, and takes "
+        "its node again at once after a timeout.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

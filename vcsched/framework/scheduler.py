@@ -102,6 +102,8 @@ class Scheduler:
         self.cache.cluster_state.numa.be_loose(configuration.compatibility.numa_loose)
         self.cache.successors.are_awaited = not configuration.compatibility.loss_starts_anew
         self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods
+        self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
+        self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key

@@ -86,6 +86,8 @@ def _write_job(ssn: Session, job: Job) -> None:
     if job.queue is not None:
         ssn.valid(job)
         phase = _settle_phase(ssn, job, found)
+    if job.refusal is not None and job.refusal.stage == WAITS:
+        job.refusal = None  # of an earlier session
     why = reasons.why(ssn.cache, ssn.compat, job) or NOTHING
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
@@ -107,11 +109,13 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Give the job its phase. One that has lost its pods and was refused others in this session waits like one that
+    """Give the job its phase. One that has lost pods and was refused others in this session waits like one that
     never ran, and keeps its minimum from nobody."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase != job.phase:
         ssn.accounting.set_phase(job, phase)
+        if phase == "Pending":
+            job.whole_with = 0
         if job.blocked is not None and job.blocked.action == "allocate":
             ssn.pass_over(job)
     return phase
@@ -135,7 +139,7 @@ def _is_stuck(conditions: Listed) -> bool:
 
 def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
     """The phase of spec 03 §16.1; `stuck`: gang said Unschedulable in this session. What has ended stays so while
-    it has no other pods than ended ones, and what has run stays admitted."""
+    it has no other pods than ended ones, and what has run stays admitted while it has a pod left."""
     if job.counts[RUNNING] > 0 and stuck:
         return "Unknown"
     scheduled = job.already_scheduled
@@ -146,8 +150,16 @@ def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
             return "Completed"
     if job.phase == "Completed" and len(job.tasks) == readiness.completed(job.counts) and not compat.ended_waits_again:
         return "Completed"
+    if not compat.loss_starts_anew and _has_lost_all(job):
+        return "Pending"
     keeps = ("Inqueue",) if compat.loss_starts_anew else ("Inqueue", "Running", "Unknown")
     return "Inqueue" if job.phase in keeps else "Pending"
+
+
+def _has_lost_all(job: Job) -> bool:
+    """Whether a job has run, and none of its pods has a node now, is about to get one, or has succeeded."""
+    has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
+    return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED]
 
 
 def _was_stopped(job: Job) -> bool:

@@ -40,10 +40,13 @@ class Job:
         "bare",
         "bind_failures",
         "blocked",
+        "collected",
+        "collected_owner",
         "conditions_sent",
         "contribution",
         "counts",
         "created",
+        "failures",
         "fit_errors",
         "gated_count",
         "invalid",
@@ -106,6 +109,9 @@ class Job:
         self.subjobs: dict[str, SubJob] = {}
         self.counts: Counts = [0] * (STATUSES + 1)
         self.role_counts: dict[str, Counts] = {}
+        self.collected: dict[str, str] = {}  # name -> role of deleted pods that still count as succeeded
+        self.collected_owner = ""  # uid of their controller
+        self.failures: tuple[str, ...] = ()  # uids of the first pods of a batch/v1 Job that failed since one succeeded
         self.placeable = 0  # pending tasks without gates that ask for something
         self.gated_count = 0
         self.releasing_placed = 0  # releasing tasks that are on a node

@@ -120,7 +120,9 @@ def makes_way(pod: Pod) -> bool:
 def was_stopped(pod: Pod) -> bool:
     """Whether the pod was told to end while it ran: one that has ended by itself gets no time to."""
     meta = pod.metadata
-    return meta.deletion_timestamp is not None and bool(meta.deletion_grace_period_seconds)
+    if meta.deletion_timestamp is None:
+        return False
+    return bool(meta.deletion_grace_period_seconds) or makes_way(pod)
 
 
 def ends_in_s(pod: Pod, now: float) -> float:

@@ -48,6 +48,7 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
         known = build(cache, pod, ours)
         status = _status(cache, pod)
         insert(cache, known, status)
+        cache.groups.history.arrived(known)
         if status == PENDING:
             arrived = cache.cluster_state.arrived
             arrived[known.created] = arrived.get(known.created, 0) + 1
@@ -71,12 +72,16 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.foreign_nominations.pop(uid, None)
     known = cache.cluster_state.tasks.get(uid)
     if known is not None:
+        if known.status == SUCCEEDED:
+            cache.groups.history.collected(known)
         remove(cache, known)
         if known.status != SUCCEEDED:
             cache.successors.lost(known)
 
 
 def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
+    if pod.metadata.deletion_timestamp is not None and cache.successors.are_awaited:
+        pod = _still_stopped(task.pod, pod)
     old, status = task.pod, _status(cache, pod)
     unconfirmed = _is_unconfirmed(task, pod, status)
     if unconfirmed:
@@ -101,6 +106,17 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         _unpark(cache, task)
         task.node_name = pod.spec.node_name
         _move(cache, task, status)
+
+
+def _still_stopped(old: Pod, new: Pod) -> Pod:
+    """Return a deleted pod with a grace period if it was deleted while it ran. The kubelet sets that period to 0 once
+    the containers have ended, and a pod that a finalizer keeps would then look as if it had ended by itself."""
+    if new.metadata.deletion_grace_period_seconds or old.metadata.deletion_timestamp is None:
+        return new
+    if status_of(old) in TERMINATED and not podflags.was_stopped(old):
+        return new
+    grace_s = old.metadata.deletion_grace_period_seconds or 1
+    return replace(new, metadata=replace(new.metadata, deletion_grace_period_seconds=grace_s))
 
 
 def _is_unconfirmed(task: Task, pod: Pod, status: int) -> bool:
@@ -188,6 +204,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.accounting.touch(task.job)
         if status in (FAILED, RELEASING):
             cache.successors.lost(task)
+        elif status == SUCCEEDED:
+            task.job.failures = ()
     if cache.cluster_state.numa and task.cpus is None:
         cache.cluster_state.numa.follow(task)
 

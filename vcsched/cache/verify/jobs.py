@@ -10,7 +10,7 @@ from vcsched.cache.status_sums import CHARGED, HOLDS, REQUESTED
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.amounts.reserve import admission_minimum
-from vcsched.model.status import PENDING, RELEASING, STATUSES
+from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
 from vcsched.model.subgroups import assignment
 
 if TYPE_CHECKING:
@@ -61,8 +61,9 @@ def verify_jobs(cluster_state: ClusterState, *, inside_session: bool) -> None:
 # ---------------------------------------------------------------- one job
 
 
-def _tally(tasks: Iterable[Task]) -> Counts:
+def _tally(tasks: Iterable[Task], collected: int = 0) -> Counts:
     counts = [0] * (STATUSES + 1)
+    counts[SUCCEEDED] = collected
     for task in tasks:
         counts[task.status] += 1
         counts[STATUSES] += task.status == PENDING and task.best_effort
@@ -73,13 +74,14 @@ def _verify_counts(job: Job) -> None:
     who, tasks = f"job {job.key}", job.tasks.values()
     pending = {uid: task for uid, task in job.tasks.items() if task.status == PENDING}
     same_objects(who, "pending", job.pending, pending)
-    same(who, "counts", job.counts, _tally(tasks))
+    same(who, "counts", job.counts, _tally(tasks, len(job.collected)))
     same(who, "placeable", job.placeable, sum(1 for t in pending.values() if not t.best_effort and not t.gated))
     same(who, "gated_count", job.gated_count, sum(1 for t in tasks if t.gated))
     leaving = sum(1 for t in tasks if t.status == RELEASING and t.node is not None)
     same(who, "releasing_placed", job.releasing_placed, leaving)
     for role, counts in job.role_counts.items():
-        same(who, f"counts of role {role}", counts, _tally(t for t in tasks if t.role == role))
+        collected = list(job.collected.values()).count(role)
+        same(who, f"counts of role {role}", counts, _tally((t for t in tasks if t.role == role), collected))
 
     expected: dict[str, dict[str, Task]] = {}
     for uid, task in job.tasks.items():

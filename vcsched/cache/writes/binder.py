@@ -15,7 +15,8 @@ import math
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
-from vcsched.cache.writes.volume_binds import VolumeBinds
+from vcsched.cache.writes.stalled import StalledJobs
+from vcsched.cache.writes.volume_binds import TIMED_OUT, VolumeBinds
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
 from vcsched.model.status import BINDING
@@ -64,7 +65,8 @@ class Binder:
         self.sent = 0
         self.failed = 0
         self.refusing = RefusingNodes()
-        self.volume_binds = VolumeBinds(outbox, cluster_state.storage, steady, self._lacks_volumes)
+        self.volume_binds = VolumeBinds(outbox, cluster_state, status_writer, steady, self._lacks_volumes)
+        self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
         self._gang = ""  # job whose bind was sent last
 
@@ -142,6 +144,8 @@ class Binder:
             self.refusing.refused(node, task.job_key, self._steady())
         text = f"execute preBind for pod {task.key} failed: {why}, resync the task"
         self._tell(task, Why(BIND, f"pod {task.key} got no volumes on node {node}: {why}", why), text, is_first=True)
+        if job is not None and why.endswith(TIMED_OUT) and self.volume_binds.are_checked:
+            self.stalled.add(job, task, self._steady())
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
         """The job waits for a while, and it and the pod say why; `text` is Volcano's."""

@@ -80,6 +80,18 @@ class StatusWriter:
         self._outbox.send(Event(about=about, type="Warning", reason=REASON_FAILED_SCHEDULING, message=message))
         return True
 
+    def nominate(self, task: Task, node: str) -> None:
+        """Write the node for which a pod waits, so that autoscalers keep it. The pod's conditions stay as they are."""
+        said = task.marked or _said_by(task)
+        task.marked = Mark(said.reason, said.text, said.obstacle, node)
+        self._clearing.discard(task.uid)
+        number = self._outbox.number(self._marked, task)
+        self._outbox.send(
+            PodStatus(
+                no=number, namespace=task.namespace, name=task.name, uid=task.uid, conditions=(), nominated=node
+            )  # fmt: skip
+        )
+
     def clear_nomination(self, task: Task) -> None:
         """Remove a nominated node that no longer takes the pod, so that other pods can use its room."""
         if task.uid in self._clearing:

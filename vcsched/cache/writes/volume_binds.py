@@ -13,11 +13,14 @@ from typing import TYPE_CHECKING
 
 from vcsched.kube.link import KeepVolume, SelectNode, Wrote
 from vcsched.model import readiness
+from vcsched.model.rules.node_affinity import evaluate, rule_of
+from vcsched.model.rules.taints import tolerates_unschedulable, untolerated
 from vcsched.model.status import BINDING
 
 if TYPE_CHECKING:
-    from vcsched.cache.volumes.storage import Storage
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
+    from vcsched.cache.writes.status_writer import StatusWriter
     from vcsched.kube.link import Bind
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -25,33 +28,42 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 NOT_YET, DONE = "not yet", ""
+TIMED_OUT = "timed out waiting for the condition"
 
 
 class HeldBind:
     """The bind of one pod, and since when it waits."""
 
-    __slots__ = ("message", "node", "since", "task")
+    __slots__ = ("is_nominated", "message", "node", "node_obj", "since", "task")
 
     def __init__(self, task: Task, node: Node, message: Bind, since: float) -> None:
         self.task = task
         self.node = node
+        self.node_obj = node.obj  # as it was when the filters took it
+        self.is_nominated = False
         self.message = message
         self.since = since
 
 
 class VolumeBinds:
     """`failed(task, why, by_node)` takes back a bind. `by_node` says that the same node would fail again; without a
-    `why` the pod only follows its gang."""
+    `why` the pod only follows its gang. With `are_checked`, a pod that waits is nominated for its node, and its bind
+    is taken back when the node no longer takes it."""
 
     def __init__(
         self,
         outbox: Outbox,
-        storage: Storage,
+        cluster_state: ClusterState,
+        status_writer: StatusWriter,
         steady: Callable[[], float],
         failed: Callable[[Task, str, bool], None],
     ) -> None:
         self._outbox = outbox
-        self._storage = storage
+        self._cluster_state = cluster_state
+        self._storage = cluster_state.storage
+        self._status_writer = status_writer
+        self._nodes_version = -1
+        self.are_checked = True
         self._steady = steady
         self._failed = failed
         self._held: dict[str, dict[str, HeldBind]] = {}  # by key of the job and uid of the pod
@@ -143,6 +155,9 @@ class VolumeBinds:
         if not self._held:
             return
         overdue = self._steady() - self._storage.patience_s
+        if self._nodes_version != self._cluster_state.node_log.position:
+            self._nodes_version = self._cluster_state.node_log.position
+            self._moved.update(self._held)
         for key, held in list(self._held.items()):
             if next(iter(held.values())).since < overdue:
                 self._moved.add(key)
@@ -154,9 +169,9 @@ class VolumeBinds:
     def _advance(self, gang: list[HeldBind], overdue: float) -> None:
         ready, waiting = [], []
         for held in gang:
-            state = self._state(held)
+            state = (self._node_flaw(held) if self.are_checked else "") or self._state(held)
             if state == NOT_YET and held.since < overdue:
-                state = "timed out waiting for the condition"
+                state = TIMED_OUT
             if state == DONE:
                 ready.append(held)
             elif state == NOT_YET:
@@ -173,6 +188,27 @@ class VolumeBinds:
                 self.forget(held.task)
                 self.times.append((self._steady() - held.since, held.task.created))
                 self._outbox.send(held.message)
+        still_held = self._held.get(gang[0].task.job_key, {}) if self.are_checked else {}
+        for held in still_held.values():
+            if not held.is_nominated:
+                held.is_nominated = True
+                self._status_writer.nominate(held.task, held.node.name)
+
+    def _node_flaw(self, held: HeldBind) -> str:
+        """Return what has happened to a pod's node so that it no longer takes the pod, or ""."""
+        node, before, tolerations = held.node, held.node_obj, held.task.pod.spec.tolerations
+        if self._cluster_state.nodes_by_name.get(node.name) is not node:
+            return f'node "{node.name}" was deleted'
+        if node.obj is before:
+            return ""
+        if node.obj.spec.unschedulable and not before.spec.unschedulable and not tolerates_unschedulable(tolerations):
+            return f'node "{node.name}" was cordoned'
+        taint = untolerated([each for each in node.obj.spec.taints if each not in before.spec.taints], tolerations)
+        if taint is not None:
+            return f'node "{node.name}" got the taint {taint.key}'
+        if _selects(held.task, before.metadata.labels, node.name) and not _selects(held.task, node.labels, node.name):
+            return f'node "{node.name}" no longer matches the node affinity of the pod'
+        return ""
 
     def _state(self, held: HeldBind) -> str:
         """DONE, NOT_YET, or why the volumes of a pod will not come."""
@@ -197,10 +233,18 @@ class VolumeBinds:
 
     def _fail(self, held: HeldBind, why: str, *, by_node: bool) -> None:
         self.forget(held.task)
+        if held.is_nominated:
+            self._status_writer.clear_nomination(held.task)
         self._failed(held.task, why, by_node)
 
 
 _PROVISIONING = "provisioning failed for"
+
+
+def _selects(task: Task, labels: dict[str, str], name: str) -> bool:
+    """Whether a pod's node selector and required node affinity match a node."""
+    rule = rule_of(task.form)
+    return bool(evaluate(rule, True, lambda part: part.accepts(labels.get(part.key)), lambda part: part.accepts(name)))
 
 
 def _is_whole(job: Job, without: list[Task] | tuple[Task, ...]) -> bool:

@@ -73,6 +73,7 @@ class Proportion(Plugin):
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
+        self._usable = ssn.usable
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
@@ -165,7 +166,7 @@ class Proportion(Plugin):
     def is_overused(self, queue: Queue) -> bool:
         """Whether the queue holds its allowance of every resource, including `pods`."""
         row = queue.row
-        overused = bool(queue.jobs) and not self._ssn.usable.has_unmet(queue)
+        overused = bool(queue.jobs) and not self._usable.has_unmet(queue)
         for charged, allowance, least in self._terms:
             if allowance[row] - charged[row] >= least:
                 overused = False
@@ -188,7 +189,7 @@ class Proportion(Plugin):
             return False
         if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
             return True
-        return self._ssn.usable.is_unmet(queue, task) and self._covers(_cells(self.limit), queue, task)
+        return self._usable.is_unmet(queue, task) and self._covers(_cells(self.limit), queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""

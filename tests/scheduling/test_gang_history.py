@@ -1,0 +1,119 @@
+"""A gang's history outlives its pod objects, and lost pods are waited for as long as their controller takes."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.actions.playing import LiveWorld
+from tests.scheduling.loading import conf_of, load
+
+CASE = "last-pod-of-a-job"
+
+
+def batch_job(uid="job"):
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "job", "uid": uid}}
+
+
+def succeed_and_collect(world, *pods):
+    world.play(2)
+    for step in (world.finish, world.vanish):
+        for pod in pods:
+            step(pod)
+        world.play()
+
+
+@pytest.mark.parametrize(("compatibility", "placed"), [("", 1), ("forgetsSucceeded: true", 0)])
+def test_the_last_pod_of_a_job_starts_after_the_others_were_collected(compatibility, placed):
+    world = load(CASE, compatibility=compatibility)
+    succeed_and_collect(world, "work-0", "work-1")
+
+    world.pod("work-2", gang="work", cpu=1)
+    world.play(2)
+
+    assert world.placed("work") == placed
+
+
+def test_so_it_does_after_a_restart():
+    world = load(CASE)
+    succeed_and_collect(world, "work-0", "work-1")
+    world.restart()
+    world.play()
+
+    world.pod("work-2", gang="work", cpu=1)
+    world.play(2)
+
+    assert world.placed("work") == 1
+
+
+def test_so_it_does_in_a_gang_made_by_annotation():
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=2)
+    options = {"owner": batch_job(), "cpu": 1, "annotations": {"scheduling.volcano.sh/group-min-member": "2"}}
+    world.pod("a", **options)
+    world.pod("b", **options)
+    succeed_and_collect(world, "a", "b")
+
+    world.pod("c", **options)
+    world.play(2)
+
+    assert "default/c" in world.binds()
+
+
+@pytest.mark.parametrize(("name", "owner"), [("work-0", None), ("again", batch_job("another"))])
+def test_a_new_run_of_the_group_starts_whole_again(name, owner):
+    world = load(CASE)
+    succeed_and_collect(world, "work-0", "work-1")
+
+    world.pod(name, gang="work", cpu=1, owner=owner)
+    world.play(2)
+
+    assert world.placed("work") == 0
+
+
+def test_a_stopped_gang_that_finalizers_keep_is_pending_and_not_completed():
+    world = load(CASE, leave_after=None)
+    world.play(2)
+    for name in ("work-0", "work-1"):
+        world.stop(name)
+        world.finish(name)
+        pod = world.get("Pod", name)
+        pod["metadata"]["deletionGracePeriodSeconds"] = 0  # the kubelet's final delete
+        world.show(pod)
+
+    world.play()
+
+    assert world.get("PodGroup", "work")["status"]["phase"] == "Pending"
+
+
+def test_a_gang_that_lost_its_pods_one_by_one_goes_back_to_pending_once():
+    world = load(CASE)
+    world.play(2)
+    phases = []
+    for name in ("work-0", "work-1", None, None):
+        if name:
+            world.vanish(name)
+        world.play()
+        phases.append(world.get("PodGroup", "work")["status"]["phase"])
+
+    assert phases == ["Unknown", "Pending", "Inqueue", "Inqueue"]
+
+
+@pytest.mark.parametrize(("failed", "pause_s"), [(1, 10), (3, 40), (6, 320)])
+def test_resources_are_held_until_the_job_controller_creates_the_replacements(failed, pause_s):
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=8)
+    for pod in world.gang("train", pods=8, cpu=1).pods:
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "train", "uid": "train", "controller": True}
+        pod["metadata"]["ownerReferences"] = [owner]
+    world.play(2)
+    world.gang("other", cpu=1, min_resources=None)
+    for number in range(failed):
+        world.finish(f"train-{number}", failed=True)
+
+    world.now += pause_s
+    world.play()
+    assert world.placed("other") == 0
+
+    world.now += 5
+    world.play(2)
+    assert world.placed("other") == 1

@@ -1,0 +1,81 @@
+"""What a gang's pods have done, kept after their objects are deleted.
+
+Pods that have succeeded count for their gang's minimum. Their objects may be collected at any time, with their node for
+example, and the last pods of a Job would then wait for ever for the others. So they stay in the counts of their job
+until a new run begins: a pod comes from another owner or with the name of one of them, or a whole minimum is pending.
+The PodGroup's `status.succeeded` carries their number over a restart.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model import readiness
+from vcsched.model.status import SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.cache.accounting import Accounting
+    from vcsched.kube.objects import ObjectMeta
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+_MOST_PARKED: Final = 1_000  # groups without PodGroup and pods whose history is kept; the oldest is dropped first
+_MOST_RESTORED: Final = 10_000  # pods of one gang
+
+
+class History:
+    """Maintains `Job.collected`. With `is_kept` off, deleted pods are forgotten as in Volcano."""
+
+    def __init__(self, accounting: Accounting) -> None:
+        self.is_kept = True
+        self._accounting = accounting
+        self._parked: dict[str, dict[str, str]] = {}  # `Job.collected` by job key, which has the owner's uid
+
+    def collected(self, task: Task) -> None:
+        """Go on counting a succeeded pod that is about to be removed, as far as a minimum can need it."""
+        job = task.job
+        if not self.is_kept or job is None or job.min_available <= 1:
+            return
+        owner = _owner(task.pod.metadata)
+        if job.collected and owner != job.collected_owner:
+            return
+        enough = job.min_available
+        if len(job.collected) < enough or sum(role == task.role for role in job.collected.values()) < enough:
+            job.collected_owner = owner
+            self._accounting.count_collected(job, task.name, task.role)
+
+    def arrived(self, task: Task) -> None:
+        """Take in a new pod: continue the history of its job, or drop it if the pod begins a new run."""
+        job = task.job
+        if job is None or not (job.collected or self._parked):
+            return
+        owner = _owner(task.pod.metadata)
+        for name, role in self._parked.pop(job.key, {}).items():
+            job.collected_owner = owner
+            self._accounting.count_collected(job, name, role)
+        is_whole_run = len(job.pending) >= job.min_available and not readiness.holding(job.counts)
+        if job.collected and (is_whole_run or owner != job.collected_owner or task.name in job.collected):
+            self._accounting.forget_collected(job)
+
+    def park(self, job: Job) -> None:
+        """Keep the history of a group without PodGroup whose last pod is gone, since its owner may create more."""
+        if job.bare and job.collected:
+            self._parked[job.key] = job.collected
+            if len(self._parked) > _MOST_PARKED:
+                del self._parked[next(iter(self._parked))]
+
+    def restore(self, job: Job) -> None:
+        """Count the succeeded pods that an earlier scheduler reported and that are gone. Their roles are unknown."""
+        if not self.is_kept or job.obj is None or job.min_available <= 1:
+            return
+        gone = min(job.obj.status.succeeded - job.counts[SUCCEEDED], job.min_available, _MOST_RESTORED)
+        if gone <= 0 or len(job.pending) >= job.min_available:
+            return
+        task = next(iter(job.tasks.values()), None)
+        job.collected_owner = _owner(job.obj.metadata if task is None else task.pod.metadata)
+        for number in range(gone):
+            self._accounting.count_collected(job, f" {number}", "" if task is None else task.role)
+
+
+def _owner(meta: ObjectMeta) -> str:
+    return next((owner.uid for owner in meta.owner_references if owner.controller), "")

@@ -1,0 +1,58 @@
+"""Jobs whose volumes did not come in time. They pause, so that they do not hold nodes for one timeout after another.
+
+Their claims keep the selected node, so the provisioner can still answer. The pause ends as soon as it has: the claims
+are bound or have lost that node. It also ends when the job gets other pods.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.status import BINDING
+
+if TYPE_CHECKING:
+    from vcsched.cache.accounting import Accounting
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+PAUSE_TIMEOUTS: Final = 6  # the pause is so many times the timeout: an hour by default
+
+
+class _Stall:
+    """The pods of a job that timed out, and how many pods the job had then."""
+
+    def __init__(self, pods: int) -> None:
+        self.pods = pods
+        self.tasks: list[Task] = []
+
+
+class StalledJobs:
+    """Sets `Job.retry_at` after a timeout, and resets it when there is a reason to try again."""
+
+    def __init__(self, cluster_state: ClusterState, accounting: Accounting) -> None:
+        self._cluster_state = cluster_state
+        self._accounting = accounting
+        self._jobs: dict[Job, _Stall] = {}
+
+    def add(self, job: Job, task: Task, now: float) -> None:
+        """Pause a job because the volumes of one of its pods have timed out."""
+        self._jobs.setdefault(job, _Stall(len(job.tasks))).tasks.append(task)
+        job.retry_at = max(job.retry_at, now + PAUSE_TIMEOUTS * self._cluster_state.storage.patience_s)
+
+    def advance(self, now: float) -> None:
+        """End the pauses whose cause is gone."""
+        for job, stall in list(self._jobs.items()):
+            if job.retry_at <= now or self._cluster_state.jobs.get(job.key) is not job:
+                del self._jobs[job]
+            elif len(job.tasks) > stall.pods or not any(self._is_unanswered(task) for task in stall.tasks):
+                del self._jobs[job]
+                job.retry_at = now
+                self._accounting.touch(job)
+                self._cluster_state.changes += 1
+
+    def _is_unanswered(self, task: Task) -> bool:
+        """Return whether a pod still waits for a claim that a provisioner has to bind."""
+        if task.uid not in self._cluster_state.tasks or task.status == BINDING:
+            return False
+        return any(claim.exists and not claim.is_bound and bool(claim.selected_node) for claim in task.volume_claims)

@@ -55,10 +55,10 @@ ROWS = {
     "laterQueuesLose": 40,
     "firstChoiceStands": 50,
     "admissionIgnoresEvictions": 51,
-    "sharesCountAll": 50,
-    "quotaAsWritten": 51,
-    "forgetsSucceeded": 52,
-    "heldBindsStand": 53,
+    "sharesCountAll": 60,
+    "quotaAsWritten": 61,
+    "forgetsSucceeded": 62,
+    "heldBindsStand": 63,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

@@ -13,8 +13,6 @@ from typing import TYPE_CHECKING
 from vcsched.cache.contributions import CONTRIBUTIONS
 from vcsched.cache.deltas import Deltas, add
 from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS, status_on_node
-from vcsched.model.status import PENDING, RELEASING, STATUSES
-from vcsched.cache.status_sums import COUNTS_IN, ON_NODE, SIGNS
 from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
 
 if TYPE_CHECKING:

@@ -45,7 +45,7 @@ def filters_of(configuration: Configuration) -> Filters:
     return Filters(False, False, False)
 
 
-class Reach(NamedTuple):
+class FormReach(NamedTuple):
     """Where pods of one form could run. `slots` of them fit those nodes when empty. `pools` are the tainted pools
     among the nodes. `is_confined` is set if affinity excludes an untainted node."""
 
@@ -75,9 +75,9 @@ class NodePools:
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
         self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule], BoolArray] = {}
-        self._reach: dict[Form, Reach] = {}
+        self._reach: dict[Form, FormReach] = {}
 
-    def reach(self, form: Form) -> Reach:
+    def reach(self, form: Form) -> FormReach:
         """Return where pods of a form could run."""
         found = self._reach.get(form)
         if found is None:
@@ -87,7 +87,7 @@ class NodePools:
             slots = self.slots(form, self._cluster_state.nodes.alloc[:, : self._n])
             pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
             is_confined = bool((self._untainted & ~self._allowed_for(form)).any())
-            found = self._reach[form] = Reach(int(slots.sum()), tuple(pools), is_confined)
+            found = self._reach[form] = FormReach(int(slots.sum()), tuple(pools), is_confined)
         return found
 
     def slots(self, form: Form, capacity: FloatArray) -> FloatArray:

@@ -58,6 +58,7 @@ class Proportion(Plugin):
 
     name = "proportion"
     _due: FloatArray  # `deserved`, which in other plugins may be None
+    _reported: FloatArray  # `_due`, and uncontested resources that pods ask for which cannot start
     allowance: FloatArray
     limit: FloatArray
     _ssn: Session
@@ -66,6 +67,7 @@ class Proportion(Plugin):
         super().__init__(args)
         self._inputs: tuple[np.ndarray, ...] = ()
         self._total: FloatArray = np.zeros(0)
+        self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
         self._requests = Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._gauges = QueueGauges()
@@ -77,7 +79,7 @@ class Proportion(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
-        self.deserved = self._due
+        self.deserved = self._reported
         table = ssn.queue_table
         self._column = ssn.space.index
         self._charged = table.cells.charged
@@ -118,9 +120,9 @@ class Proportion(Plugin):
             ssn.usable.requested(), table.capability[:, :n], table.guarantee[:, :n],
         )  # fmt: skip
         is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))
-        if is_same and np.array_equal(self._total, ssn.total):
+        if is_same and np.array_equal(self._total, ssn.total) and np.array_equal(self._asked, table.requested[:, :n]):
             return
-        self._total = ssn.total
+        self._total, self._asked = ssn.total, table.requested[:, :n].copy()
         self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
@@ -129,6 +131,11 @@ class Proportion(Plugin):
         self._due = self.allowance
         if not np.array_equal(shared, total):
             self._due, _ = divide(self._tolerance, shared, *others)
+        self._reported = self._due
+        if not np.array_equal(self._asked, others[3]):
+            others[3] = self._asked
+            most = np.maximum(self._due, divide(self._tolerance, shared, *others)[0])
+            self._reported = np.where((most.sum(axis=1) <= shared)[:, None], most, self._due)
 
     def _look_ahead(self, ssn: Session) -> FloatArray:
         """Find out what queues may hold, and deserve, when those whose pods are being restarted have them back."""

@@ -202,6 +202,18 @@ def test_the_plan_obeys_topology_spread():
     assert reserved(world) == {"n-0", "n-2"}
 
 
+def test_a_gang_of_one_zone_reserves_in_the_zone_that_can_hold_it():
+    world = busy(4)
+    service(world, "n-1")
+    term = {"topologyKey": "zone", "labelSelector": {"matchLabels": {"app": "large"}}}
+    affinity = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    world.gang("large", pods=2, cpu=4, labels={"app": "large"}, affinity=affinity)
+
+    world.play()
+
+    assert reserved(world) == {"n-2", "n-3"}
+
+
 @pytest.mark.parametrize("event", ["restart", "reload"])
 def test_the_reservation_stands_before_the_first_allocation(event):
     world = busy()

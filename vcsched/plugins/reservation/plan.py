@@ -3,7 +3,8 @@
 Each node has a timeline: its idle resources, and what each of its pods releases when it is expected to end. The gang's
 tasks take the earliest slots, the largest tasks first. Every slot is confirmed in a `Trial`, with the pods that have to
 end removed and the gang's earlier tasks placed, so host ports, affinity, spread and volumes all count. The choice is
-greedy: a task's node is not revised when a later task finds none.
+greedy: a task's node is not revised when a later task finds none, except that a gang which pod affinity ties to one
+topology domain is tried in further domains.
 """
 
 from __future__ import annotations
@@ -35,6 +36,9 @@ EndsOf = Callable[["Collection[Task]"], "list[float]"]
 
 LOOKED_AT = 200
 """The number of candidate nodes for tasks of one form, or twice the number of tasks if that is more."""
+
+DOMAINS = 8
+"""The most topology domains, such as zones, in which a gang with required pod affinity is tried."""
 
 SOONEST_S = 60.0
 """The least time for which a plan holds, even if its nodes are free already."""
@@ -120,7 +124,7 @@ def needed_by(job: Job) -> list[Task]:
 
 
 def make_plan(
-    ssn: Session, tasks: Iterable[Task], taken: Container[str], ends_of: EndsOf, among: list[int] | None = None
+    ssn: Session, tasks: Iterable[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None = None
 ) -> Plan | None:
     """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
 
@@ -131,19 +135,27 @@ def make_plan(
         if ssn.pre_predicate(task) is not None:
             return None
         by_form.setdefault(task.form, []).append(task)
-    trial = Trial(ssn)
-    try:
-        planner = _Planner(ssn, trial, taken, ends_of, among)
-        for alike in sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True):
-            if not planner.place_all(alike):
-                return None
-        return planner.plan()
-    finally:
-        trial.close()
+    groups = sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True)
+    for _ in range(DOMAINS):
+        trial = Trial(ssn)
+        try:
+            planner = _Planner(ssn, trial, taken, ends_of, among)
+            if all(planner.place_all(alike) for alike in groups):
+                return planner.plan()
+        finally:
+            trial.close()
+        if not planner.domain:
+            break
+        domain = planner.domain.items()
+        taken = {*taken, *[name for name, node in ssn.nodes.items() if domain <= node.labels.items()]}
+    return None
 
 
 class _Planner:
-    """Builds one plan inside a trial. A slot is a pair of an expected time and a node's row."""
+    """Builds one plan inside a trial. A slot is a pair of an expected time and a node's row.
+
+    `domain` has the topology labels of the first node that got a task with required pod affinity.
+    """
 
     def __init__(
         self, ssn: Session, trial: Trial, taken: Container[str], ends_of: EndsOf, among: list[int] | None
@@ -155,6 +167,7 @@ class _Planner:
         self._among = among
         self._timelines: dict[int, _Timeline] = {}
         self._at = ssn.now + SOONEST_S
+        self.domain: dict[str, str] = {}
 
     def plan(self) -> Plan:
         """Return the plan for the tasks that have been placed."""
@@ -222,6 +235,7 @@ class _Planner:
                 refused.append((when, row))
             else:
                 timeline.keep(task.request)
+                self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
                 heapq.heappush(slots, (timeline.when(task.request, ssn.now), row))
                 return True
@@ -239,6 +253,12 @@ class _Planner:
                 when = end
             trial.remove(other)
         return when if trial.fits(task, timeline.node) else math.inf
+
+
+def _affinity_domain(ssn: Session, task: Task, node: Node) -> dict[str, str]:
+    """Return the node's labels for the topology keys of a task's required pod affinity."""
+    keys = ssn.cluster.counters.relations(ssn.search.ask(task).shape.match).needs.together_keys
+    return {key: node.labels[key] for key in keys if key in node.labels}
 
 
 def _move(refused: list[tuple[float, int]], slots: list[tuple[float, int]]) -> None:

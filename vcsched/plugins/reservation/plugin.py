@@ -14,6 +14,7 @@ Reservations are not stored. After a restart or reload they are planned before t
 
 from __future__ import annotations
 
+from collections import Counter
 from copy import copy
 from itertools import count
 from math import inf
@@ -33,7 +34,7 @@ from vcsched.plugins.reservation.together import Asker, Together, named
 from vcsched.plugins.reservation.trial import queue_would_allow
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Container, Hashable, Sequence
+    from collections.abc import Collection, Hashable, Sequence
 
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.plugin import Ask, Nodes
@@ -102,6 +103,8 @@ class Reservation(Plugin):
         self._is_new = True  # no session has run since the restart or reload
         self._restored: list[Kept] = []  # made before the first action of this session
         self._changes_seen = -1
+        self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
+        self._no_nodes_at = -1  # `ClusterView.changes` at that time
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
 
     def open(self, ssn: Session) -> None:
@@ -110,6 +113,7 @@ class Reservation(Plugin):
         self._lengths = ssn.cluster.lengths
         self._is_asking = False
         self._restored = []
+        self._no_nodes.clear()
         for key in [key for key, kept in self._kept.items() if not _still_waits(ssn, kept)]:
             self._end(key)
         lost = [self._kept[key].job for key in self._together.begin(ssn)]
@@ -286,7 +290,7 @@ class Reservation(Plugin):
             self._begin(job, tasks, plan)
             job.reserved = Reserved(tuple(plan.parts), plan.at)
 
-    def _plan(self, job: Job, tasks: list[Task], taken: Container[str], among: list[int] | None) -> Plan | None:
+    def _plan(self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None) -> Plan | None:
         """Return a plan as `make_plan` does, or None if the job may not be placed or its queue's limits rule it out. A
         plugin's error counts as a failed plan of this job only."""
         ssn, queue = self._ssn, job.queue
@@ -294,13 +298,30 @@ class Reservation(Plugin):
             return None
         self._is_asking = True
         try:
-            if may_be_placed(ssn, job) and queue_would_allow(ssn, queue, tasks):
+            if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
+                return None
+            if among is not None:
                 return make_plan(ssn, tasks, taken, self._expected_ends, among)
+            return self._plan_anywhere(job, tasks, taken)
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
         finally:
             self._is_asking = False
         return None
+
+    def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
+        """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
+        gangs, so it is cached by priority and pod shapes until the cluster changes or the session ends."""
+        ssn = self._ssn
+        if self._no_nodes_at != ssn.cluster.changes:
+            self._no_nodes_at = ssn.cluster.changes
+            self._no_nodes.clear()
+        shapes = Counter([ssn.search.ask(task).shape for task in tasks])
+        signature = job.priority, len(taken), frozenset(shapes.items())
+        plan = None if signature in self._no_nodes else make_plan(ssn, tasks, taken, self._expected_ends)
+        if plan is None:
+            self._no_nodes.add(signature)
+        return plan
 
     def _due_for_check(self) -> list[Kept]:
         """Return the reservations whose trial must be repeated: all whose nodes or queue have changed, and the oldest

@@ -75,9 +75,10 @@ def test_half_of_a_full_cluster_is_freed_for_a_gang_that_has_waited_too_long() -
     assert stream.world.bound("large") == 2
 
 
-def cluster(*, plugin: str = "{name: reservation, arguments: {after: 1m}}", length: str = "") -> SessionWorld:
+def cluster(*, plugin: str = "{name: reservation, arguments: {after: 1m}}", shares: bool = True) -> SessionWorld:
     """Two full nodes and a gang that needs one of them whole, for which the first is kept."""
-    world = SessionWorld(CONF % f", {plugin}", now=START + 60)
+    conf = CONF if shares else CONF.replace("{name: proportion}, ", "")
+    world = SessionWorld(conf % f", {plugin}", now=START + 60)
     world.priority_class("high", 10)
     world.nodes(2, cpu=4)
     for name, node, cpu in (("short", "n-0", 3), ("rest", "n-0", 1), ("long", "n-1", 4)):

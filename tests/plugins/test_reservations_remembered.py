@@ -226,10 +226,9 @@ def made_now(world: SessionWorld, gang: Gang) -> Gang:
 
 
 def test_no_reason_names_a_gang_that_has_started() -> None:
-    world = cluster()
+    world = cluster(shares=False)
     end(world, "short")
     world.queue("other", weight=100)
-    world.node("far", cpu=64, taints=["far:NoSchedule"])  # so that no share is the limit
     made_now(world, world.gang("waits", cpu=1, phase="Inqueue", queue="other"))
     world.session(2)
     assert "kept for default/large" in world.why("waits")
@@ -242,10 +241,9 @@ def test_no_reason_names_a_gang_that_has_started() -> None:
 
 
 def test_a_gang_starts_when_there_is_room_for_its_pods_that_may_not_have_kept_nodes() -> None:
-    world = cluster()
+    world = cluster(shares=False)
     end(world, "short")
     world.queue("other", weight=100)
-    world.node("far", cpu=64, taints=["far:NoSchedule"])
     world.node("n-2", cpu=3)
     world.running("tiny", on="n-2", cpu=3)
     pair = made_now(world, world.gang("pair", pods=2, cpu=2, phase="Inqueue", queue="other"))
@@ -261,7 +259,7 @@ def test_a_gang_starts_when_there_is_room_for_its_pods_that_may_not_have_kept_no
 
 def test_a_kept_node_that_refuses_a_pod_anyway_is_not_taken_off_the_room_that_others_have() -> None:
     """n-0, where the port is taken, and n-1 are kept for an important gang; n-2 for one that `second` outranks."""
-    world = SessionWorld(CONFS["shares"], now=START + 60)
+    world = SessionWorld(CONFS["nodes"], now=START + 60)
     world.priority_class("high", 10)
     world.priority_class("mid", 5)
     for name in "abcz":

@@ -10,7 +10,7 @@ import msgspec
 
 from vcsched.cli.migrate import tree
 from vcsched.cli.migrate.model import Migration, Source, amount, configuration, of_kind
-from vcsched.kube.keys import GROUP_MIN_MEMBER, QUEUE_NAME
+from vcsched.kube.keys import GROUP_MIN_MEMBER, NVIDIA_GPU, QUEUE_NAME
 
 GROUP = "scheduling.run.ai"
 SCHEDULER = "kai-scheduler"
@@ -20,7 +20,7 @@ _DEFAULT_PRIORITY = 100
 _RESOURCES = {
     "cpu": ("cpu", Fraction(1, 1000)),
     "memory": ("memory", Fraction(10**6)),
-    "gpu": ("nvidia.com/gpu", Fraction(1)),
+    "gpu": (NVIDIA_GPU, Fraction(1)),
 }
 """KAI's name -> the resource, and the size of KAI's unit: millicores, megabytes, devices."""
 _HANDLED = ("displayName", "parentQueue", "priority", "resources")

@@ -13,12 +13,13 @@ from vcsched.conf.findings import NOT_YET
 from vcsched.daemon.options.flags import doubts, parse_options
 from vcsched.daemon.options.pflag import FlagError, HelpWanted
 from vcsched.framework.registry import Registry
+from vcsched.kube import keys
 
-GROUP = "scheduling.volcano.sh"
+GROUP = keys.SCHEDULING_GROUP
 SCHEDULER = "volcano"
 
-_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-_SHARED_DEVICES = ("volcano.sh/vgpu-", "volcano.sh/gpu-")
+_LAST_APPLIED = keys.LAST_APPLIED
+_SHARED_DEVICES = (keys.VGPU_PREFIX, keys.GPU_SHARE_PREFIX)
 
 
 class _Resources(msgspec.Struct):

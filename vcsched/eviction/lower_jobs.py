@@ -82,6 +82,9 @@ class LowerJobs:
         self._indexes = {}
         for (queue, priority), index in self._used.items():
             self._indexes.setdefault(queue, {})[priority] = index
+        # Under `victimRestart` a veto against one job can be overruled, so every job is listed. A veto against all holds.
+        self._vote = ssn.preemptable if ssn.compat.victim_restart else None
+        self._is_vetoed: dict[Queue, bool] = {}
         self._used, self._own, self._empty = {}, None, JobVictims(ssn, {})
         changed, nodes = self._changes.at_start(ssn), state.node_log.since(self._nodes_at, state.nodes.n)
         version = state.epoch, tuple([entry.plugin for entry in ssn.preemptable.registered])
@@ -117,7 +120,7 @@ class LowerJobs:
 
     def index_of_own_pods(self, ssn: Session, job: Job) -> JobVictims:
         """Return an up-to-date index of one job's pods, for preemption within the job."""
-        if job not in self._queue_of:
+        if job not in self._queue_of or not ssn.preemptable.who_could_lose([job]):
             return self._empty
         if self._own is None or self._own[0] is not job:
             self._own = job, _OwnPods(ssn, {job: None})
@@ -126,7 +129,12 @@ class LowerJobs:
 
     def has_losers(self, queue: Queue) -> bool:
         """Return whether the plugins could let any pod of the queue be preempted."""
-        return bool(self._losers.get(queue))
+        losers = self._losers.get(queue)
+        if not losers or self._vote is None:
+            return bool(losers)
+        if queue not in self._is_vetoed:
+            self._is_vetoed[queue] = not self._vote.who_could_lose(losers)
+        return not self._is_vetoed[queue]
 
     def possible_preemptors(self, queue: Queue, jobs: Iterable[Job]) -> list[Job]:
         """Return those of the jobs that are more important than a running job of their queue that could lose a pod,

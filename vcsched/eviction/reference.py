@@ -107,7 +107,8 @@ class ReferencePreempt(_Reference):
             return False
         index, kinds = self.rules.index(ask)
         has_role_errors = self._errors is not None and bool(task.role)
-        if not has_role_errors and index.is_empty() and not len(self.free_rows(ask)):
+        has_victims = not index.is_empty() and (self._samples or index.could_fit(ssn, ask, kinds))
+        if not has_role_errors and not has_victims and not len(self.free_rows(ask)):
             ssn.search.pass_over(ask)
             return False
         rows = rows_to_try(ssn, ask, are_all=False)
@@ -133,7 +134,8 @@ class ReferencePreempt(_Reference):
     def _allowed_on(self, ctx: PreemptionContext, row: int) -> tuple[Node, list[Task]]:
         node = self.ssn.cluster_state.node_at[row]
         assert node is not None
-        allowed = ctx.allowed(ctx.candidates(node))
+        victims = self.rules.index(ctx.ask)[0].victims_on(node)
+        allowed = ctx.allowed([victim for victim, _ in victims if ctx.may_look_at(victim)])
         self.rules.count_attempt(len(allowed))
         return node, allowed
 

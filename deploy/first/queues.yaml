@@ -26,6 +26,7 @@ spec:
         - { name: CPU, type: string, jsonPath: .status.allocated.cpu }
         - { name: MEMORY, type: string, jsonPath: .status.allocated.memory }
         - { name: GPU, type: string, jsonPath: '.status.allocated.nvidia\.com/gpu' }
+        - { name: STATE, type: string, jsonPath: .status.state, priority: 1 }
       schema:
         openAPIV3Schema:
           description: A share of the cluster. Every PodGroup belongs to one queue.

@@ -208,10 +208,15 @@ class _Reader:
     def _map(
         self, node: yaml.Node | None, what: str, known: Collection[str], noun: str = "a known key"
     ) -> dict[str, yaml.Node]:
-        """The known keys of a map; others are ignored with a warning."""
+        """Return the known keys of a map. Others are ignored with a warning, unless one seems to stand for `tiers`:
+        ignoring that would turn all plugins off, and pods would be bound without any filter."""
         pairs = self._pairs(node, what)
-        for key, (at, _) in pairs.items():
-            if key not in known:
+        lacks_tiers = "tiers" in known and "tiers" not in pairs
+        for key, (at, value) in pairs.items():
+            if key not in known and lacks_tiers and isinstance(value, yaml.SequenceNode):
+                message = f'{what}: "{key}" is not {noun}, and there are no tiers; did you mean tiers?'
+                self.add(*at, "error", message, refuses=True)
+            elif key not in known:
                 owner = f"plugin {self._text(pairs['name'][1], 'name')}" if "name" in pairs else what
                 self.add(*at, "warning", f'{owner}: "{key}" is not {noun}{did_you_mean(key, known)}; ignored')
         return {key: item for key, (_, item) in pairs.items() if key in known}

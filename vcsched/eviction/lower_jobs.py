@@ -82,7 +82,8 @@ class LowerJobs:
         self._indexes = {}
         for (queue, priority), index in self._used.items():
             self._indexes.setdefault(queue, {})[priority] = index
-        # Under `victimRestart` a veto against one job can be overruled, so every job is listed. A veto against all holds.
+        # Under `victimRestart` a veto against one job can be overruled, so every job is listed. A veto against all
+        # holds.
         self._vote = ssn.preemptable if ssn.compat.victim_restart else None
         self._is_vetoed: dict[Queue, bool] = {}
         self._used, self._own, self._empty = {}, None, JobVictims(ssn, {})

@@ -71,6 +71,16 @@ def test_kueue_s_cohorts_become_parents_and_its_limits_amounts():
     assert "alone" not in answer["said"]
 
 
+def test_vcsched_s_own_installation_is_not_taken_for_volcano():
+    own = [
+        {"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": "Queue", "metadata": {"name": "default"}, "spec": {}},
+        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "vcsched-scheduler-configmap"},
+         "data": {"volcano-scheduler.conf": "actions: allocate"}},
+    ]  # fmt: skip
+
+    assert invoke("-f", "-", given=yaml.safe_dump_all(own)).exit_code == 1
+
+
 def test_a_misspelt_kind_is_not_dropped_silently():
     given = (HERE / "kueue.yaml").read_text().replace("kind: Cohort", "kind: cohort")
 

@@ -36,8 +36,14 @@ class _PodSpec(msgspec.Struct):
 
 
 def is_present(sources: Sequence[Source]) -> bool:
-    """Return whether there is a queue or a scheduler configuration of Volcano."""
-    return bool(of_kind(sources, GROUP, "Queue") or _configurations(sources))
+    """Return whether there is a queue or a scheduler configuration of Volcano. Where vcsched's own ConfigMap is the
+    only configuration, the queues are vcsched's too."""
+    configurations = [source for source, _ in _configurations(sources)]
+    if configurations and all(
+        source.kind == "ConfigMap" and source.name.startswith("vcsched") for source in configurations
+    ):
+        return False
+    return bool(of_kind(sources, GROUP, "Queue") or configurations)
 
 
 def translate(sources: Sequence[Source]) -> Migration:

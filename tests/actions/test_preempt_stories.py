@@ -8,6 +8,7 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, HOST, LOOSE, SHIPPED, TOPOLOGY_AWARE
+from vcsched.cache.lingering import OVERDUE_S
 
 BOTH = pytest.mark.parametrize("conf", [SHIPPED, TOPOLOGY_AWARE], ids=["normal", "topology-aware"])
 
@@ -89,12 +90,12 @@ def test_a_gang_that_does_not_make_it_evicts_nobody(conf: str) -> None:
 
 
 @BOTH
-def test_victims_that_ignore_their_deletion_are_not_joined_by_others(conf: str) -> None:
+def test_victims_that_ignore_their_deletion_are_not_joined_by_others_until_they_are_overdue(conf: str) -> None:
     world = cluster(conf, nodes=2, leave_after=None)
     world.running("a", on=["n-0", "n-0", "n-1", "n-1"], cpu=1, priority_class="low")
     world.gang("urgent", pods=1, cpu=1, priority_class="high", min_resources=None)
 
-    world.play(200)
+    world.play(int(OVERDUE_S) - 1)
     assert len(world.victims()) == 1
 
     world.leave_after = 0

@@ -182,7 +182,7 @@ def test_a_job_that_waits_for_admission_in_a_full_cluster_is_admitted_and_reclai
 
 
 def test_a_job_that_overcommit_holds_back_says_so_and_evicts_nobody() -> None:
-    world = cluster()
+    world = cluster(SHIPPED + "compatibility: {admissionIgnoresEvictions: true}")
     world.queue("rich")
     world.queue("poor")
     world.running("r", on="n-0", pods=4, cpu=1, queue="rich", priority_class="low")

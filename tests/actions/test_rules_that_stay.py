@@ -82,7 +82,8 @@ def test_who_could_run_but_for_a_rule_evicts_nobody(way: str, rule: str) -> None
 @pytest.mark.parametrize("way", ["preempt", "reclaim"])
 @pytest.mark.parametrize(("limit", "expected"), [(1, 1), (0, 0)])
 def test_who_is_beyond_a_quota_of_its_namespace_evicts_nobody(way: str, limit: int, expected: int) -> None:
-    world = cluster(way, WITH_QUOTA.replace("  - name: overcommit\n", ""))
+    # By default a pod that exists has been charged already, and the quota is not asked about it again.
+    world = cluster(way, WITH_QUOTA.replace("  - name: overcommit\n", "") + "compatibility: {quotaAsWritten: true}")
     quota = world.quota("q", {"cpu": limit})
     quota["status"] = {"hard": {"cpu": str(limit)}, "used": {"cpu": "0"}}
     world.gang("urgent", cpu=1, queue="ours", priority_class="high")

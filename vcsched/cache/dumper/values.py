@@ -22,7 +22,7 @@ from vcsched.model.amounts.resources import CPU, MEMORY, Amounts
 _encoder = msgspec.json.Encoder(order="sorted")
 _ESCAPED = {b"<": b"\\u003c", b">": b"\\u003e", b"&": b"\\u0026"}
 
-READ = frozenset(value for name, value in vars(keys).items() if name.isupper())
+READ = frozenset(value for name, value in vars(keys).items() if name.isupper()) - {keys.LAST_APPLIED}
 """The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
 whole object there, including secrets in environment variables."""
 

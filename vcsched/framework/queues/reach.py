@@ -7,6 +7,7 @@ hold until a node changes.
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakKeyDictionary
 
 import numpy as np
 
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.rules.selectors import Requirement
 
-_CACHED: Final = 10_000  # forms; all answers are dropped when there are more
+_CACHED: Final = 10_000  # node masks; all are dropped when there are more
 _MANY: Final = 1e9  # pods on one node, for a pod that requests nothing
 
 
@@ -75,14 +76,13 @@ class NodePools:
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
         self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule], BoolArray] = {}
-        self._reach: dict[Form, FormReach] = {}
+        self._reach: WeakKeyDictionary[Form, FormReach] = WeakKeyDictionary()  # goes with the last such pod
 
     def reach(self, form: Form) -> FormReach:
         """Return where pods of a form could run."""
         found = self._reach.get(form)
         if found is None:
-            if len(self._reach) > _CACHED:
-                self._reach.clear()
+            if len(self._allowed) > _CACHED:
                 self._allowed.clear()
             slots = self.slots(form, self._cluster_state.nodes.alloc[:, : self._n])
             pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []

@@ -127,15 +127,17 @@ class NumaNodes:
 
     def _count_pods(self, node: Node, counted: frozenset[str]) -> None:
         """Decide which pods a report that names none knows: all that are bound to the node by now, if it has as many
-        CPUs in use as they were given together. Otherwise only those `counted` for an earlier report."""
+        CPUs in use as they were given together. Otherwise those `counted` for an earlier report, on the same
+        condition."""
         report = self._reports.get(node.name)
         if node.name not in self._nameless or report is None or report.free is None:
             return
         bound = {task.uid: cpus for task, cpus in _chosen_on(node).items() if task.pod.spec.node_name}
         in_use = (report.layout.every & ~report.free & ~report.reserved).bit_count()
-        is_covered = sum(cpus.bit_count() for cpus in bound.values()) <= in_use
-        if known := frozenset(bound) if is_covered else counted.intersection(bound):
-            self._pods[node.name] = known
+        for pods in (frozenset(bound), counted.intersection(bound)):
+            if pods and sum([bound[uid].bit_count() for uid in pods]) <= in_use:
+                self._pods[node.name] = pods
+                return
 
     def _find_pods(self, node: Node) -> None:
         for task in node.tasks.values():

@@ -52,8 +52,7 @@ class Story:
         gang = room // 48  # pods of a gang in the two big queues
         small = gang // 2
         bare = disks = 5
-        giant = 2 * (NODE_CPU + 1)  # its queue deserves this as long as it asks
-        left = room - 2 * small - small - bare - disks - giant  # for the two big queues, by weight
+        left = room - 2 * small - small - bare - disks  # for the two big queues, by weight
         world.queue(RESEARCH, weight=2, state=None)
         world.queue(BATCH, weight=1, state=None)
         world.queue(CAPPED, capability={"cpu": 2 * small}, state=None)

@@ -24,6 +24,7 @@ TOLERATIONS = 256
 NODE_KEYS = 128  # each different label key costs a pass over all nodes
 SPREAD_CONSTRAINTS = 32
 POD_TERMS = 64
+PREFERRED_POD_TERMS = 512  # only the heaviest of them are evaluated
 NODE_TERMS = 256
 NODE_REQUIREMENTS = 512
 REQUIREMENTS = 512
@@ -83,14 +84,17 @@ def _constraints(spec: PodSpec) -> list[Size]:
     if affinity.node_affinity is not None:
         sizes += _node_affinity(affinity.node_affinity)
     terms: list[PodAffinityTerm] = []
+    required = 0
     for rules in (affinity.pod_affinity, affinity.pod_anti_affinity):
         if rules is not None:
+            required += len(rules.required)
             terms += rules.required
             terms += [weighted.pod_affinity_term for weighted in rules.preferred]
     name = "spec.affinity.podAffinity and podAntiAffinity"
     selectors = [term.label_selector for term in terms] + [term.namespace_selector for term in terms]
     keys = sum([len(term.match_label_keys) + len(term.mismatch_label_keys) for term in terms])
-    sizes.append((f"terms of {name}", len(terms), POD_TERMS))
+    sizes.append((f"required terms of {name}", required, POD_TERMS))
+    sizes.append((f"preferred terms of {name}", len(terms) - required, PREFERRED_POD_TERMS))
     return sizes + _selectors(name, selectors, keys, sum([len(term.namespaces) for term in terms]))
 
 

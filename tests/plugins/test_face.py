@@ -7,9 +7,9 @@ from pathlib import Path
 
 from vcsched import plugins
 
-BEHIND = re.compile(r"\b_?ssn\.(picture|cache|accounting)\b")
+BEHIND = re.compile(r"\b_?ssn\.(cluster_state|picture|world|cache|accounting)\b")
 
 
-def test_plugins_reach_nothing_that_changes_the_picture() -> None:
+def test_plugins_reach_nothing_that_changes_the_cluster_state() -> None:
     files = Path(plugins.__path__[0]).rglob("*.py")
     assert [path.name for path in files if BEHIND.search(path.read_text())] == []

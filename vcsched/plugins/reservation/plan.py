@@ -19,7 +19,7 @@ import numpy as np
 
 from vcsched.model import readiness
 from vcsched.model.lengths import never_ends
-from vcsched.plugins.reservation.trial import Trial
+from vcsched.placement.trial import Trial
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:

@@ -35,11 +35,8 @@ def test_a_gang_of_different_pods_that_takes_its_own_room_away_finds_another_way
     world.node("only", cpu=1, labels={"disk": "ssd"})
     world.nodes(3, cpu=1)
     world.gang("mixed", roles={"any": role(1, cpu=1), "picky": role(1, cpu=1, node_selector={"disk": "ssd"})})
+
     world.session()
-    assert world.binds() == {}
 
-    for _ in range(12):
-        world.now += 11
-        world.session()
-
+    assert world.bound("mixed") == 2
     assert world.binds()["default/mixed-picky-0"] == "only"

@@ -30,7 +30,7 @@ from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates
 from vcsched.framework.notices import HOLDS_S
 from vcsched.kube.link import Bind, Evict
 from vcsched.model.job import Job
-from vcsched.model.status import status_of
+from vcsched.model.status import FAILED, SUCCEEDED, status_of
 
 KINDS = ("Node", "Pod", "PodGroup", "Queue", "PriorityClass", "Service", "Namespace")
 
@@ -177,7 +177,9 @@ def test_all_that_is_assumed_is_confirmed_or_reverted_once_everything_is_answere
     assert [task for task in cluster_state.tasks.values() if task.assumed or task.write] == []
     assert [job for job in cluster_state.jobs.values() if job.status_write] == []
     for task in cluster_state.tasks.values():
-        assert task.status == status_of(task.pod), task
+        # A pod that exits with 0 because it was deleted has not done its work, and counts as failed.
+        was_stopped = task.status == FAILED and task.pod.metadata.deletion_timestamp is not None
+        assert task.status == status_of(task.pod) or (was_stopped and status_of(task.pod) == SUCCEEDED), task
     for job in cluster_state.jobs.values():
         assert job.obj is None or job.phase == job.obj.status.phase, job
 

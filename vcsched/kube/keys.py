@@ -147,3 +147,33 @@ REASON_CONFIGURATION_REFUSED = "ConfigurationRefused"
 REASON_LEADER_ELECTION = "LeaderElection"
 
 EXEC_EXTENSION = "client.authentication.k8s.io/exec"  # of a cluster in a kubeconfig: data for exec plugins
+
+# Topology by node label. The value of a "required" or "preferred" annotation is the key of a node label.
+TOPOLOGY_REQUIRED = "vcsched.io/topology-required"
+TOPOLOGY_PREFERRED = "vcsched.io/topology-preferred"
+SEGMENT_SIZE = "vcsched.io/segment-size"
+SEGMENT_TOPOLOGY_REQUIRED = "vcsched.io/segment-topology-required"
+KUEUE_TOPOLOGY_REQUIRED = "kueue.x-k8s.io/podset-required-topology"
+KUEUE_TOPOLOGY_PREFERRED = "kueue.x-k8s.io/podset-preferred-topology"
+KUEUE_SLICE_SIZE = "kueue.x-k8s.io/podset-slice-size"
+KUEUE_SLICE_TOPOLOGY_REQUIRED = "kueue.x-k8s.io/podset-slice-required-topology"
+KUEUE_PODSET_GROUP = "kueue.x-k8s.io/podset-group-name"
+KAI_TOPOLOGY_REQUIRED = "kai.scheduler/topology-required-placement"
+KAI_TOPOLOGY_PREFERRED = "kai.scheduler/topology-preferred-placement"
+KAI_SEGMENT_SIZE = "kai.scheduler/segment-size"
+KAI_SEGMENT_TOPOLOGY_REQUIRED = "kai.scheduler/segment-topology-required-placement"
+TOPOLOGY_ANNOTATIONS = (
+    TOPOLOGY_REQUIRED,
+    TOPOLOGY_PREFERRED,
+    SEGMENT_SIZE,
+    SEGMENT_TOPOLOGY_REQUIRED,
+    KUEUE_TOPOLOGY_REQUIRED,
+    KUEUE_TOPOLOGY_PREFERRED,
+    KUEUE_SLICE_SIZE,
+    KUEUE_SLICE_TOPOLOGY_REQUIRED,
+    KUEUE_PODSET_GROUP,
+    KAI_TOPOLOGY_REQUIRED,
+    KAI_TOPOLOGY_PREFERRED,
+    KAI_SEGMENT_SIZE,
+    KAI_SEGMENT_TOPOLOGY_REQUIRED,
+)

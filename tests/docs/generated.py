@@ -17,6 +17,7 @@ from vcsched.conf.compat import SWITCHES, CompatibilitySwitch
 from vcsched.daemon.options.flags import SILENT_VARIABLES, Options
 from vcsched.daemon.options.gates import READ
 from vcsched.daemon.questions.schema import ANSWERS
+from vcsched.daemon.trials.conf_check import arguments_of
 from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
@@ -145,7 +146,33 @@ def answers_schema() -> str:
     return json.dumps(schema, indent=2) + "\n"
 
 
-FILES = {"docs/answers.schema.json": answers_schema}
+def plugin_arguments() -> str:
+    """The reference page of all arguments of the built-in plugins."""
+    registry = Registry()
+    declared = {name: arguments_of(name, registry) for name in sorted(registry.plugin_names())}
+    rows = [
+        "# Plugin arguments",
+        "",
+        "<!-- Generated from the plugins by make docs. -->",
+        "",
+        _filled(
+            "Arguments go under `arguments:` in a plugin's entry in `scheduler.conf`. `section: key` is a key in a",
+            "nested map. A `duration` is written like `90s` or `1h30m`; `names` are a list, or one string with commas.",
+            "A value of the wrong type gives a warning, and the default is used. `vcsched check-conf FILE` finds such",
+            "values and misspelt keys, and `-o wide` lists the arguments of the plugins in the file, custom ones too.",
+        ),
+        _filled(f"Plugins without arguments: {_ticked(name for name, each in declared.items() if not each)}.").rstrip(),
+    ]
+    for name, arguments in declared.items():
+        if arguments:
+            rows += ["", f"## {name}", "", "| argument | type | default | meaning |", "|---|---|---|---|"]
+        for each in arguments:
+            default = f"`{each.shown_default}`" if each.shown_default else ""
+            rows.append(f"| `{each.key}` | {each.type} | {default} | {each.about} |")
+    return _lines(rows)
+
+
+FILES = {"docs/answers.schema.json": answers_schema, "docs/reference/plugin-arguments.md": plugin_arguments}
 """Files that are written as a whole."""
 
 

@@ -16,7 +16,7 @@ from vcsched.cli.asking import OUTPUT
 from vcsched.cli.user_files import configuration_in, decoded
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
-from vcsched.daemon.trials.conf_check import Report, check
+from vcsched.daemon.trials.conf_check import Report, arguments_of, check
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable
 
@@ -35,7 +35,8 @@ def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
 
     FILE is a scheduler.conf, or a manifest with the ConfigMap that holds one.
 
-    Ends with status 0 if the daemon would run it as it is meant, 1 if there is an error.
+    Ends with status 0 if the daemon would run it as it is meant, 1 if there is an error. With -o wide it also lists
+    the arguments of the plugins in the file, with type, default and meaning.
 
     \b
     Example:
@@ -53,6 +54,8 @@ def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
     report = check(text, registry)
     if output in ("table", "wide"):
         _print_table(name, report)
+        if output == "wide" and report.is_good:
+            _print_arguments(report, registry)
     else:
         data = [_plain(name, finding) for finding in report.findings]
         dump = json.dumps(data, indent=2) if output == "json" else yaml.safe_dump(data, sort_keys=False)
@@ -91,3 +94,12 @@ def _print_table(file: str, report: Report) -> None:
     if not report.findings:
         plugins = sum(1 for _ in report.configuration.entries())
         click.echo(f"{file}: good, {len(report.configuration.actions)} actions, {plugins} plugins")
+
+
+def _print_arguments(report: Report, registry: Registry) -> None:
+    for entry in report.configuration.entries() if report.configuration is not None else ():
+        declared = arguments_of(entry.name, registry)
+        click.echo(f"\nplugin {printable(entry.name)}" + ("" if declared else " has no arguments"))
+        for each in declared:
+            default = f", default {each.shown_default}" if each.shown_default else ""
+            click.echo(printable(f"  {each.key} ({each.type}{default})  {each.about}".rstrip()))

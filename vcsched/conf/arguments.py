@@ -1,16 +1,19 @@
 """Arguments of a plugin or an action, read with a type and a default (spec 03 §5).
 
 A value of the wrong type is never an error: a warning names the owner, the key, the value and the default that is
-used instead. Ranges are checked by the plugin or action, not here.
+used instead. The same holds for a number outside `least` and `most`.
 
-Keys that were read are remembered, so that `unasked` can list the others, which are usually misspelt.
+Reading an argument declares it: `args.int("binpack.weight", 1, about="Factor of the score.")` gives its type, default
+and meaning to `check-conf` and to the reference page. A plugin therefore reads all its arguments when it is created,
+also those that the others make irrelevant. `unasked` lists the keys that were not read, which are usually misspelt.
 """
 
 from __future__ import annotations
 
 import logging
+import math
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, TypeAlias, TypeVar, get_args, get_origin
+from typing import Any, NamedTuple, TypeAlias, TypeVar, get_args, get_origin
 
 import msgspec
 
@@ -29,6 +32,23 @@ _Str: TypeAlias = str
 _TRUE = frozenset({"1", "t", "T", "TRUE", "true", "True"})
 _FALSE = frozenset({"0", "f", "F", "FALSE", "false", "False"})
 _INT64 = range(-(2**63), 2**63)
+_TYPE_NAMES: dict[Any, str] = {int: "integer", float: "number", str: "string", bool: "boolean", list: "list"}
+
+
+class Argument(NamedTuple):
+    """The declaration of one argument. The key of an argument in a section is `section: key`."""
+
+    key: str
+    type: str
+    default: Any
+    about: str
+
+    @property
+    def shown_default(self) -> str:
+        """The default as it would be written in a configuration; "" if there is none."""
+        if self.default is None or self.default in ("", [], {}):
+            return ""
+        return self.default if isinstance(self.default, str) else msgspec.json.encode(self.default).decode()
 
 
 def _log_warning(_key: str, sentence: str) -> None:
@@ -41,7 +61,7 @@ class Arguments(Mapping[str, Any]):
     `report` takes the key and the finished sentence of a warning; by default it goes to the log.
     """
 
-    __slots__ = ("_asked", "_report", "_values", "owner")
+    __slots__ = ("_asked", "_declared", "_report", "_sections", "_values", "owner")
 
     def __init__(
         self,
@@ -51,6 +71,8 @@ class Arguments(Mapping[str, Any]):
     ) -> None:
         self._values = dict(values or {})
         self._asked: set[_Str] = set()
+        self._declared: dict[_Str, Argument] = {}
+        self._sections: dict[_Str, Arguments] = {}
         self.owner = owner
         self._report = report
 
@@ -77,29 +99,63 @@ class Arguments(Mapping[str, Any]):
         return Arguments(self._values, self.owner, report)
 
     def unasked(self) -> tuple[_Str, ...]:
-        """The keys that have not been read so far, in their order."""
-        return tuple(key for key in self._values if key not in self._asked)
+        """The keys that have not been read so far, in their order, and then those of the sections."""
+        inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.unasked()]
+        return (*(key for key in self._values if key not in self._asked), *inner)
 
     def asked(self) -> tuple[_Str, ...]:
         """The keys that have been read, present or not, in order of their names."""
-        return tuple(sorted(self._asked))
+        inner = [f"{name}: {key}" for name, section in self._sections.items() for key in section.asked()]
+        return tuple(sorted([*self._asked, *inner]))
 
-    def int(self, key: _Str, default: _Int) -> _Int:
+    def declared(self) -> tuple[Argument, ...]:
+        """The arguments that have been read or declared so far, in that order, and then those of the sections."""
+        inner = [
+            each._replace(key=f"{name}: {each.key}")
+            for name, section in self._sections.items()
+            for each in section.declared()
+        ]
+        return (*self._declared.values(), *inner)
+
+    def declare(self, key: _Str, kind: _Str, default: Any, about: _Str) -> None:
+        """Declare an argument that no typed getter reads, or a family of keys such as `binpack.resources.<name>`."""
+        if about or key not in self._declared:
+            self._declared[key] = Argument(key, kind, default, about)
+
+    def section(self, key: _Str) -> Arguments:
+        """The map under a key as arguments of its own. Any other value is reported and counts as an empty map."""
+        value = self.get(key)
+        if value is not None and not (isinstance(value, Mapping) and all(isinstance(name, _Str) for name in value)):
+            value = self.unusable(key, value, "a map of names to values", {})
+        section = Arguments(value, f"{self.owner}, {key}", lambda _, sentence: self._report(key, sentence))
+        self._sections[key] = section
+        return section
+
+    def int(
+        self, key: _Str, default: _Int, *, about: _Str = "", least: _Float = -math.inf, most: _Float = math.inf
+    ) -> _Int:
         """A YAML integer of at most 64 bits; a float or a quoted number is not one."""
+        wanted = f"integer{_range(least, most)}"
+        self.declare(key, wanted, default, about)
         value = self.get(key, default)
-        if type(value) is _Int and value in _INT64:
+        if type(value) is _Int and value in _INT64 and least <= value <= most:
             return value
-        return self.unusable(key, value, "an integer", default)
+        return self.unusable(key, value, f"an {wanted}", default)
 
-    def float(self, key: _Str, default: _Float) -> _Float:
+    def float(
+        self, key: _Str, default: _Float, *, about: _Str = "", least: _Float = -math.inf, most: _Float = math.inf
+    ) -> _Float:
         """A YAML float; an integer is widened."""
+        limits = _range(least, most)
+        self.declare(key, f"number{limits}", default, about)
         value = self.get(key, default)
-        if type(value) in (_Int, _Float):
+        if type(value) in (_Int, _Float) and (not limits or (least <= value <= most and abs(value) != math.inf)):
             return _Float(value)
-        return self.unusable(key, value, "a number", default)
+        return self.unusable(key, value, f"a number{limits}", default)
 
-    def bool(self, key: _Str, default: _Bool) -> _Bool:
+    def bool(self, key: _Str, default: _Bool, *, about: _Str = "") -> _Bool:
         """A YAML boolean, or one of the texts that Go reads as one (`"true"`, `"1"`, `"F"`, …)."""
+        self.declare(key, "boolean", default, about)
         value = self.get(key, default)
         if isinstance(value, _Bool):
             return value
@@ -107,28 +163,42 @@ class Arguments(Mapping[str, Any]):
             return value in _TRUE
         return self.unusable(key, value, "a boolean", default)
 
-    def str(self, key: _Str, default: _Str = "") -> _Str:
+    def str(self, key: _Str, default: _Str = "", *, about: _Str = "") -> _Str:
         """A YAML string; a number or boolean is not one."""
+        self.declare(key, "string", default, about)
         value = self.get(key, default)
         if isinstance(value, _Str):
             return value
         return self.unusable(key, value, "a string", default)
 
-    def duration_s(self, key: _Str, default: _Str) -> _Float:
+    def names(self, key: _Str, *, about: _Str = "") -> tuple[_Str, ...]:
+        """Names, as a YAML list or as one string with commas; none by default."""
+        self.declare(key, "names", "", about)
+        value = self.get(key)
+        listed = value.split(",") if isinstance(value, _Str) else [] if value is None else value
+        if not isinstance(listed, list) or not all(isinstance(name, _Str) for name in listed):
+            listed = self.unusable(key, value, "a list of names, or names with commas between them", [])
+        return tuple(dict.fromkeys(name.strip() for name in listed if name.strip()))
+
+    def duration_s(self, key: _Str, default: _Str, *, about: _Str = "", may_be_zero: _Bool = False) -> _Float:
         """The seconds of a duration above 0, written like `5m`; so is `default`."""
+        self.declare(key, "duration", default, about)
         text = self.str(key, default)
         try:
             seconds = parse_duration(text)
         except ValueError:
-            seconds = 0.0
-        return seconds if seconds > 0 else parse_duration(self.unusable(key, text, "a duration such as 5m", default))
+            seconds = -1.0
+        if seconds > 0 or (may_be_zero and seconds == 0):
+            return seconds
+        return parse_duration(self.unusable(key, text, "a duration such as 5m", default))
 
-    def typed(self, key: _Str, shape: type[T], default: T) -> T:
+    def typed(self, key: _Str, shape: type[T], default: T, *, about: _Str = "") -> T:
         """A list, map, struct or number of the given type, converted by structure.
 
         Numbers turn into each other (a float is cut), a struct's field names are matched without regard to
         case, and nothing turns into or from text.
         """
+        self.declare(key, _TYPE_NAMES.get(get_origin(shape) or shape, "map"), default, about)
         value = self.get(key, default)
         if key not in self._values:
             return default
@@ -140,6 +210,7 @@ class Arguments(Mapping[str, Any]):
 
     def silent(self, key: _Str, instead: _Str) -> None:
         """Say of an argument that Volcano reads and we do not what happens `instead`."""
+        self.declare(key, "any", None, f"Accepted without effect: {instead}.")
         if key in self:
             self._report(key, f"{self.owner}: argument {key} has no effect: {instead}")
 
@@ -148,6 +219,13 @@ class Arguments(Mapping[str, Any]):
         default."""
         self._report(key, f"{self.owner}: argument {key} is {value!r}, not {wanted}; the default {default!r} is used")
         return default
+
+
+def _range(least: float, most: float) -> str:
+    """Describe the limits of a number, as words that follow its type; "" if it has none."""
+    if most != math.inf:
+        return f" of at most {most:g}" if least == -math.inf else f" from {least:g} to {most:g}"
+    return "" if least == -math.inf else f" of at least {least:g}"
 
 
 def _convert(value: Any, shape: Any) -> Any:

@@ -28,8 +28,10 @@ class Binpack(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self.weight = args.int("binpack.weight", 1)
-        listed = [name.strip() for name in args.str("binpack.resources").split(",")]
+        self.weight = args.int("binpack.weight", 1, about="Factor of the score; 0 turns it off.")
+        others = args.str("binpack.resources", about="Resources to pack besides cpu and memory, with commas.")
+        args.declare("binpack.resources.<name>", "integer", 1, "Weight of one of these resources.")
+        listed = [name.strip() for name in others.split(",")]
         given = {name: _weight(args, f"binpack.resources.{name}") for name in listed if name}
         given |= {name: _weight(args, f"binpack.{name}") for name in (CPU, MEMORY)}
         self.weights = {name: given[name] for name in in_order(given)}
@@ -64,5 +66,5 @@ class Binpack(Plugin):
 
 def _weight(args: Arguments, key: str) -> int:
     """A weight; below 0 counts as 1."""
-    weight = args.int(key, 1)
+    weight = args.int(key, 1, about=f"Weight of {key.removeprefix('binpack.').removeprefix('resources.')}.")
     return weight if weight >= 0 else 1

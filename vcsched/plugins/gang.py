@@ -57,7 +57,9 @@ class Gang(Plugin):
         super().__init__(args)
         self._unready: dict[str, Job] = {}
         self._larger: dict[str, Job] = {}  # than their minimum
-        self._complete_within_s = args.duration_s("complete-within", "5m")
+        self._complete_within_s = args.duration_s(
+            "complete-within", "5m", about="How long a partially bound gang may hold its nodes."
+        )
         self._pieces: dict[str, Pieces] = {}  # by job key
 
     def open(self, ssn: Session) -> None:

@@ -38,10 +38,12 @@ class Overcommit(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self.factor = args.float(_FACTOR, _DEFAULT)
+        self.factor = args.float(_FACTOR, _DEFAULT, about="Jobs are admitted up to this multiple of the cluster.")
         if not self.factor >= 1.0:
             self.factor = args.unusable(_FACTOR, self.factor, "at least 1", _DEFAULT)
-        self._pods_within_s = args.duration_s("pods-within", "5m")
+        self._pods_within_s = args.duration_s(
+            "pods-within", "5m", about="How long an admitted job without pods keeps its minimum."
+        )
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn

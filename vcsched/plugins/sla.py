@@ -31,7 +31,7 @@ class Sla(Plugin):
         self._default: float | None = None  # seconds
         self._overdue: dict[str, Job] = {}  # admitted jobs past their deadline that could not start, by key
         self._nodes_version = -1
-        text = args.str(SLA_WAITING_TIME_SHORT)
+        text = args.str(SLA_WAITING_TIME_SHORT, about="Longest wait of a job that states none, such as 1h.")
         if text:
             waiting = parse_duration(text)
             if waiting is not None and waiting > 0:

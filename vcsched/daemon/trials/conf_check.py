@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from vcsched.conf.advice import advise
+from vcsched.conf.arguments import Argument, Arguments
 from vcsched.conf.configuration import Configuration, PluginEntry
 from vcsched.conf.findings import ConfigurationError, Finding, did_you_mean
 from vcsched.conf.reader import parse
@@ -53,7 +54,14 @@ def _of_arguments(entry: PluginEntry, registry: Registry) -> Iterator[Finding]:
     asked = arguments.asked()
     for key in arguments.unasked():
         message = f'plugin {entry.name}: argument "{key}" is not one it reads{did_you_mean(key, asked)}'
-        yield Finding(*entry.places.get(f"arguments.{key}", name_at), "warning", message)
+        yield Finding(*entry.places.get(f"arguments.{key.partition(': ')[0]}", name_at), "warning", message)
+
+
+def arguments_of(plugin: str, registry: Registry) -> tuple[Argument, ...]:
+    """Return the arguments that a plugin declares, each with type, default and meaning."""
+    arguments = Arguments(report=lambda _key, _sentence: None)
+    registry.build_plugin(plugin, arguments)
+    return arguments.declared()
 
 
 def as_meant(text: str, registry: Registry) -> Configuration:

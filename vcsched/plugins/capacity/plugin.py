@@ -66,7 +66,7 @@ class Capacity(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._level = args.int(_LEVEL, 0)
+        self._level = args.int(_LEVEL, 0, about="Levels of ancestors whose deserved amounts count in reclaim.")
         if self._level < 0:
             self._level = args.unusable(_LEVEL, self._level, "0 or more", 0)
         for key in ("capacity.DynamicResourceAllocationEnable", "capacity.DRAConsumableCapacityEnable"):

@@ -36,8 +36,9 @@ class Fragmentation(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._points = POINTS * args.int("fragmentation.weight", 10)
-        self.devices = [name.strip() for name in args.str("fragmentation.resources", DEVICES).split(",")]
+        self._points = POINTS * args.int("fragmentation.weight", 10, about="Factor of the score.")
+        devices = args.str("fragmentation.resources", DEVICES, about="The devices to keep usable, with commas.")
+        self.devices = [name.strip() for name in devices.split(",")]
         self._mixes: dict[str, Mix] = {}
         self._values: dict[str, Values] = {}
 

@@ -23,14 +23,14 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 _SCORERS = (
-    ("leastrequested", 1, LeastAllocated),
-    ("mostrequested", 0, MostAllocated),
-    ("balancedresource", 1, Balanced),
-    ("nodeaffinity", 2, NodeAffinity),
-    ("tainttoleration", 3, TaintToleration),
-    ("imagelocality", 1, ImageLocality),
-    ("podaffinity", 2, PodAffinity),
-    ("podtopologyspread", 2, PodSpread),
+    ("leastrequested", 1, LeastAllocated, "emptier nodes"),
+    ("mostrequested", 0, MostAllocated, "fuller nodes"),
+    ("balancedresource", 1, Balanced, "nodes whose resources are used evenly"),
+    ("nodeaffinity", 2, NodeAffinity, "preferred node affinity"),
+    ("tainttoleration", 3, TaintToleration, "nodes without PreferNoSchedule taints"),
+    ("imagelocality", 1, ImageLocality, "nodes that have the pod's images"),
+    ("podaffinity", 2, PodAffinity, "preferred pod affinity and anti-affinity"),
+    ("podtopologyspread", 2, PodSpread, "soft topology spread constraints"),
 )
 
 
@@ -41,7 +41,10 @@ class NodeOrder(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        weights = [(scorer, args.int(f"{key}.weight", default)) for key, default, scorer in _SCORERS]
+        weights = [
+            (scorer, args.int(f"{key}.weight", default, about=f"Weight of {what}; 0 turns it off."))
+            for key, default, scorer, what in _SCORERS
+        ]
         self._scorers = [scorer(weight) for scorer, weight in weights if weight]
 
     def open(self, ssn: Session) -> None:

@@ -30,7 +30,9 @@ class NumaAware(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._weight = args.int("weight", 1)
+        self._weight = args.int(
+            "weight", 1, about="Factor of the score, which prefers nodes where a pod spans fewer NUMA nodes."
+        )
 
     def shape_key(self, pod: Pod) -> Wanted | None:
         return wanted_by(pod)

@@ -46,21 +46,25 @@ class Predicates(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._node_affinity = args.bool("predicate.NodeAffinityEnable", True)
-        self._taints = args.bool("predicate.TaintTolerationEnable", True)
-        self._ports = args.bool("predicate.NodePortsEnable", True)
-        pod_affinity = args.bool("predicate.PodAffinityEnable", True)
-        spreading = args.bool("predicate.PodTopologySpreadEnable", True)
-        limits = args.bool("predicate.NodeVolumeLimitsEnable", True)
+        self._node_affinity = args.bool(
+            "predicate.NodeAffinityEnable", True, about="Check node selectors and node affinity."
+        )
+        self._taints = args.bool("predicate.TaintTolerationEnable", True, about="Check taints.")
+        self._ports = args.bool("predicate.NodePortsEnable", True, about="Check host ports.")
+        pod_affinity = args.bool("predicate.PodAffinityEnable", True, about="Check pod affinity and anti-affinity.")
+        spreading = args.bool("predicate.PodTopologySpreadEnable", True, about="Check topology spread constraints.")
+        limits = args.bool("predicate.NodeVolumeLimitsEnable", True, about="Check a node's limit of volumes.")
         self._volume_limits = VolumeLimitsFilter() if limits else None
-        self._volume_zone = args.bool("predicate.VolumeZoneEnable", True)
-        volume_binding = args.bool("predicate.VolumeBindingEnable", True)
+        self._volume_zone = args.bool("predicate.VolumeZoneEnable", True, about="Check the zones of bound volumes.")
+        volume_binding = args.bool("predicate.VolumeBindingEnable", True, about="Check whether volumes can be bound.")
         for instead, keys in SILENT.items():
             for key in keys:
                 args.silent(key, instead)
         self._pod_affinity = PodAffinityFilter() if pod_affinity else None
         self._spread = SpreadFilter() if spreading else None
-        patience_s = args.typed("volumebinding.bindTimeoutSeconds", int, 600)
+        patience_s = args.typed(
+            "volumebinding.bindTimeoutSeconds", int, 600, about="How long a placed pod waits for its volumes."
+        )
         if patience_s < 0:
             patience_s = args.unusable("volumebinding.bindTimeoutSeconds", patience_s, "0 or more", 600)
         self._volume_binding = VolumeBindingFilter(patience_s) if volume_binding else None

@@ -36,8 +36,15 @@ class VolumeScore:
     """The scorer; made once per plugin object."""
 
     def __init__(self, args: Arguments) -> None:
-        self._weight = args.typed("volumebinding.weight", int, 1)
-        shape = args.typed("volumebinding.shape", list[Point], [])
+        self._weight = args.typed(
+            "volumebinding.weight", int, 1, about="Factor of the storage score (gate StorageCapacityScoring)."
+        )
+        shape = args.typed(
+            "volumebinding.shape",
+            list[Point],
+            [],
+            about="Points {utilization, score} of the storage score, by rising utilization.",
+        )
         if any(a.utilization >= b.utilization for a, b in pairwise(shape)):
             shape = args.unusable("volumebinding.shape", shape, "sorted by utilization", [])
         self._shape = shape or DEFAULT

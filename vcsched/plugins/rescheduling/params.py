@@ -9,6 +9,10 @@ T = TypeVar("T")
 
 LOW_NODE_UTILIZATION = "lowNodeUtilization"
 CRITICAL = "system-cluster-critical"
+ABOUT = (
+    "Entries {name, params}. The params of lowNodeUtilization are thresholds and targetThresholds ({cpu, memory} in "
+    "percent, 100 each), numberOfNodes (0), nodeFit (true) and thresholdPriorityClassName (system-cluster-critical)."
+)
 
 Warn = Callable[[str, Any, str, Any], Any]
 """(key, value, what it should be, what is used instead)"""

@@ -30,11 +30,13 @@ class Rescheduling(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        text = args.str(_INTERVAL, "5m")
+        text = args.str(_INTERVAL, "5m", about="Pause between two rounds of rescheduling.")
         interval = parse_duration(text)
         if interval is None:
             interval = args.unusable(_INTERVAL, text, "a duration such as 5m", _DEFAULT_S)
         self._interval = interval
+        args.declare("metricsPeriod", "any", None, "Accepted without effect: loads are averages over 10 minutes.")
+        args.declare("strategies", "list", params.LOW_NODE_UTILIZATION, params.ABOUT)
         args.get("metricsPeriod")  # loads are always means over one fixed period
         self._params = params.read(args.get("strategies"), args.unusable)
         self._last: float | None = None  # steady time of the last round

@@ -91,8 +91,8 @@ class Reservation(Plugin):
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
-        self._after_s = args.duration_s("after", "10m")
-        self._learns = args.bool("learn", False)
+        self._after_s = args.duration_s("after", "10m", about="How long a job waits before nodes are reserved for it.")
+        self._learns = args.bool("learn", False, about="Estimate run times from similar pods that have ended.")
         self._together = Together()
         self._kept = self._together.all
         self._numbers = count()

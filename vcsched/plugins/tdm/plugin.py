@@ -43,6 +43,8 @@ class Tdm(Plugin):
         self._raw: dict[str, str] = {}
         self._windows: dict[str, Window] = {}
         self._flaws: dict[str, str] = {}
+        about = "The hours in which nodes of this revocable zone take preemptable pods, such as 22:00-6:00."
+        args.declare(f"{_ZONE}<zone>", "string", "", about)
         for key in args:
             if _ZONE in key:
                 self._read_zone(key.replace(_ZONE, "", 1), key)
@@ -60,7 +62,7 @@ class Tdm(Plugin):
             self.args.unusable(key, text, "hours such as 22:00-6:00; the zone takes no pods", None)
 
     def _read_period(self) -> float:
-        text = self.args.str(_PERIOD, "1m")
+        text = self.args.str(_PERIOD, "1m", about="Pause between two rounds of evictions from closed zones.")
         period = parse_duration(text)
         return self.args.unusable(_PERIOD, text, "a duration such as 1m", 60.0) if period is None else period
 

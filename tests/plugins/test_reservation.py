@@ -226,7 +226,7 @@ def test_it_lapses_when_its_node_is_gone() -> None:
 
 
 def test_several_queues_keep_nodes_of_their_own() -> None:
-    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m}}", now=START + 180)
+    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m, starving-after: 1m}}", now=START + 180)
     for node in world.nodes(6, cpu=4):
         world.running(f"on-{node['metadata']['name']}", on=node["metadata"]["name"], cpu=4)
     world.gang("first", cpu=4, phase="Inqueue")
@@ -243,7 +243,7 @@ def test_several_queues_keep_nodes_of_their_own() -> None:
 
 
 def test_a_gang_that_no_node_could_take_is_passed_by() -> None:
-    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m}}", now=START + 180)
+    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m, starving-after: 1m}}", now=START + 180)
     world.node("n", cpu=4)
     world.running("runs", on="n", cpu=4)
     world.gang("huge", cpu=5, phase="Inqueue")
@@ -258,7 +258,7 @@ def test_a_gang_that_no_node_could_take_is_passed_by() -> None:
 
 
 def test_a_gang_keeps_its_part_of_a_node_only() -> None:
-    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m}}", now=START + 60)
+    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m, starving-after: 1m}}", now=START + 60)
     world.node("n", cpu=8)
     world.running("runs", on="n", pods=6, cpu=1)
     world.gang("large", cpu=4, phase="Inqueue")
@@ -275,7 +275,7 @@ def test_a_gang_keeps_its_part_of_a_node_only() -> None:
 
 
 def test_a_queue_at_its_limit_leaves_its_gang_its_share() -> None:
-    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m}}", now=START + 60)
+    world = SessionWorld(CONF % ", {name: reservation, arguments: {after: 1m, starving-after: 1m}}", now=START + 60)
     world.nodes(3, cpu=4)
     runs = behind_its_limit(world, on="n-0", pods=4)
     world.gang("small", cpu=1, phase="Inqueue", queue="limited")
@@ -294,7 +294,7 @@ def test_a_queue_at_its_limit_leaves_its_gang_its_share() -> None:
     world.upsert(runs.pods)
     world.session()
 
-    assert (world.bound("large"), world.bound("small")) == (1, 0)
+    assert (world.bound("large"), world.bound("small")) == (1, 1)
 
 
 def test_without_the_plugin_it_waits_as_long_as_small_jobs_come() -> None:

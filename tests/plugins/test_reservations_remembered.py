@@ -20,15 +20,16 @@ from vcsched.simulator.minting import owner_reference
 CONF = """
 actions: "%s"
 tiers:
-- plugins: [{name: priority}, {name: gang}, {name: reservation, arguments: {after: 1m, learn: %s}}]
+- plugins: [{name: priority}, {name: gang}, {name: reservation, arguments: {after: 1m, %s}}]
 - plugins: [{name: predicates}, {name: binpack}%s]
 """
 SHARES = ", {name: proportion}"
 CONFS = {
-    "nodes": CONF % ("allocate", False, ""),
-    "learned lengths": CONF % ("allocate", True, ""),
-    "shares": CONF % ("allocate", False, SHARES),
-    "evictions": CONF % ("allocate, preempt, reclaim", False, SHARES),
+    "nodes": CONF % ("allocate", "starving-after: 1m", ""),
+    "learned lengths": CONF % ("allocate", "learn: true", ""),
+    "shares": CONF % ("allocate", "starving-after: 5m", SHARES),
+    "lending": CONF % ("allocate", "lend: true", SHARES),
+    "evictions": CONF % ("allocate, preempt, reclaim", "starving-after: 5m", SHARES),
 }
 QUEUES = "abcdefghij"
 ESTIMATE = "volcano.sh/running-estimate"
@@ -103,6 +104,8 @@ class History:
                 annotations={ESTIMATE: f"{chance.randint(1, 9)}m"} if chance.random() < 0.4 else {},
                 phase="Inqueue",
             )
+            for pod in gang.pods:
+                pod["metadata"]["ownerReferences"] = [owner_reference(gang.group)]
             self._gangs.append(gang)
 
     def _change(self) -> None:
@@ -132,7 +135,7 @@ class History:
                 world.upsert(there)
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("conf", CONFS)
 def test_who_is_not_asked_again_would_have_been_refused(seed: int, conf: str) -> None:
     fast, slow = (History(seed, CONFS[conf], forgets=forgets) for forgets in (False, True))

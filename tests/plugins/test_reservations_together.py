@@ -10,6 +10,7 @@ import pytest
 from tests.harness import SessionWorld
 from tests.plugins.asking import behind_its_limit
 from tests.plugins.test_reservation import START
+from tests.plugins.test_reservations_remembered import made_now
 from vcsched.model.task import Task
 from vcsched.plugins.reservation import Reservation
 from vcsched.plugins.reservation.kept import Kept
@@ -17,7 +18,9 @@ from vcsched.search.summary import EPSILON
 
 CONF = """
 actions: "allocate"
-tiers: [{plugins: [{name: priority}, {name: gang}, {name: reservation, arguments: {after: 1m}}, {name: predicates}]}]
+tiers:
+- plugins: [{name: priority}, {name: gang}, {name: reservation, arguments: {after: 1m, starving-after: 1m}}]
+- plugins: [{name: predicates}]
 """
 QUEUES = 6
 GPU = "nvidia.com/gpu"
@@ -57,7 +60,7 @@ def test_together_they_refuse_what_each_does(seed: int) -> None:
     world = cluster(seed)
     ssn = world.scheduler.open_session()
     plugin = next(plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Reservation))
-    made = list(plugin._kept.values())
+    made = list(plugin._table.all.values())
     assert len(made) > 1
     told = set()
 
@@ -81,7 +84,7 @@ def test_together_they_refuse_what_each_does(seed: int) -> None:
             assert {row for row in rows if ssn.search.reasons_at(ask, row, room=False)} == expected
             assert job.queue is not None
             own = [kept for kept in theirs if kept.job.queue is job.queue]
-            assert plugin._together.before(plugin._asker(plugin.standing(task), task.form), job.queue) == own
+            assert plugin._table.before(plugin._rules.asker(plugin._rules.standing(task), task.form), job.queue) == own
     assert told == {True, False}
 
 
@@ -90,7 +93,7 @@ def test_who_waits_behind_a_gang_starts_as_soon_as_the_share_holds_both() -> Non
     world.nodes(4, cpu=4)
     runs = behind_its_limit(world, on="n-0", pods=4)
     world.gang("small", cpu=1, phase="Inqueue", queue="limited")
-    world.gang("alike", pods=2, cpu=1, phase="Inqueue", queue="limited")
+    made_now(world, world.gang("alike", pods=2, cpu=1, phase="Inqueue", queue="limited"))
     world.session(2)
     assert world.binds() == {}
     small, alike = world.job("small").blocked, world.job("alike").blocked

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.numa import Cpus, Given
     from vcsched.model.rules.pinned_cpus import Wanted
     from vcsched.model.rules.pod_affinity import PodAffinityRule
-    from vcsched.model.task import Nomination
+    from vcsched.model.task import Nomination, Task
 
 
 class PodCounts(Protocol):
@@ -142,6 +142,14 @@ class ClusterView(Cluster, Protocol):
     @property
     def room_log(self) -> RowLog:
         """The same of those whose room or pods changed."""
+
+    @property
+    def freed_log(self) -> RowLog:
+        """The same of those in which resources were freed."""
+
+    @property
+    def tasks(self) -> Mapping[str, Task]:
+        """All pods, by uid."""
 
     @property
     def epoch(self) -> int:

@@ -283,6 +283,14 @@ class Compatibility:
         "after a timeout the job pauses until its claims change. true: the pod is bound there in any case, and takes "
         "its node again at once after a timeout.",
     )
+    fixed_reservations: bool = _switch(
+        "fixedReservations",
+        False,
+        True,
+        "With the plugin reservation, small jobs go first, gangs of several nodes reserve before others, and their "
+        "nodes change when better ones appear; true: jobs go by age, any job reserves after `after`, its nodes stay "
+        "until they are due, and none is lent.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

@@ -35,6 +35,8 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
 
     `waiting(items)` may return a priority queue of the plugin's own, which is used if no other plugin is registered.
     Only the item that was popped last is pushed again.
+
+    A plugin that registers with `breaks_ties` is asked after all others, whatever its tier.
     """
 
     def __init__(self, turn: Turn, *switches: str) -> None:
@@ -42,6 +44,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
         self.keys: dict[str, Callable[[T], Any]] = {}
         self._key: Callable[[T], tuple[Any, ...]] | None = None  # of the whole order, once somebody has asked
         self._lasting: set[str] = set()
+        self._tie_breakers: set[str] = set()
         self._waiting: dict[str, Callable[[Collection[T]], Waiting[T] | None]] = {}
 
     def add(
@@ -51,6 +54,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
         key: Callable[[T], Any] | None = None,
         lasts: bool = False,
         waiting: Callable[[Collection[T]], Waiting[T] | None] | None = None,
+        breaks_ties: bool = False,
     ) -> None:
         super().add(plugin, function)
         self._key = None
@@ -62,6 +66,11 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
                     self._lasting.add(plugin.name)
             if waiting is not None:
                 self._waiting[plugin.name] = waiting
+            if breaks_ties:
+                self._tie_breakers.add(plugin.name)
+        if self._tie_breakers:
+            self.registered.sort(key=lambda entry: entry.plugin in self._tie_breakers)
+            self.functions = [entry.function for entry in self.registered]
 
     def waiting(self, items: Collection[T]) -> Waiting[T] | None:
         """Return the plugin's own priority queue of the items if exactly one plugin is registered and it gives one."""

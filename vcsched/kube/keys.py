@@ -35,6 +35,7 @@ JDB_MAX_UNAVAILABLE = "volcano.sh/jdb-max-unavailable"
 SLA_WAITING_TIME = "volcano.sh/sla-waiting-time"  # PodGroup annotation
 SLA_WAITING_TIME_SHORT = "sla-waiting-time"  # read where the long one is missing
 RUNNING_ESTIMATE = "volcano.sh/running-estimate"  # pod or PodGroup annotation: how long the pods will run
+GUEST_OF = "volcano.sh/guest-of"  # pod annotation, written by us: uid of the gang whose reserved node it borrows
 JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"  # PodGroup annotation, written by us
 
 # ---------------------------------------------------------------- queues

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request
-from vcsched.plugins.reservation.plan import SOONEST_S
 from vcsched.plugins.reservation.trial import total_request
 
 if TYPE_CHECKING:
@@ -34,7 +33,8 @@ class Kept:
     `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
     negative where idle resources are reserved. `missing` is what the gang needs of its queue's share beyond what the
     ending pods release. `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has
-    changed since in a way that may rule the gang out.
+    changed since in a way that may rule the gang out. `is_gang` says which budget it uses, and `lends` whether its
+    nodes take guests.
     """
 
     def __init__(
@@ -47,10 +47,13 @@ class Kept:
         self.uid = job.uid
         self.plan = plan
         self._wanted = total_request(tasks)
+        self.requests = list({task.request: None for task in tasks})
         self.checked_at = ssn.steady
         self.is_suspect = False
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
-        self.was_free = plan.at - ssn.now <= SOONEST_S  # all nodes, when they were chosen
+        self.was_free = plan.is_free()  # when the nodes were chosen
+        self.is_gang = True
+        self.lends = False
         self.refresh(ssn)
 
     def refresh(self, ssn: Session) -> bool:

@@ -19,6 +19,7 @@ import numpy as np
 
 from vcsched.model import readiness
 from vcsched.model.lengths import never_ends
+from vcsched.model.status import RELEASING
 from vcsched.placement.trial import Trial
 from vcsched.search.summary import EPSILON
 
@@ -45,11 +46,12 @@ SOONEST_S = 60.0
 
 
 class Part(NamedTuple):
-    """A plan's part of one node: the reserved amounts by resource column, and the uids of the pods that are expected to
-    have ended when the gang starts."""
+    """A plan's part of one node: the reserved amounts by resource column, the uids of the pods that are expected to
+    have ended when the gang starts, and those of these pods that must have ended."""
 
     amounts: dict[int, float]
     leaving: frozenset[str]
+    awaited: tuple[Task, ...]
 
 
 class Plan(NamedTuple):
@@ -58,9 +60,18 @@ class Plan(NamedTuple):
     at: float
     parts: dict[str, Part]
 
+    def awaited(self) -> list[Task]:
+        """Return the pods that must end before the gang can start."""
+        return [task for part in self.parts.values() for task in part.awaited]
+
+    def is_free(self) -> bool:
+        """Return whether the gang waits for terminating pods at most."""
+        return all(task.status == RELEASING for task in self.awaited())
+
 
 class _Timeline:
-    """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column."""
+    """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column, and
+    `until` is when the last of that becomes free."""
 
     def __init__(self, ssn: Session, node: Node, ends_of: EndsOf) -> None:
         idle = ssn.node_table.cells.idle
@@ -69,6 +80,7 @@ class _Timeline:
         self._ends_of = ends_of
         self._ends: list[tuple[float, Task]] | None = None
         self.kept: dict[int, float] = {}
+        self.until = -math.inf
 
     def ends(self) -> list[tuple[float, Task]]:
         """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
@@ -98,14 +110,16 @@ class _Timeline:
                 return end
         return math.inf
 
-    def keep(self, request: Request) -> None:
-        """Add a request to what the plan takes on this node."""
+    def keep(self, request: Request, when: float) -> None:
+        """Add a request that fits at this time to what the plan takes on this node."""
+        self.until = max(self.until, when)
         for column, amount in request.items:
             self.kept[column] = self.kept.get(column, 0.0) + amount
 
     def part(self, at: float) -> Part:
         """Return this node's part of a plan whose gang starts at this time."""
-        return Part(self.kept, frozenset([task.uid for end, task in self.ends() if end <= at]))
+        leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
+        return Part(self.kept, leaving, tuple([task for end, task in self.ends() if end <= self.until]))
 
 
 def needed_by(job: Job) -> list[Task]:
@@ -234,7 +248,7 @@ class _Planner:
             elif ready == math.inf or not trial.place(task, timeline.node):
                 refused.append((when, row))
             else:
-                timeline.keep(task.request)
+                timeline.keep(task.request, when)
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
                 heapq.heappush(slots, (timeline.when(task.request, ssn.now), row))

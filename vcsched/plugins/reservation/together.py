@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.kept import Kept
     from vcsched.search.openings import Openings
 
-PRIORITY, AT, NUMBER, SPARE = range(4)
+PRIORITY, AT, NUMBER, LENDS, SPARE = range(5)
 """Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
 infinity for a node that is not reserved."""
 
@@ -42,6 +42,7 @@ class Asker(NamedTuple):
     priority: float  # reservations of a lower priority do not apply
     end: float  # its known end; reservations that start then or later do not apply
     made: float  # the number of its job's reservation; that one and later ones of equal priority do not apply
+    is_guest: bool  # reservations that lend their nodes do not apply
 
 
 class Beside(NamedTuple):
@@ -147,7 +148,7 @@ class Together:
     def _write(self, kept: Kept) -> None:
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
-            self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, *spare]
+            self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, kept.lends, *spare]
 
     def _clear(self, kept: Kept) -> None:
         """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
@@ -191,9 +192,9 @@ class Together:
         for column, amount in request.items:
             if amount > 0:
                 refused |= idle[column, rows] + terms[SPARE + column, rows] <= amount - EPSILON
-        priority = terms[PRIORITY, rows]
-        refused &= (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
-        refused &= terms[AT, rows] < asker.end
+        refused &= self._go_first(asker, rows)
+        if asker.is_guest:
+            refused &= terms[LENDS, rows] != 1
         if np.count_nonzero(refused):
             numbers = terms[NUMBER, rows][refused]
             whom = "gangs that have waited longer"
@@ -202,6 +203,33 @@ class Together:
                 whom = named(self._keys[int(numbers[0])], namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
+
+    def _go_first(self, asker: Asker, rows: Any) -> Any:
+        """Return for these rows what `_goes_first` says of their reservations."""
+        terms = self._terms
+        priority = terms[PRIORITY, rows]
+        is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
+        return is_ahead & (terms[AT, rows] < asker.end)
+
+    def at(self, row: int) -> Kept | None:
+        """Return the reservation of the node in this row, if it has one."""
+        there = self._at_row.get(row)
+        return None if there is None else there[0]
+
+    def host_of(self, asker: Asker, row: int) -> Kept | None:
+        """Return the reservation whose guest such a task would be on this node, if any."""
+        kept = self.at(row)
+        return kept if kept is not None and asker.is_guest and kept.lends and _goes_first(asker, kept) else None
+
+    def lent_to(self, asker: Asker, nodes: Nodes) -> Any:
+        """Return for each node whether such a task would be a guest there."""
+        return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
+
+    def refuse_unlent(self, asker: Asker, queue: Queue, nodes: Nodes, verdict: Any) -> None:
+        """Fail all nodes but those on which such a task would be the guest of a gang of this queue."""
+        is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self._in_queue.get(queue, ())])
+        refused = np.logical_not(is_own & self.lent_to(asker, nodes))
+        verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
     def withheld(self, ssn: Session, asker: Asker, openings: Openings, request: Request) -> int:
         """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
@@ -243,5 +271,10 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
 
 def _respects(asker: Asker, kept: Kept) -> bool:
     """Return whether a task must leave a reservation's resources alone."""
+    return _goes_first(asker, kept) and not (asker.is_guest and kept.lends)
+
+
+def _goes_first(asker: Asker, kept: Kept) -> bool:
+    """Return whether a reservation has precedence over a task, and is due before the task is known to end."""
     goes_first = kept.priority > asker.priority or (kept.priority == asker.priority and kept.number < asker.made)
     return goes_first and kept.plan.at < asker.end

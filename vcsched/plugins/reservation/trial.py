@@ -57,6 +57,28 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
         trial.close()
 
 
+def pods_to_evict(
+    ssn: Session, queue: Queue, tasks: Sequence[Task], needed: list[Task], others: list[Task]
+) -> list[Task]:
+    """Return `needed` and as few of `others` as must end with them for the queue's limits to allow these pending tasks
+    of one gang. Returns nothing if even all of them are not enough."""
+    probe, request = tasks[0], Request(tuple(total_request(tasks).items()), {}, False, 0.0, 0.0)
+    victims = list(needed)
+    trial = Trial(ssn)
+    try:
+        for task in needed:
+            trial.remove(task)
+        for task in others:
+            if _allows(ssn, queue, probe, request):
+                break
+            if task.job is not None and task.job.queue is queue:
+                trial.remove(task)
+                victims.append(task)
+        return victims if _allows(ssn, queue, probe, request) else []
+    finally:
+        trial.close()
+
+
 def _allows(ssn: Session, queue: Queue, probe: Task, request: Request) -> bool:
     """Return whether the queue could hold the task `probe` if it had this request."""
     own, probe.request = probe.request, request

@@ -1,0 +1,261 @@
+"""Who reserves, how a reservation follows the free nodes, the order by size and age, and lending."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+import pytest
+
+from tests.actions.playing import LiveWorld
+from tests.plugins.test_reservation import CONF, START
+from tests.scheduling.test_reservation import reserved
+from vcsched.kube.keys import GUEST_OF
+from vcsched.kube.link import Bind
+
+HOUR = 3600
+OWNER = {"apiVersion": "batch/v1", "kind": "Job", "name": "owner", "uid": "owner", "controller": True}
+
+
+def full(nodes=3, arguments="", more="", plugins=""):
+    """Nodes of 4 CPUs with two jobs of 2 CPUs each, `a-N` and `b-N`. No run time is known, and 11 minutes have
+    passed."""
+    world = LiveWorld(CONF % f"{plugins}, {{name: reservation, arguments: {{{arguments}}}}}" + more, come_back=False)
+    world.now = START + 660
+    for number in range(nodes):
+        world.node(f"n-{number}", cpu=4)
+        for name in "ab":
+            pod = world.running(f"{name}-{number}", on=f"n-{number}", cpu=2).pods[0]
+            pod["status"]["startTime"] = "2026-01-01T00:00:00Z"
+    return world
+
+
+def submit(world, name, ago_s=0, *, owned=True, **options):
+    gang = world.gang(name, phase="Inqueue", **options)
+    for obj in (gang.group, *gang.pods):
+        obj["metadata"]["creationTimestamp"] = datetime.fromtimestamp(world.now - ago_s, UTC).strftime("%FT%TZ")
+    for pod in gang.pods:
+        pod["metadata"]["ownerReferences"] = [OWNER] if owned else []
+    return gang
+
+
+def finish(world, *jobs):
+    for job in jobs:
+        world.finish(f"{job}-0")
+
+
+# ---------------------------------------------------------------- who reserves
+
+
+def test_a_single_pod_reserves_only_when_it_is_starving():
+    world = full()
+    world.gang("large", cpu=4, phase="Inqueue")
+    world.play(12)
+    assert reserved(world) == set()
+
+    world.now += 24 * HOUR
+    world.play(12)
+
+    assert len(reserved(world)) == 1
+
+
+def test_a_starving_pod_and_a_gang_do_not_wait_for_each_other():
+    world = full(4)
+    submit(world, "single", 25 * HOUR, cpu=4)
+    submit(world, "large", HOUR, pods=3, cpu=4)
+
+    world.play(12)
+
+    assert (len(reserved(world, "single")), len(reserved(world))) == (1, 3)
+
+
+def test_the_switch_lets_a_single_pod_reserve_at_once():
+    world = full(more="compatibility: {fixedReservations: true}")
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    world.gang("single", cpu=4, phase="Inqueue", queue=world.queue("other")["metadata"]["name"])
+    world.nodes(3, prefix="far", cpu=64, taints=["far:NoSchedule"])
+    world.play(12)
+
+    assert (reserved(world), reserved(world, "single")) == ({"n-0", "n-1"}, {"n-2"})
+
+
+@pytest.mark.parametrize(("fixed", "nodes"), [("false", {"n-0", "n-2"}), ("true", {"n-0", "n-1"})])
+def test_a_node_that_becomes_empty_elsewhere_is_reserved_before_small_jobs_take_it(fixed, nodes):
+    world = full(more=f"compatibility: {{fixedReservations: {fixed}}}")
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    world.play(2)
+    assert reserved(world) == {"n-0", "n-1"}
+
+    finish(world, "a-2", "b-2")
+    submit(world, "small", cpu=1)
+    world.play()
+
+    assert reserved(world) == nodes
+    assert world.placed("small") == (fixed == "true")
+
+
+def test_the_next_gang_reserves_in_the_session_in_which_the_first_starts():
+    world = full(4)
+    submit(world, "first", HOUR, pods=2, cpu=4)
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    world.play(2)
+    assert reserved(world) == set()
+
+    finish(world, "a-0", "b-0", "a-1", "b-1")
+    world.play()
+
+    assert (world.placed("first"), len(reserved(world))) == (2, 2)
+
+
+# ---------------------------------------------------------------- order
+
+
+@pytest.mark.parametrize(("ago_s", "winner"), [(60, "small"), (5 * HOUR, "small"), (7 * HOUR, "medium")])
+def test_a_small_job_overtakes_a_larger_one_for_a_limited_time(ago_s, winner):
+    world = full(1)
+    world.play()
+    finish(world, "a-0")
+    submit(world, "medium", ago_s, cpu=2)
+    submit(world, "small", cpu=1)
+
+    world.play()
+
+    assert set(world.binds()) == {f"default/{winner}-0"}
+
+
+@pytest.mark.parametrize("plugin", ["priority", "sla"])
+def test_other_plugins_order_jobs_first_even_from_a_later_tier(plugin):
+    world = LiveWorld(
+        f"actions: allocate\ntiers: [{{plugins: [{{name: reservation}}]}}, {{plugins: [{{name: {plugin}}}]}}]"
+    )
+    world.node("n", cpu=4)
+    world.priority_class("high", 10)
+    submit(world, "small", 1, cpu=1)
+    submit(world, "large", cpu=4, priority_class="high").group["metadata"]["annotations"] = {"sla-waiting-time": "1h"}
+
+    world.play()
+
+    assert set(world.binds()) == {"default/large-0"}
+
+
+# ---------------------------------------------------------------- lending
+
+
+def lending(**options):
+    """`large` has reserved n-0 and n-1, and n-0 is empty."""
+    world = full(arguments="lend: true", **options)
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    finish(world, "a-0", "b-0")
+    world.play(2)
+    assert reserved(world) == {"n-0", "n-1"}
+    return world
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_guest_is_evicted_only_when_the_gang_could_start_but_for_it(restarts):
+    world = lending()
+    guest = submit(world, "guest", cpu=1).pods[0]
+    world.play(3)
+    (bind,) = world.of_type(Bind)
+    assert (bind.node, bind.annotations) == ("n-0", {GUEST_OF: world.job("large").uid})
+    guest["metadata"]["annotations"] |= bind.annotations
+    if restarts:
+        world.restart()
+    finish(world, "a-1")
+    world.play(3)
+    assert world.victims() == []
+
+    finish(world, "b-1")
+    world.play(4)
+
+    assert (world.victims(), world.placed("large")) == (["guest-0"], 2)
+
+
+def test_a_pod_that_fits_elsewhere_is_no_guest():
+    world = lending()
+    world.node("spare", cpu=2)
+    submit(world, "small", cpu=1, affinity=_prefers("n-0"))
+
+    world.play()
+
+    assert [(bind.node, bind.annotations or None) for bind in world.of_type(Bind)] == [("spare", None)]
+
+
+def _prefers(node):
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+    return {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": term}]}}
+
+
+@pytest.mark.parametrize(
+    "options",
+    [{"pods": 2}, {"owned": False}, {"annotations": {"volcano.sh/preemptable": "false"}}, {"namespace": "kube-system"}],
+)
+def test_only_a_single_evictable_pod_with_a_controller_is_a_guest(options):
+    world = lending()
+    submit(world, "small", cpu=1, **options)
+
+    world.play(2)
+
+    assert world.binds() == {}
+
+
+def test_a_guest_stays_when_the_gang_finds_empty_nodes():
+    world = lending()
+    submit(world, "guest", cpu=1)
+    world.play(2)
+
+    finish(world, "a-1", "b-1", "a-2", "b-2")
+    world.play(2)
+
+    assert (world.victims(), world.placed("guest"), world.placed("large")) == ([], 1, 2)
+
+
+def test_an_evicted_job_is_not_a_guest_again():
+    world = lending()
+    world.come_back = True
+    submit(world, "guest", cpu=1)
+    submit(world, "next", 620, pods=2, cpu=4)
+    world.play(2)
+    finish(world, "a-1", "b-1")
+    world.play(4)
+    finish(world, "a-2", "b-2")
+    world.play(3)
+    assert "n-2" in reserved(world, "next")
+
+    submit(world, "other", cpu=1)
+    world.play(2)
+
+    assert (world.victims(), world.placed("guest"), world.placed("other")) == (["guest-0"], 0, 1)
+
+
+def test_a_disruption_budget_protects_a_guest():
+    world = lending(plugins=", {name: pdb}")
+    submit(world, "guest", cpu=1, labels={"app": "guest"})
+    world.add(
+        {
+            "apiVersion": "policy/v1",
+            "kind": "PodDisruptionBudget",
+            "metadata": {"name": "guest", "namespace": "default"},
+            "spec": {"selector": {"matchLabels": {"app": "guest"}}},
+            "status": {"disruptionsAllowed": 0},
+        }
+    )
+    world.play(2)
+
+    finish(world, "a-1", "b-1")
+    world.play(4)
+
+    assert (world.victims(), world.placed("guest")) == ([], 1)
+
+
+def test_a_guest_that_borrows_the_queues_share_runs_only_on_the_lent_nodes():
+    world = full(arguments="lend: true")
+    world.queue("limited", capability={"cpu": 8}, weight=100)
+    world.gang("large", pods=2, cpu=4, phase="Inqueue", queue="limited")
+    world.node("spare", cpu=2)
+    finish(world, "a-0", "b-0")
+    world.play(2)
+
+    submit(world, "guest", cpu=1, queue="limited")
+    world.play(2)
+
+    assert world.binds() == {"default/guest-0": "n-0"}

@@ -1,0 +1,79 @@
+"""The budget of reservations: how many nodes may be reserved, and which reservation yields to which.
+
+Gangs and jobs of one pod have a first reservation each, so that neither kind waits for the other. Reservations of a
+lower priority never count against a job, and those of single pods never count against a gang.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model import readiness
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.plugins.reservation.kept import Kept
+    from vcsched.plugins.reservation.plan import Plan
+    from vcsched.plugins.reservation.together import Together
+
+MOST: Final = 0.5
+"""The fraction of all nodes that may be reserved after adding a queue's first reservation."""
+FEW: Final = 0.02
+"""The same after adding a further reservation of a queue."""
+
+
+def is_gang(ssn: Session, job: Job) -> bool:
+    """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
+    return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
+
+
+def allows(ssn: Session, table: Together, job: Job, more: int) -> bool:
+    """Return whether the budget allows a job this many nodes, in place of any that it has."""
+    of_gang = is_gang(ssn, job)
+    nodes, is_alone, is_first = 0, True, True
+    for kept in table.all.values():
+        if kept.priority >= job.priority and kept.job is not job and (kept.is_gang or not of_gang):
+            nodes += len(kept.rows)
+            if kept.is_gang == of_gang:
+                is_alone = is_alone and not kept.rows
+                is_first = is_first and kept.queue is not job.queue
+    return is_alone or _is_within(ssn, nodes + more, is_first)
+
+
+def closed_to(ssn: Session, table: Together, job: Job) -> set[str]:
+    """Return the names of the reserved nodes that a job's plan must leave out."""
+    of_gang = is_gang(ssn, job)
+    return {
+        name
+        for kept in table.all.values()
+        if kept.job is not job and not _yields(kept, job, of_gang)
+        for name in kept.plan.parts
+    }
+
+
+def displaced_by(ssn: Session, table: Together, job: Job, plan: Plan) -> list[Kept]:
+    """Return the reservations that must end for a job's new plan: those that share a node with it, and those of a lower
+    priority that exceed the budget once it is added."""
+    nodes, queues = len(plan.parts), {job.queue}
+    displaced = []
+    for kept in sorted(table.all.values(), key=lambda kept: -kept.priority):
+        is_over = kept.priority < job.priority and not _is_within(ssn, nodes + len(kept.rows), kept.queue not in queues)
+        if is_over or any(name in plan.parts for name in kept.plan.parts):
+            displaced.append(kept)
+        else:
+            nodes += len(kept.rows)
+            queues.add(kept.queue)
+    return displaced
+
+
+def _yields(kept: Kept, job: Job, of_gang: bool) -> bool:
+    """Return whether a job may take a reservation's nodes. A single pod yields only to older gangs of its priority, so
+    neither can delay the other for ever."""
+    if kept.priority != job.priority:
+        return kept.priority < job.priority
+    return of_gang and not kept.is_gang and job.created < kept.job.created
+
+
+def _is_within(ssn: Session, nodes: int, is_first: bool) -> bool:
+    return nodes <= (MOST if is_first else FEW) * len(ssn.nodes)

@@ -1,0 +1,131 @@
+"""Lending: single pods that fit nowhere else run on reserved nodes as guests, until the gang could start but for them.
+
+A guest is bound with the annotation `volcano.sh/guest-of`, whose value is the uid of the gang, so it is still known
+after a restart. A guest becomes an ordinary pod when the gang starts without evicting it, or when it turns out to be
+protected from eviction. A job that was evicted as a guest is not lent a node again.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.eviction.victims import is_critical, is_refused
+from vcsched.framework.plugin import ABSTAIN
+from vcsched.kube.keys import GUEST_OF
+from vcsched.model.lengths import never_ends
+from vcsched.model.status import EVICTABLE, RELEASING
+from vcsched.plugins.reservation.plan import needed_by
+from vcsched.plugins.reservation.trial import pods_to_evict
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.plugins.reservation.plan import Plan
+
+REASON: Final = "reservation"
+PROTECTING: Final = ("pdb", "cdp", "conformance")
+"""The plugins whose votes protect a guest. The others weigh priorities and shares, which do not apply to a loan."""
+
+
+class Guests:
+    """The guests of all reservations. `are_allowed` says whether nodes are lent in this session."""
+
+    _ssn: Session
+
+    def __init__(self, is_wanted: bool) -> None:
+        self._is_wanted = is_wanted
+        self.are_allowed = False
+        self._hosts: dict[str, str] = {}  # pod uid -> uid of the gang
+        self._evicted: set[str] = set()  # keys of jobs
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session. The first one finds the guests by their annotation."""
+        self._ssn = ssn
+        if not self._is_wanted or ssn.compat.fixed_reservations:
+            return
+        tasks = ssn.cluster.tasks
+        if not self.are_allowed:
+            self.are_allowed = True
+            self._hosts = {uid: host for uid, task in tasks.items() if task.node is not None and (host := _host(task))}
+        self._hosts = {uid: host for uid, host in self._hosts.items() if uid in tasks}
+        self._evicted.difference_update(ssn.cluster.departed)
+
+    def may_be_guest(self, task: Task) -> bool:
+        """Return whether a pod is the only one of its job, may be evicted, and has a controller that replaces it."""
+        job = task.job
+        return (
+            self.are_allowed
+            and job is not None
+            and len(job.tasks) == 1
+            and job.key not in self._evicted
+            and task.preemptable
+            and not is_critical(task)
+            and not never_ends(task, self._ssn.now)
+            and any(owner.controller for owner in task.pod.metadata.owner_references)
+        )
+
+    def note_bind(self, task: Task, host: Job | None) -> dict[str, str] | None:
+        """Record that a pod is being bound as a guest of `host`, or as no guest. Returns the bind's annotations."""
+        if host is None:
+            self._hosts.pop(task.uid, None)  # an earlier bind may have failed
+            return None
+        self._hosts[task.uid] = host.uid
+        return {GUEST_OF: host.uid}
+
+    def is_guest_of(self, job: Job, task: Task) -> bool:
+        """Return whether a pod is a guest of this gang."""
+        return self._hosts.get(task.uid) == job.uid and task.status != RELEASING
+
+    def keep_for_good(self, uid: str) -> None:
+        """Make the guests of the gang with this uid ordinary pods."""
+        if self._hosts:
+            self._hosts = {pod: host for pod, host in self._hosts.items() if host != uid}
+
+    def end_of(self, guest: Task) -> float:
+        """Return a guest's end for a plan: a moment from now, so that empty nodes are preferred, and the later the
+        longer the guest has run, so that the least work is lost."""
+        now, started = self._ssn.now, guest.pod.status.start_time
+        ran_s = 0.0 if started is None else max(0.0, now - started.timestamp())
+        return now + 1e-6 * (1 + ran_s)
+
+    def recall(self, job: Job, plan: Plan) -> bool:
+        """Evict the guests that keep a gang from starting, if nothing else does. Returns whether the plan is outdated,
+        because guests were evicted or have become ordinary pods."""
+        ssn, tasks = self._ssn, needed_by(job)
+        awaited = [task for task in plan.awaited() if task.status != RELEASING]
+        if job.queue is None or not all(self.is_guest_of(job, task) for task in awaited):
+            return False
+        guests = [ssn.cluster.tasks[uid] for uid, host in self._hosts.items() if host == job.uid]
+        others = [task for task in guests if task.status in EVICTABLE and task not in awaited]
+        victims = pods_to_evict(ssn, job.queue, tasks, awaited, sorted(others, key=self.end_of))
+        if not victims or any(task.status not in EVICTABLE for task in victims):  # a bind is still on its way
+            return False
+        if protected := self._protected(tasks[0], victims):
+            for task in protected:
+                del self._hosts[task.uid]
+            return True
+        statement = ssn.statement()
+        statement.beneficiary = job.key
+        for task in victims:
+            statement.evict(task, REASON)
+            self._evicted.add(task.job_key)
+        statement.commit()
+        return True
+
+    def _protected(self, preemptor: Task, guests: list[Task]) -> list[Task]:
+        """Return the guests that may not be evicted together with the others."""
+        ssn = self._ssn
+        allowed = [task for task in guests if task.preemptable and not is_critical(task) and not is_refused(ssn, task)]
+        for entry in ssn.preemptable.registered:
+            if entry.plugin in PROTECTING and allowed:
+                victims, vote = entry.function(preemptor, allowed)
+                if vote != ABSTAIN:
+                    allowed = list(victims)
+        return [task for task in guests if task not in allowed]
+
+
+def _host(task: Task) -> str:
+    """Return the uid of the gang whose guest a pod says it is, or "" if it cannot be a guest."""
+    is_single = task.job is not None and len(task.job.tasks) == 1
+    return task.pod.metadata.annotations.get(GUEST_OF, "") if is_single else ""

@@ -1,0 +1,191 @@
+"""What reservations mean for other pods: a node filter, a limit on their queue's share, and a score for guests."""
+
+from __future__ import annotations
+
+from copy import copy
+from math import inf
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.plugins.reservation.together import Asker, named
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.rule_points import Limit
+    from vcsched.framework.session import Session
+    from vcsched.model.form import Form
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.plugins.reservation.lending import Guests
+    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.upkeep import Upkeep
+    from vcsched.search.openings import Openings
+
+NAME: Final = "reservation"
+LAST_RESORT: Final = -1e9
+"""The score of a lent node for a guest. It outweighs all other scores."""
+
+
+class Standing(NamedTuple):
+    """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
+    respect, its declared run time, the key of its job if that has a reservation, and whether it may be a guest."""
+
+    priority: float
+    length_s: float | None
+    key: str
+    may_be_guest: bool
+
+
+class Rules:
+    """The functions that the plugin registers while there are reservations."""
+
+    _ssn: Session
+
+    def __init__(self, table: Together, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
+        self._table = table
+        self._upkeep = upkeep
+        self._guests = guests
+        self._learns = learns
+        self._is_asking = False  # the other plugins are being asked about an enlarged request
+        self._share_for: dict[str, str] = {}  # by queue name, the job key that `why_not` names
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn = ssn
+
+    def standing(self, task: Task) -> Standing:
+        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and a pod without
+        requests ignores all."""
+        job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
+        if job is None:
+            return Standing(-inf, length_s, "", False)
+        priority = inf if task.best_effort else job.priority + job.partially_bound
+        if job.key in self._table.all:
+            return Standing(priority, length_s, job.key, False)
+        return Standing(priority, length_s, "", self._guests.may_be_guest(task))
+
+    def asker(self, standing: Standing, form: Form) -> Asker:
+        """Return the `Asker` for a pod of this standing and form that starts now."""
+        priority, length_s, key, may_be_guest = standing
+        if length_s is None and self._learns:
+            length_s = self._ssn.cluster.lengths.learned_s(form)
+        own = self._table.all.get(key)
+        end = inf if length_s is None else self._ssn.now + length_s
+        return Asker(priority, end, inf if own is None else own.number, may_be_guest)
+
+    # ------------------------------------------------------------------ nodes
+
+    def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
+        reserved queue share may only be a guest, because no other pod gives the share back in time."""
+        if self._upkeep.is_planning:
+            return
+        asker = self.asker(self.standing(ask.task), ask.form)
+        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace)
+        if asker.is_guest and ask.queue is not None and self._borrows_share(ask.queue, ask.task, asker):
+            self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
+
+    def version(self, ask: Ask) -> Hashable:
+        """Return the version of the filter's answer for a pod."""
+        if self._upkeep.is_planning:
+            return None
+        if self._upkeep.restored:
+            self._upkeep.end_started()
+        standing = self.standing(ask.task)
+        of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
+        return standing, self._table.changes, self._ssn.cluster.room_log.position, of_share
+
+    def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
+        """Return a retry hint that counts the free slots outside of reservations. It is also met when a reservation
+        ends that the job's reason may name."""
+        standing, form, request, table = self.standing(ask.task), ask.form, ask.request, self._table
+        told = table.outdated if openings.room() else None
+
+        def room() -> float:
+            if told is not None and told != table.outdated:
+                return inf
+            pods = openings.room()
+            return pods and pods - table.withheld(self._ssn, self.asker(standing, form), openings, request)
+
+        return RetryHint(room, 1.0, (NAME, openings, standing, told))
+
+    # ------------------------------------------------------------------ guests
+
+    def score(self, ask: Ask, nodes: Nodes) -> Any:
+        """Score lent nodes so that a pod becomes a guest only if no other node takes it."""
+        is_lent = self._table.lent_to(self.asker(self.standing(ask.task), ask.form), nodes)
+        return nodes.maths.where(is_lent, LAST_RESORT, 0.0)
+
+    def score_version(self, ask: Ask) -> Hashable:
+        """Return the version of `score` for a pod."""
+        return self.standing(ask.task), self._table.changes
+
+    def mark_guest(self, task: Task) -> dict[str, str] | None:
+        """Record whether a pod that is being bound is a guest, and return the annotation that says so."""
+        asker = self.asker(self.standing(task), task.form)
+        host = self._table.host_of(asker, task.node.row) if task.node is not None else None
+        return self._guests.note_bind(task, None if host is None else host.job)
+
+    def _borrows_share(self, queue: Queue, task: Task, asker: Asker) -> bool:
+        """Return whether the queue's share covers a pod only if it is a guest."""
+        return not self._share_covers(queue, task, asker._replace(is_guest=False))
+
+    # ------------------------------------------------------------------ queue share
+
+    def leaves_share(self, queue: Queue, task: Task) -> bool:
+        """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
+        if self._is_asking or self._upkeep.is_planning:
+            return True
+        if self._upkeep.restored:
+            self._upkeep.end_started()
+        if not self._table.has_some_in(queue):
+            return True
+        return self._share_covers(queue, task, self.asker(self.standing(task), task.form))
+
+    def _share_covers(self, queue: Queue, task: Task, asker: Asker) -> bool:
+        """Ask the other plugins whether the queue could hold the task together with the reservations before it."""
+        beside = self._table.beside(asker, queue, task.request)
+        if beside is None:
+            return True
+        self._share_for[queue.name] = beside.gang
+        own, task.request = task.request, beside.request
+        self._is_asking = True
+        try:
+            return self._ssn.allocatable(queue, task)
+        finally:
+            task.request, self._is_asking = own, False
+
+    def under(self, queue: Queue, task: Task) -> list[Limit]:
+        """Return the queue limits that refuse the task when the reservations that it must respect are added."""
+        beside = self._table.beside(self.asker(self.standing(task), task.form), queue, task.request)
+        if beside is None:
+            return []
+        own, task.request = task.request, beside.request
+        try:
+            return self._ssn.reclaimable.limits(queue, task)
+        finally:
+            task.request = own
+
+    def share_hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return a retry hint that is met when the queue's share covers the task and the reservations. Tasks with the
+        same queue, standing and request share the hint, so it is evaluated once for all of them."""
+        if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
+            return None
+        task = copy(task)  # the pod's request can change while the hint lasts
+        standing, gang = self.standing(task), self._share_for[queue.name]
+
+        def room() -> float:
+            """Return infinity if such a task may start, otherwise 0."""
+            if gang not in self._table.all:
+                return inf
+            return inf if self._share_covers(queue, task, self.asker(standing, task.form)) else 0.0
+
+        return RetryHint(room, inf, (NAME, gang, queue.row, standing, task.form if self._learns else task.request))
+
+    def why_not(self, queue: Queue, task: Task) -> str:
+        """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may
+        have ended since."""
+        gang = named(self._share_for[queue.name], task.namespace)
+        return f"queue {queue.name} keeps room for {gang}, which has waited longer"

@@ -1,0 +1,203 @@
+"""Which jobs get a reservation, and when.
+
+Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if its plan spans
+several nodes, or waits only for pods with known ends, around which other pods can be backfilled. Any job gets one after
+`starving-after`. A partially bound gang does not wait at all, because what it holds is wasted until it is complete.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from vcsched.framework.orders import by_queue, first_pending
+from vcsched.framework.plugin import ABSTAIN, PERMIT
+from vcsched.model import readiness
+from vcsched.plugins.reservation import budget
+from vcsched.plugins.reservation.upkeep import AGAIN_S
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.upkeep import Upkeep
+
+LOOK_S: Final = 10.0
+"""The interval between searches for jobs that have waited too long."""
+BACK_OFF_S: Final = 30.0
+"""The back-off after a job's first failed plan. It doubles with each further one, up to `AGAIN_S`."""
+TRIES: Final = 8
+"""The number of jobs of one queue that a search tries while their plans fail."""
+
+
+class BackOff(NamedTuple):
+    """The monotonic time before which no further plan is made, and the length of that pause."""
+
+    until: float
+    length_s: float
+
+
+class Selection:
+    """Finds the jobs that are due for a reservation. `admits` has the keys of those that must be admitted first."""
+
+    _ssn: Session
+
+    def __init__(self, table: Together, upkeep: Upkeep, after_s: float, starving_s: float) -> None:
+        self._table = table
+        self._upkeep = upkeep
+        self._after_s = after_s
+        self._starving_s = starving_s
+        self.admits: set[str] = set()
+        self._look_at = 0.0
+        self._back_offs: dict[str, BackOff] = {}  # by job uid
+        # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
+        self._pauses: dict[str, BackOff] = {}
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn = ssn
+
+    def vote(self, job: Job) -> int:
+        """Permit the admission of a job that is next for a reservation, which a full cluster would never admit."""
+        return PERMIT if job.key in self.admits else ABSTAIN
+
+    def look(self, *, at_once: bool) -> None:
+        """Every `LOOK_S`, or `at_once`, reserve for the next overdue gang and the next overdue single pod of each
+        queue."""
+        steady = self._ssn.steady
+        if steady < self._look_at and not at_once:
+            return
+        self._look_at = steady + LOOK_S
+        self.admits.clear()
+        self._back_offs = {uid: each for uid, each in self._back_offs.items() if each.until + AGAIN_S > steady}
+        self._pauses = {name: each for name, each in self._pauses.items() if each.until + AGAIN_S > steady}
+        self._look_among(gangs=True)
+        if not self._ssn.compat.fixed_reservations:
+            self._look_among(gangs=False)
+
+    def _look_among(self, *, gangs: bool) -> None:
+        """Reserve for the next overdue job of this kind in each queue, or have it admitted first. Where its plan fails,
+        try the job after it."""
+        ssn = self._ssn
+
+        def accepts(job: Job) -> bool:
+            return budget.is_gang(ssn, job) == gangs and self._is_overdue(job)
+
+        queues = set(ssn.queues.values())
+        for _ in range(TRIES):
+            first = first_pending(ssn, accepts, queues.__contains__)
+            queues = set()
+            for job in sorted(first.values(), key=_precedence):
+                if not job.pending_phase:
+                    if self._fails(job) and job.queue is not None:
+                        queues.add(job.queue)
+                elif budget.allows(ssn, self._table, job, 1):
+                    self.admits.add(job.key)
+                    ssn.blocked_jobs.lift(job)
+            if not queues:
+                break
+
+    def find_unplanned(self) -> list[Job]:
+        """Return the admitted jobs that may have had a reservation before the restart or reload."""
+        jobs = self._ssn.cluster.placeable.values()
+        for job in jobs:
+            job.reserved = None
+        return [job for job in jobs if not job.pending_phase and self._is_overdue(job)]
+
+    def restore(self, jobs: list[Job]) -> None:
+        """Reserve for as many of these jobs as the budget allows, gangs first."""
+        self._restore([job for job in jobs if budget.is_gang(self._ssn, job)])
+        self._restore([job for job in jobs if not budget.is_gang(self._ssn, job)])
+
+    def _restore(self, jobs: list[Job]) -> None:
+        """Reserve for jobs of one kind, taking one from each queue in every round."""
+        _, by_name = by_queue(self._ssn, jobs)
+        failures = dict.fromkeys(by_name, 0)
+        while failures:
+            heads = [by_name[name].pop() for name in failures if by_name[name]]
+            going_on: dict[str, int] = {}
+            for job in sorted(heads, key=_precedence):
+                name = job.queue_name
+                if self._is_paused(job):
+                    continue
+                if self._fails(job):
+                    if failures[name] + 1 < TRIES:
+                        going_on[name] = failures[name] + 1
+                elif job.key in self._table.all:
+                    self._upkeep.restored.append(self._table.all[job.key])
+                    going_on[name] = failures[name]
+            failures = going_on
+
+    def _fails(self, job: Job) -> bool:
+        """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
+        a reservation."""
+        ssn, upkeep = self._ssn, self._upkeep
+        if not budget.allows(ssn, self._table, job, 1):
+            return False
+        plan = upkeep.plan_for(job)
+        if plan is not None and (len(plan.parts) > 1 or self._is_starving(job) or upkeep.has_known_end(plan)):
+            self._back_offs.pop(job.uid, None)
+            if budget.allows(ssn, self._table, job, len(plan.parts)):
+                upkeep.reserve(job, plan)
+            return False
+        if plan is None or budget.is_gang(ssn, job):
+            self._back_offs[job.uid] = _longer(self._back_offs.get(job.uid), ssn.steady)
+        else:
+            self._pauses[job.queue_name] = _longer(self._pauses.get(job.queue_name), ssn.steady)
+        return True
+
+    def _is_starving(self, job: Job) -> bool:
+        """Return whether a job gets a reservation whatever its plan costs."""
+        ssn = self._ssn
+        return job.partially_bound or job.created <= ssn.now - self._starving_s or ssn.compat.fixed_reservations
+
+    def _is_overdue(self, job: Job) -> bool:
+        """Return whether a job has waited long enough for a plan, has no reservation, and is not backing off."""
+        ssn = self._ssn
+        if job.queue is None or not (job.partially_bound or job.created <= ssn.now - self._after_s):
+            return False
+        if job.key in self._table.all or _lasts(self._back_offs.get(job.uid), ssn.steady) or self._is_paused(job):
+            return False
+        if not job.pending_phase:
+            return _is_stuck(job)
+        return (budget.is_gang(ssn, job) or self._is_starving(job)) and _may_enter(ssn, job, job.queue)
+
+    def _is_paused(self, job: Job) -> bool:
+        """Return whether a job is a single pod that is not starving, in a queue where such pods are not planned now."""
+        ssn = self._ssn
+        return _lasts(self._pauses.get(job.queue_name), ssn.steady) and not (
+            budget.is_gang(ssn, job) or self._is_starving(job)
+        )
+
+
+def _longer(last: BackOff | None, steady: float) -> BackOff:
+    """Return the back-off that follows `last`."""
+    length_s = BACK_OFF_S if last is None else min(AGAIN_S, 2 * last.length_s)
+    return BackOff(steady + length_s, length_s)
+
+
+def _lasts(back_off: BackOff | None, steady: float) -> bool:
+    return back_off is not None and back_off.until > steady
+
+
+def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
+    """Return whether the queue is open and its capability covers the job's `minResources`."""
+    index, capability = ssn.space.index, ssn.queue_table.cells.capability
+    return queue.is_open(ssn.compat.stateless_queue_closed) and not any(
+        name not in index or amount > capability[index[name]][queue.row]
+        for name, amount in (job.min_resources or {}).items()
+    )
+
+
+def _precedence(job: Job) -> tuple[int, float, str]:
+    """Return the sort key by which jobs of different queues get the budget: priority, then age."""
+    return -job.priority, job.created, job.key
+
+
+def _is_stuck(job: Job) -> bool:
+    """Return whether an admitted, valid gang has enough pods but is neither placed nor pipelined."""
+    return (
+        not job.is_pipelined()
+        and job.invalid is None
+        and readiness.valid(job.counts) - job.gated_count >= job.min_available
+    )

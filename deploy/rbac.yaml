@@ -44,6 +44,10 @@ rules:
   - apiGroups: [nodeinfo.volcano.sh]
     resources: [numatopologies]
     verbs: [list, watch]
+  # The load of nodes, if metrics.type in the configuration is prometheus_adaptor.
+  - apiGroups: [custom.metrics.k8s.io]
+    resources: [nodes/node_cpu_usage_avg, nodes/node_memory_usage_avg]
+    verbs: [get]
   # Pods: bind, evict (a plain delete, with the conditions that say why), and tell why one waits.
   - apiGroups: [""]
     resources: [pods]

@@ -59,6 +59,7 @@ ROWS = {
     "quotaAsWritten": 61,
     "forgetsSucceeded": 62,
     "heldBindsStand": 63,
+    "nodeGroupFaultBlocks": 70,
 }
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by

@@ -29,6 +29,7 @@ from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, Upsert
 from vcsched.kube.objects import KINDS, decode
 from vcsched.metrics.metrics import Metrics
+from vcsched.model.load import NodeLoad
 from vcsched.model.status import ALLOCATED, NAMES, PENDING, PIPELINED
 
 from .hypernodes import binds_per_hyper_node
@@ -99,6 +100,11 @@ class InMemory:
         self.scheduler = Scheduler(
             self.cache, configuration(case, profile, switches), registry=REGISTRY, metrics=METRICS, seed=seed
         )
+        self.cache.cluster_state.loads = {
+            name: NodeLoad(load["cpu"], load["memory"], datetime.fromisoformat(load["timestamp"]).timestamp())
+            for name, load in case.data.get("metrics", {}).items()
+            if "timestamp" in load
+        }
         self.objects: dict[str, Object] = {}  # as they are at the API server
         self.writes: list[Outbound] = []
 

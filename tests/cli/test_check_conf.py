@@ -147,12 +147,12 @@ def test_the_check_can_be_made_without_the_command(plugins: Path) -> None:
 
 def test_what_the_reference_has_and_we_do_not_is_no_slip_of_the_pen() -> None:
     done = click.testing.CliRunner().invoke(
-        check_conf, ["-"], input='actions: "gangpreempt"\ntiers:\n- plugins: [{name: usage}]\n'
+        check_conf, ["-"], input='actions: "gangpreempt"\ntiers:\n- plugins: [{name: deviceshare}]\n'
     )
 
     assert done.exit_code == 1
     assert "action gangpreempt: the reference has it, vcsched not yet; it is skipped" in done.output
-    assert "plugin usage: the reference has it, vcsched not yet; it is skipped" in done.output
+    assert "plugin deviceshare: the reference has it, vcsched not yet; it is skipped" in done.output
 
 
 def test_an_argument_that_the_reference_reads_and_we_do_not_is_said() -> None:

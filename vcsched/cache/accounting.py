@@ -7,7 +7,7 @@ depends on is changed here and nowhere else; `cache.verify` recomputes it all fr
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from vcsched.cache.contributions import CONTRIBUTIONS
@@ -210,6 +210,14 @@ class Accounting:
         nodes.alive[row] = True
         for log in (self.cluster_state.room_log, self.cluster_state.node_log, self.cluster_state.freed_log):
             log.rows.append(row)
+
+    def touch_nodes(self, rows: Iterable[int]) -> None:
+        """Mark nodes as changed although their objects are the same."""
+        state = self.cluster_state
+        for row in rows:
+            state.changes += 1
+            for log in (state.room_log, state.node_log, state.freed_log):
+                log.rows.append(row)
 
     def drop_node(self, node: Node) -> None:
         """Free the row of a deleted node, which stays as a tombstone. Its tasks must have been removed before."""

@@ -21,7 +21,7 @@ from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
-from vcsched.cache.handlers import HANDLERS, pods
+from vcsched.cache.handlers import HANDLERS, loads, pods
 from vcsched.cache.holdings import Holdings
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.options import CacheOptions
@@ -37,6 +37,7 @@ from vcsched.kube.link import (
     Event,
     Inbound,
     Link,
+    Measured,
     Question,
     Reference,
     Synced,
@@ -82,7 +83,7 @@ class SchedulerCache:
         self.holdings = Holdings(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.lingering = LingeringPods(self.accounting)
-        self.forms = Forms(self.cluster_state.space)
+        self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.successors = Successors(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
@@ -130,6 +131,8 @@ class SchedulerCache:
                 self.unwatched[message.kind] = message.reason  # type: ignore[union-attr]
             elif kind is Unreadable:
                 self._refuse_unread(message)  # type: ignore[arg-type]
+            elif kind is Measured:
+                loads.take(self, message.loads)  # type: ignore[union-attr]
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
         if changed:

@@ -12,7 +12,7 @@ from vcsched.model.form import Shape
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.model.rules.volumes.needs import Need
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 from collections.abc import Callable, Hashable
@@ -27,6 +27,8 @@ from vcsched.model.amounts.quantity import MOST, QuantityError
 from vcsched.model.amounts.requests import asked_by, nonzero_request, pod_request
 from vcsched.model.amounts.resources import human
 from vcsched.model.form import Form
+from vcsched.model.rules.declared_features import required_features
+from vcsched.model.rules.taints import without_comparisons
 from vcsched.model.rules.volumes.disks import disks_of
 from vcsched.model.task import Request
 
@@ -47,8 +49,9 @@ class Forms:
     They hold nothing alive: a form or request goes with the last pod that has it, since every job may bring its own.
     """
 
-    def __init__(self, space: Space) -> None:
+    def __init__(self, space: Space, *, compares_tolerations: bool = False) -> None:
         self._space = space
+        self._compares_tolerations = compares_tolerations
         self._requests: WeakValueDictionary[Hashable, Request] = WeakValueDictionary()
         # by the raw request lists, which are parsed once
         self._read: WeakValueDictionary[Hashable, Request] = WeakValueDictionary()
@@ -123,10 +126,13 @@ class Forms:
             tuple([_host_ports(container) if container.ports else None for container in (*containers, *inits)]),
             pod.metadata.uid if spec.resource_claims else None,
             disks_of(spec) if spec.volumes else (),
+            required_features(spec),
             extra,
         )
         found = self._forms.get(key)
         if found is None:
+            if not self._compares_tolerations and (plain := without_comparisons(spec.tolerations)) != spec.tolerations:
+                spec = msgspec.structs.replace(spec, tolerations=plain)
             found = self._forms[key] = Form(pod.metadata.namespace, request, spec, extra)
         return found
 
@@ -140,15 +146,28 @@ class Shapes:
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
-        self._shapes: WeakValueDictionary[tuple[Form, frozenset[int], Need | None], Shape] = WeakValueDictionary()
+        self._shapes: WeakValueDictionary[Hashable, Shape] = WeakValueDictionary()
+        self._queue_keys: tuple[Callable[[Queue], Hashable], ...] = ()
+        self._is_by_queue = False  # stays set, because tasks may still have such shapes
+
+    def set_queue_keys(self, keys: tuple[Callable[[Queue], Hashable], ...]) -> None:
+        """Set what plugins add to the shapes of pods from their queues."""
+        self._queue_keys = keys
+        self._is_by_queue = self._is_by_queue or bool(keys)
 
     def of(self, task: Task) -> Shape:
         """The shape of a task now."""
         counters = self._cluster_state.counters
+        of_queue: tuple[Hashable, ...] = ()
+        if self._is_by_queue:
+            queue = task.job.queue if task.job is not None else None
+            of_queue = tuple([read(queue) for read in self._queue_keys]) if queue is not None else ()
+            if task.match_version >= 0 and task.shape.of_queue != of_queue:
+                task.match_version = -1
         if task.match_version != counters.version:
             match = counters.match(task)
             need = self._cluster_state.storage.need(task) if task.volume_claims or task.disks else None
-            key = (task.form, match, need)
+            key = (task.form, match, need, of_queue)
             shape = self._shapes.get(key)
             if shape is None:
                 shape = self._shapes[key] = Shape(*key)

@@ -17,6 +17,9 @@ class CacheOptions:
     is_silent: bool = False  # nobody reads why jobs wait, and nothing is spent on saying it
     bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (design-notes §7 row 28)
 
+    compares_tolerations: bool = False  # the operators Lt and Gt tolerate taints
+    checks_declared_features: bool = False  # pods need nodes that declare the features they use
+
     scores_capacity: bool = False  # nodes are compared by the storage that is left
     ignored_provisioners: tuple[str, ...] = ()  # whose volumes do not count for the limits of nodes
 

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator
 from itertools import chain
 from typing import TYPE_CHECKING
 
+from vcsched.conf import load_source
 from vcsched.conf.findings import NOT_YET, SKIPPED, Finding, did_you_mean
 
 if TYPE_CHECKING:
@@ -32,6 +33,7 @@ def advise(
         _queue_plugins(configuration),
         _reservation(configuration),
         _eviction(configuration),
+        _load_source(configuration),
     )
 
 
@@ -116,3 +118,11 @@ def _eviction(conf: Configuration) -> Iterator[Finding]:
             if action in conf.actions and entry.name == "gang" and not entry.is_enabled(switch):
                 message = f"plugin gang: {switch} false with action {action} lets whole gangs be evicted"
                 yield Finding(*_at(entry, switch), "warning", message)
+
+
+def _load_source(conf: Configuration) -> Iterator[Finding]:
+    for sentence in load_source.flaws(conf.metrics):
+        yield Finding(*conf.places.get("metrics", (1, 1)), "warning", f"metrics: {sentence}")
+    for entry in conf.entries():
+        if entry.name == "usage" and not conf.metrics.get("type"):
+            yield Finding(*_at(entry), "warning", "plugin usage has no effect without a source; set metrics.type")

@@ -291,6 +291,12 @@ class Compatibility:
         "nodes change when better ones appear; true: jobs go by age, any job reserves after `after`, its nodes stay "
         "until they are due, and none is lent.",
     )
+    node_group_fault_blocks: bool = _switch(
+        "nodeGroupFaultBlocks",
+        False,
+        True,
+        "While a queue's limits by node group cannot be read, the last good ones hold; true: the queue gets no node.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

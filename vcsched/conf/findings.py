@@ -13,10 +13,7 @@ NOT_YET = frozenset(
         "deviceshare",
         "extender",
         "network-topology-aware",
-        "nodegroup",
-        "resource-strategy-fit",
         "task-topology",
-        "usage",
     )
 )
 """Actions and plugins of Volcano that are not built yet; a user's file may well name them."""

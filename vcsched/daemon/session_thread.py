@@ -22,9 +22,10 @@ from vcsched.cache.cache import SchedulerCache
 from vcsched.conf.findings import ConfigurationError
 from vcsched.daemon.at_once import AtOnce
 from vcsched.daemon.first_lists import wait_for_first_lists
+from vcsched.daemon.loads.poller import LoadPoller
 from vcsched.daemon.loop import Loop
 from vcsched.daemon.minutes import Minutes
-from vcsched.daemon.options.settings import allowed, cache_options_of, io_settings_of, kinds_of, sampling_of
+from vcsched.daemon.options.settings import allowed, cache_options_of, for_server, io_settings_of, kinds_of, sampling_of
 from vcsched.daemon.own_pod import own_pod
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.reload import InForce
@@ -102,6 +103,7 @@ class SchedulingThread:
         self.io = IOProcess(settings, self._lost_the_io_side, module=IO_PROCESS)
         self.link: Link = self.io.link
         self.cache = SchedulerCache(self.link, cache_options_of(options, member))
+        self._loads = LoadPoller(self.link, self.io.read)
 
     # ------------------------------------------------------------------ any thread
 
@@ -160,6 +162,7 @@ class SchedulingThread:
         finally:
             self._watchdog.stop()
             self._in_force.stop()
+            self._loads.stop()
             if not self.io.stop(DRAIN_S):
                 log.warning("not all writes were finished before the end")
 
@@ -177,6 +180,7 @@ class SchedulingThread:
             log.critical("--scheduler-conf %s cannot be used: %s", options.scheduler_conf or "is not given and", error)
             return FATAL
         kinds = kinds_of(options, gates)
+        self.cache.options = for_server(self.cache.options, gates)
         for right in io.missing_rights(kinds):
             log.warning("our role lacks a right: %s", right)
         for queue, reclaimable in (("root", False), (options.default_queue, True)):
@@ -206,6 +210,7 @@ class SchedulingThread:
             """Watch what is read, by the plugins in force, too."""
             read = allowed([*kinds, *(kind for _, plugin in scheduler.plugins for kind in plugin.kinds)], gates)
             io.follow(read)
+            self._loads.configure(scheduler.configuration.metrics)
             return read
 
         self._watchdog.rest()

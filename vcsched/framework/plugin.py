@@ -18,7 +18,8 @@ takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads deci
     reads="any"         anything else; never kept, always right (the default)
 
 Other kept answers may depend on the shape and the node, never on the queue or job. If one reads more of the pod than
-the built-in fields, `shape_key` must return that; otherwise pods that differ in it share an answer. Answers are kept
+the built-in fields, `shape_key` must return that; otherwise pods that differ in it share an answer. `queue_key`
+does the same for what it reads of the queue. Answers are kept
 over sessions while the same functions are registered, so register methods of the plugin or functions of the module: a
 lambda or a partial is a new function each time. A function that reads the node object and only one part of the form
 can declare this with `shared_by`; it is then called once for all forms with that part.
@@ -45,6 +46,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.base import Object
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 
@@ -75,6 +77,11 @@ class Plugin:
     def shape_key(self, pod: Pod) -> Hashable:
         """Return what this plugin's filters or scores read of a pod beyond its requests, selectors, affinity,
         tolerations, spread, ports and images. Pods that differ in it never share a cached answer."""
+        return None
+
+    def queue_key(self, queue: Queue) -> Hashable:
+        """Return what this plugin's filters or scores read of a pod's queue. Pods whose queues differ in it never share
+        a cached answer. It is called for every placement, so it should look up a value that `open` has prepared."""
         return None
 
     def explain(self, task: Task) -> str:

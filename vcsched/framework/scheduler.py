@@ -108,6 +108,9 @@ class Scheduler:
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
         )
+        self.cache.shapes.set_queue_keys(
+            tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)
+        )
         self._sampling = Sampling(self.sampling, adaptive=configuration.compatibility.node_sampling)
         self.search = self._new_search()
         self.cache.cluster_state.renew()

@@ -82,6 +82,7 @@ class Session(SessionAliases):
         super().__init__(victim_restart=compat.victim_restart)
         self.cache = cache
         self.configuration = configuration
+        self.options = cache.options
         self.compat = compat
         self.eviction_policy = eviction_policy
         self.metrics = metrics
@@ -341,6 +342,11 @@ class Session(SessionAliases):
         """Note that a plugin's answers about a job have changed: unblock it, and invalidate what is cached about it."""
         self.accounting.touch(job)
         self.blocked_jobs.lift(job)
+
+    def reconsider_nodes(self, rows: Iterable[int]) -> None:
+        """Note, in `open`, that a plugin's answers with `reads="node"` have changed for these rows. They are asked
+        again, and jobs that might now fit there are retried."""
+        self.accounting.touch_nodes(rows)
 
     def wake_at(self, when: float) -> None:
         """Try waiting jobs again at this unix time."""

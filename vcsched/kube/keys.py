@@ -21,6 +21,8 @@ QUEUE_ALLOCATION_GATE = "scheduling.volcano.sh/queue-allocation-gate"  # pod ann
 TASK_SPEC = "volcano.sh/task-spec"  # pod annotation, then label: role of the pod
 TASK_PRIORITY = "volcano.sh/task-priority"  # pod annotation: overrides the pod's priority
 JOB_NAME = "volcano.sh/job-name"
+SCORING_TYPE = "volcano.sh/resource-strategy-scoring-type"  # pod annotation: LeastAllocated or MostAllocated
+SCORING_WEIGHTS = "volcano.sh/resource-strategy-weight"  # pod annotation: JSON, resource -> weight
 
 # ---------------------------------------------------------------- eviction
 
@@ -42,12 +44,14 @@ JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"  # PodGroup annot
 
 HIERARCHY = "volcano.sh/hierarchy"  # queue annotation: "root/a/b"
 HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"  # queue annotation: "1/2/4"
+NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"  # queue annotation: JSON, group -> resource -> quantity
 
 # ---------------------------------------------------------------- nodes
 
 OVERSUBSCRIPTION = "volcano.sh/oversubscription"  # node label, informational
 OVERSUBSCRIPTION_CPU = "volcano.sh/oversubscription-cpu"  # node annotation: milli-cores
 OVERSUBSCRIPTION_MEMORY = "volcano.sh/oversubscription-memory"  # node annotation: bytes
+NODE_GROUP = "volcano.sh/nodegroup-name"  # node label
 OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
 
 HOSTNAME = "kubernetes.io/hostname"

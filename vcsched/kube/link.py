@@ -83,7 +83,13 @@ class Question(msgspec.Struct, gc=False):
     reply: Callable[[Any], None]  # thread-safe, given by the asking side; takes a plain value
 
 
-Inbound = Upsert | Deleted | Unreadable | Synced | Unwatched | Wrote | Question
+class Measured(msgspec.Struct, gc=False):
+    """The loads that a source of metrics has reported, by node name. A thread of the daemon puts them on the link."""
+
+    loads: dict[str, Any]
+
+
+Inbound = Upsert | Deleted | Unreadable | Synced | Unwatched | Wrote | Question | Measured
 
 # ---------------------------------------------------------------- to the I/O side
 

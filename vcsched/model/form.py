@@ -59,11 +59,14 @@ def _unbuilt(spec: PodSpec, request: Request) -> str:
 @mypyc_attr(weakrefs=True)
 class Shape:
     """`match` is the set of registered selectors (by number) that the pod's labels meet; `need` is None for a pod
-    without claims."""
+    without claims. `of_queue` has what plugins with a `queue_key` read of the pod's queue."""
 
-    __slots__ = ("__weakref__", "form", "match", "need", "request")
+    __slots__ = ("__weakref__", "form", "match", "need", "of_queue", "request")
 
-    def __init__(self, form: Form, match: frozenset[int], need: Need | None = None) -> None:
+    def __init__(
+        self, form: Form, match: frozenset[int], need: Need | None = None, of_queue: tuple[Hashable, ...] = ()
+    ) -> None:
+        self.of_queue = of_queue
         self.form = form
         self.match = match
         self.need = need

@@ -41,6 +41,11 @@ class NotingNode(OneNode):
         self.read.add((column, -1))
         return super().number(column)
 
+    @property
+    def rows(self) -> Any:
+        self.only_cells = False
+        return self.row
+
     def objects(self) -> Any:
         self.only_cells = False
         return super().objects()

@@ -6,7 +6,8 @@
 {{- end }}
 {{- $plugins := list }}
 {{- range $conf.tiers }}{{ range .plugins }}{{ $plugins = append $plugins .name }}{{ end }}{{ end }}
-{{- $pluginOfGroup := dict "batch.volcano.sh" "reservation" "nodeinfo.volcano.sh" "numa-aware" }}
+{{- $plugins = append $plugins (dig "metrics" "type" "" $conf) }}
+{{- $pluginOfGroup := dict "custom.metrics.k8s.io" "prometheus_adaptor" "batch.volcano.sh" "reservation" "nodeinfo.volcano.sh" "numa-aware" }}
 {{- $rules := .Values.custom.scheduler_extra_rules }}
 {{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}

@@ -36,6 +36,7 @@ def test_our_own_gates_do_not_depend_on_the_server() -> None:
         "PriorityClass",
         "SchedulingGatesQueueAdmission",
         "CSIStorage",
+        "UnschedulableJobCache",
     }
 
 

@@ -43,11 +43,11 @@ def test_these_do_not(toleration: Toleration) -> None:
     assert not tolerates(toleration, GPU)
 
 
-@pytest.mark.parametrize("operator", ["Lt", "Gt"])
-def test_the_numeric_operators_tolerate_nothing(operator: str) -> None:
+@pytest.mark.parametrize(("operator", "tolerating"), [("Lt", "9"), ("Gt", "1")])
+def test_the_numeric_operators_compare_the_taint_with_the_bound(operator: str, tolerating: str) -> None:
     for bound in ("1", "5", "9"):
         level = Taint(key="level", value="5", effect="NoSchedule")
-        assert not tolerates(Toleration(key="level", operator=operator, value=bound), level)
+        assert tolerates(Toleration(key="level", operator=operator, value=bound), level) == (bound == tolerating)
 
 
 def test_the_first_taint_that_keeps_the_pod_away_is_named() -> None:

@@ -196,7 +196,7 @@ class VolumeBinds:
 
     def _node_flaw(self, held: HeldBind) -> str:
         """Return what has happened to a pod's node so that it no longer takes the pod, or ""."""
-        node, before, tolerations = held.node, held.node_obj, held.task.pod.spec.tolerations
+        node, before, tolerations = held.node, held.node_obj, held.task.form.spec.tolerations
         if self._cluster_state.nodes_by_name.get(node.name) is not node:
             return f'node "{node.name}" was deleted'
         if node.obj is before:

@@ -19,6 +19,7 @@ OWN: Mapping[str, bool] = MappingProxyType(
         "PriorityClass": True,  # with --priority-class: watch PriorityClasses
         "ResourceTopology": True,  # watch Numatopologies
         "SchedulingGatesQueueAdmission": False,  # gate manager, capacity reservations
+        "UnschedulableJobCache": False,  # the name only; jobs that cannot start are always skipped
         "CSIStorage": False,  # the name only; --csi-storage rules
         "VolcanoJobSupport": True,  # the controllers' gates, the names only
         "QueueCommandSync": True,
@@ -29,10 +30,12 @@ OWN: Mapping[str, bool] = MappingProxyType(
 
 READ = frozenset(
     {
+        "NodeDeclaredFeatures",
         "PodDisruptionBudgetsSupport",
         "PriorityClass",
         "ResourceTopology",
         "StorageCapacityScoring",
+        "TaintTolerationComparisonOperators",
         "WorkLoadSupport",
     }
 )

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterable
+from dataclasses import replace
 
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import Options
@@ -75,7 +76,8 @@ def allowed(kinds: Iterable[type[Object]], gates: FeatureGates) -> tuple[type[Ob
 
 
 def cache_options_of(options: Options, member: Member | None = None) -> CacheOptions:
-    """What the cache is told."""
+    """What the cache is told before the server's version is known."""
+    gates = FeatureGates(dict(options.feature_gates), 0)
     return CacheOptions(
         scheduler_names=options.scheduler_name,
         default_queue=options.default_queue,
@@ -83,8 +85,14 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         is_part=member is not None,
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
-        scores_capacity=FeatureGates(dict(options.feature_gates), 0).is_on("StorageCapacityScoring"),
+        scores_capacity=gates.is_on("StorageCapacityScoring"),
+        compares_tolerations=gates.is_on("TaintTolerationComparisonOperators"),
     )
+
+
+def for_server(options: CacheOptions, gates: FeatureGates) -> CacheOptions:
+    """Add to the cache's options those whose defaults depend on the server's version."""
+    return replace(options, checks_declared_features=gates.is_on("NodeDeclaredFeatures"))
 
 
 def sampling_of(options: Options) -> SamplingFlags:

@@ -112,7 +112,7 @@ def _repelling(cluster_state: ClusterState, task: Task) -> Iterator[Taint]:
     nodes = list(cluster_state.nodes_by_name.values())
     for node in nodes[:: len(nodes) // ENOUGH + 1]:
         if node.obj.spec.taints:
-            taint = untolerated(node.obj.spec.taints, task.pod.spec.tolerations)
+            taint = untolerated(node.obj.spec.taints, task.form.spec.tolerations)
             if taint is not None:
                 yield taint
 

@@ -33,6 +33,7 @@ class NodeStatus(Wire, frozen=True, kw_only=True):
     capacity: Quantities = {}
     conditions: tuple[NodeCondition, ...] = ()
     images: tuple[ContainerImage, ...] = ()
+    declared_features: tuple[str, ...] = ()
 
 
 class Node(Object, frozen=True, kw_only=True):

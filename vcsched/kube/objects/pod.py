@@ -36,10 +36,15 @@ class Resources(Wire, frozen=True, kw_only=True):
     claims: tuple[ContainerClaim, ...] = ()
 
 
+class RestartRule(Wire, frozen=True, kw_only=True):
+    action: str = ""
+
+
 class Container(Wire, frozen=True, kw_only=True):
     name: str = ""
     image: str = ""
     restart_policy: str = ""
+    restart_policy_rules: tuple[RestartRule, ...] = ()
     ports: tuple[ContainerPort, ...] = ()
     resources: Resources = part(Resources)
 
@@ -103,6 +108,7 @@ class PodSpec(Wire, frozen=True, kw_only=True):
     volumes: tuple[Volume, ...] = ()
     resource_claims: tuple[PodResourceClaim, ...] = ()
     host_network: bool = False
+    host_users: bool | None = None
     active_deadline_seconds: int | None = None
 
 

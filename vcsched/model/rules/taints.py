@@ -1,11 +1,12 @@
 """Taints and tolerations: nodes that repel pods, and pods that tolerate it.
 
-`tolerationSeconds` does not matter when placing pods, and the numeric operators `Lt` and `Gt` tolerate nothing (their
-feature gate is off). Spec 06 §2.8, §2.10, §3.5.
+`tolerationSeconds` does not matter when placing pods. While the gate of the numeric operators `Lt` and `Gt` is off,
+forms are made `without_comparisons`, so that these tolerate nothing. Spec 06 §2.8, §2.10, §3.5.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
@@ -18,6 +19,9 @@ if TYPE_CHECKING:
 NO_SCHEDULE = "NoSchedule"
 NO_EXECUTE = "NoExecute"
 PREFER_NO_SCHEDULE = "PreferNoSchedule"
+
+_COMPARISONS = ("Lt", "Gt")
+_DECIMAL = re.compile(r"0|-?[1-9][0-9]{0,18}")
 
 UNSCHEDULABLE = Taint(key=TAINT_UNSCHEDULABLE, effect=NO_SCHEDULE)
 """The taint that is assumed for a node with `spec.unschedulable`, even if the node does not have it."""
@@ -34,9 +38,24 @@ def tolerates(toleration: Toleration, taint: Taint) -> bool:
         return False
     if toleration.operator == "Exists":
         return not toleration.key or toleration.key == taint.key
+    if toleration.operator in _COMPARISONS:
+        bound, value = _int64(toleration.value), _int64(taint.value)
+        if bound is None or value is None or toleration.key not in ("", taint.key):
+            return False
+        return value < bound if toleration.operator == "Lt" else value > bound
     if toleration.operator not in ("", "Equal") or not toleration.key:
         return False
     return toleration.key == taint.key and toleration.value == taint.value
+
+
+def _int64(text: str) -> int | None:
+    """Read a decimal integer as Kubernetes does: without a plus sign or leading zeros. None for any other text."""
+    return int(text) if _DECIMAL.fullmatch(text) and -(2**63) <= int(text) < 2**63 else None
+
+
+def without_comparisons(tolerations: tuple[Toleration, ...]) -> tuple[Toleration, ...]:
+    """The tolerations whose operator is neither `Lt` nor `Gt`."""
+    return tuple(toleration for toleration in tolerations if toleration.operator not in _COMPARISONS)
 
 
 def is_tolerated(taint: Taint, tolerations: Iterable[Toleration]) -> bool:

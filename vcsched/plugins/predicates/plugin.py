@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Fit, Form, Plugin
 from vcsched.plugins.predicates import (
+    declared_features,
     node_affinity,
     pod_number,
     ports,
@@ -81,6 +82,8 @@ class Predicates(Plugin):
         add(self, vector=pod_number.refuse, reads="room")
         add(self, vector=unschedulable.refuse, reads="node", applies=unschedulable.applies)
         add(self, vector=shared_devices.refuse, reads="node", applies=shared_devices.applies)
+        if ssn.options.checks_declared_features:
+            add(self, vector=declared_features.refuse, reads="node", applies=declared_features.applies)
         if self._node_affinity:
             add(self, vector=node_affinity.refuse, reads="node", applies=node_affinity.applies)
         if self._taints:

@@ -1,0 +1,50 @@
+"""What kube-scheduler filters under feature gates: declared features, and tolerations that compare numbers."""
+
+import pytest
+
+from tests.plugins.configuring import WorldWithOptions
+
+
+@pytest.mark.parametrize(
+    ("operator", "value", "is_on", "nodes"),
+    [
+        ("Gt", "900", True, {"950"}),
+        ("Lt", "950", True, {"900", "-5"}),
+        ("Gt", "0900", True, set()),
+        ("Gt", "9223372036854775808", True, set()),
+        ("Gt", "900", False, set()),
+    ],
+)
+def test_a_toleration_compares_numbers_under_its_gate(operator, value, is_on, nodes):
+    world = WorldWithOptions(compares_tolerations=is_on)
+    for level in ("900", "950", "-5", "+999", "high"):
+        world.node(level, cpu=1, taints=[f"sla={level}:NoSchedule"])
+    world.gang("job", pods=5, min_member=1, cpu=1, tolerations=[{"key": "sla", "operator": operator, "value": value}])
+    world.session()
+    assert set(world.binds().values()) == nodes
+
+
+def restarts_all(spec):
+    spec["containers"][0]["restartPolicyRules"] = [{"action": "RestartAllContainers"}]
+
+
+def host_network_in_user_namespace(spec):
+    spec.update(hostNetwork=True, hostUsers=False)
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+@pytest.mark.parametrize(
+    ("use", "feature"),
+    [
+        (restarts_all, "RestartAllContainersOnContainerExits"),
+        (host_network_in_user_namespace, "UserNamespacesHostNetworkSupport"),
+    ],
+)
+def test_a_pod_needs_a_node_that_declares_its_features(use, feature, is_on):
+    world = WorldWithOptions(checks_declared_features=is_on)
+    world.node("old", cpu=100)
+    world.node("new", cpu=2)["status"]["declaredFeatures"] = [feature]
+    world.gang("plain", cpu=1)
+    use(world.gang("needs", cpu=1).pods[0]["spec"])
+    world.session()
+    assert world.binds() == {"default/plain-0": "old", "default/needs-0": "new" if is_on else "old"}

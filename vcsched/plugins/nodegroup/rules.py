@@ -1,0 +1,88 @@
+"""What a Queue says about node groups: its affinity, own or inherited, and its limits (spec 06 §5.1 to §5.4)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from vcsched.kube.keys import NODE_GROUP_LIMITS
+from vcsched.kube.objects import NodeGroupAffinity, Quantities, QueueAffinity
+from vcsched.model.amounts import resources
+from vcsched.model.queue import ROOT
+
+if TYPE_CHECKING:
+    from vcsched.model.queue import Queue
+
+Limits = dict[str, resources.Amounts]
+"""Node group -> the most that a queue's pods may request there."""
+
+_NO_GROUPS = NodeGroupAffinity()
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Rule:
+    """What the filter and the score read of a queue. Queues with the same affinity and no limits share one instance.
+
+    `limited` is the name of the queue if it has limits. A queue that `is_invalid` gets no node.
+    """
+
+    wanted: NodeGroupAffinity
+    avoided: NodeGroupAffinity
+    limited: str = ""
+    is_invalid: bool = False
+
+    @property
+    def groups(self) -> set[str]:
+        """All groups that the affinity names."""
+        return {*self.wanted.required, *self.wanted.preferred, *self.avoided.required, *self.avoided.preferred}
+
+    def allows(self, group: str) -> bool:
+        """Return whether pods may run in a group. One that is merely not preferred is allowed, and scores lowest."""
+        if group in self.avoided.preferred:
+            return True
+        return group not in self.avoided.required and (group in self.wanted.required or group in self.wanted.preferred)
+
+    def score(self, group: str | None, *, in_order: bool) -> float:
+        """Return the score of a group. With `in_order`, earlier groups of the preferred list score higher."""
+        if group in self.avoided.preferred:
+            return -1.0
+        score = 100.0 if group in self.wanted.required else 0.0
+        positions = {name: position for position, name in enumerate(self.wanted.preferred)}
+        if group is not None and group in positions:
+            score += 50.0 * (len(positions) - positions[group]) / len(positions) if in_order else 50.0
+        return score
+
+
+def affinity_of(queue: Queue, ancestors: Mapping[str, Queue]) -> tuple[NodeGroupAffinity, NodeGroupAffinity]:
+    """Return the affinity and anti-affinity of a queue, or else of its nearest ancestor in `ancestors` that has one."""
+    seen = {queue.name}
+    while queue.obj.spec.affinity is None and queue.name != ROOT:
+        parent = ancestors.get(queue.obj.spec.parent or ROOT)
+        if parent is None or parent.name in seen:
+            break
+        seen.add(parent.name)
+        queue = parent
+    affinity = queue.obj.spec.affinity or QueueAffinity()
+    return affinity.node_group_affinity or _NO_GROUPS, affinity.node_group_anti_affinity or _NO_GROUPS
+
+
+def limits_of(queue: Queue) -> Limits:
+    """Return the limits in a queue's annotation. Raises ValueError if they cannot be read."""
+    text = queue.obj.metadata.annotations.get(NODE_GROUP_LIMITS)
+    if not text:
+        return {}
+    try:
+        given = msgspec.json.decode(text, type=dict[str, Quantities])
+    except msgspec.DecodeError as error:
+        raise ValueError(str(error)) from None
+    limits = {group: resources.amounts(listed) for group, listed in given.items()}
+    for group, listed in given.items():
+        for name, value in listed.items():
+            if name not in limits[group]:
+                raise ValueError(f"{name} in group {group} is not a resource")
+            if limits[group][name] < 0:
+                raise ValueError(f"{name} in group {group} is {value}, below 0")
+    return limits

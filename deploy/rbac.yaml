@@ -32,6 +32,17 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses, csinodes, csidrivers, csistoragecapacities, volumeattachments]
     verbs: [list, watch]
+  # Devices. A claim gets a finalizer, its allocation and its consumers before the pod is bound. Claims are created
+  # only for extended resources that a device class backs. Templates are read to plan for pods that do not exist yet.
+  - apiGroups: [resource.k8s.io]
+    resources: [deviceclasses, resourceslices, resourceclaimtemplates]
+    verbs: [list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims]
+    verbs: [get, list, watch, create, patch]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/status, resourceclaims/binding]
+    verbs: [update]
   # How long vcjobs say they will run; read if the plugin reservation is configured.
   - apiGroups: [batch.volcano.sh]
     resources: [jobs]

@@ -16,6 +16,7 @@ from typing import Any
 
 import numpy as np
 
+from tests.devices.world import answer
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.verify import verify
@@ -26,7 +27,7 @@ from vcsched.framework.reasons import why
 from vcsched.framework.registry import Registry
 from vcsched.framework.scheduler import Scheduler
 from vcsched.framework.session import Session
-from vcsched.kube.link import Bind, Deleted, Evict, Outbound, Upsert
+from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, Upsert
 from vcsched.kube.objects import KINDS, decode
 from vcsched.metrics.metrics import Metrics
 from vcsched.model.load import NodeLoad
@@ -137,6 +138,12 @@ class InMemory:
         session.close()
         verify(self.cache)
         written = self.cache.link.take()
+        if reserved := [message for message in written if isinstance(message, ReserveClaim)]:
+            for message in reserved:  # binds wait for the API server to take these
+                claim = self.objects[f"ResourceClaim {message.namespace}/{message.name}"]
+                self.cache.link.put(answer(claim, message))
+            self.cache.drain()
+            written += self.cache.link.take()
         self.writes += written
         outcome.binds = {f"{m.namespace}/{m.name}": m.node for m in written if isinstance(m, Bind)}
         outcome.placements.update(outcome.binds)

@@ -67,6 +67,8 @@ class Accounting:
             self._enter(task, node)
         if node is not old_node and (task.cpus is not None or task.form.pinned is not None):
             self.cluster_state.numa.moved(task, old_node, node, self.tentative)
+        if task.devices is not None:
+            self.cluster_state.devices.moved(task)
 
     def set_lingering(self, task: Task) -> None:
         """Count a terminating task as occupying its node from now on."""

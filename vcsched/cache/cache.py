@@ -19,9 +19,10 @@ from vcsched.cache.affinity.counters import PodCounters
 from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
+from vcsched.cache.devices.devices import Devices
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
-from vcsched.cache.handlers import HANDLERS, loads, pods
+from vcsched.cache.handlers import HANDLERS, devices, loads, pods
 from vcsched.cache.holdings import Holdings
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.options import CacheOptions
@@ -82,6 +83,7 @@ class SchedulerCache:
         self.shapes = Shapes(self.cluster_state)
         self.holdings = Holdings(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
+        self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
@@ -182,6 +184,7 @@ class SchedulerCache:
     def flush(self) -> None:
         """Hand everything that is decided to the I/O side: binds as far as their volumes are there, evictions when it
         is their turn."""
+        devices.settle(self)
         self.binder.volume_binds.advance()
         self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
@@ -200,11 +203,13 @@ class SchedulerCache:
         """Cut the cache off from the API server, for a trial in a copy of the process; returns its new link."""
         self.link = Link()
         self.on_events = None
+        self.cluster_state.devices.simulate()
         self.outbox.detach(self.link)
         return self.link
 
     def come_true(self) -> None:
         """What a session decided needs nobody else: controllers of volumes and of pods answer at once."""
+        self.cluster_state.devices.simulate()
         self.binder.volume_binds.come_true()
         self.finish()
 
@@ -227,6 +232,7 @@ class SchedulerCache:
         cluster_state.freed_log.trim(LOGGED)
         cluster_state.counters.sweep()
         cluster_state.storage.settle()
+        devices.begin_session(self)
         cluster_state.review()
         cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
         stale = cluster_state.stale_contributions

@@ -13,6 +13,7 @@ from vcsched.cache.tables import Cluster
 if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology
     from vcsched.cache.affinity.terms import Relations
+    from vcsched.cache.devices.devices import Devices
     from vcsched.cache.volumes.storage import Storage
     from vcsched.columns.change_log import ChangeLog
     from vcsched.columns.rowlog import RowLog
@@ -74,6 +75,10 @@ class ClusterView(Cluster, Protocol):
     @property
     def storage(self) -> Storage:
         """Claims and volumes."""
+
+    @property
+    def devices(self) -> Devices:
+        """Device classes, resource slices and resource claims."""
 
     @property
     def quotas(self) -> Mapping[str, Mapping[str, ResourceQuota]]:

@@ -25,7 +25,7 @@ from vcsched.kube.objects import Container, Pod
 from vcsched.model.amounts import algebra
 from vcsched.model.amounts.quantity import MOST, QuantityError
 from vcsched.model.amounts.requests import asked_by, nonzero_request, pod_request
-from vcsched.model.amounts.resources import human
+from vcsched.model.amounts.resources import human, in_order
 from vcsched.model.form import Form
 from vcsched.model.rules.declared_features import required_features
 from vcsched.model.rules.taints import without_comparisons
@@ -93,6 +93,19 @@ class Forms:
             )
         return found
 
+    def with_devices(self, request: Request, devices: dict[str, float]) -> Request:
+        """Return the request of a pod with resource claims, with the devices that count in it. Such a pod is never best
+        effort: its gang waits for it, and its queue's limits apply."""
+        key = (tuple(request.by_name.items()), request.nonzero_cpu, request.nonzero_memory, tuple(devices.items()))
+        found = self._requests.get(key)
+        if found is None:
+            amounts = {**request.by_name, **devices}
+            amounts = {name: amounts[name] for name in in_order(amounts)}
+            index = self._space.index  # has every countable class
+            items = tuple([(index[name], amount) for name, amount in {**_ALWAYS, **amounts}.items()])
+            found = self._requests[key] = Request(items, amounts, False, request.nonzero_cpu, request.nonzero_memory)
+        return found
+
     def nothing_asked(self) -> Request:
         """The request of a pod whose own cannot be read: room for one pod. It does not count as best effort, since
         pending best-effort pods count as ready for their gang, and this pod can never be placed."""
@@ -124,7 +137,6 @@ class Forms:
             tuple([container.image for container in containers]),
             tuple([container.image for container in inits]) if inits else None,
             tuple([_host_ports(container) if container.ports else None for container in (*containers, *inits)]),
-            pod.metadata.uid if spec.resource_claims else None,
             disks_of(spec) if spec.volumes else (),
             required_features(spec),
             extra,
@@ -167,7 +179,8 @@ class Shapes:
         if task.match_version != counters.version:
             match = counters.match(task)
             need = self._cluster_state.storage.need(task) if task.volume_claims or task.disks else None
-            key = (task.form, match, need, of_queue)
+            devices = self._cluster_state.devices.needs.of(task) if task.devices is not None else None
+            key = (task.form, match, need, of_queue, devices)
             shape = self._shapes.get(key)
             if shape is None:
                 shape = self._shapes[key] = Shape(*key)

@@ -11,13 +11,14 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
+from vcsched.cache.devices.reporting import about_devices
 from vcsched.cache.volumes.reporting import about_claims
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.space import PODS
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
-from vcsched.model.waiting.notes import ANY, INCOMPLETE, NO_ROOM, RESERVED, UNFIT, UNMET, WAITS, Why
+from vcsched.model.waiting.notes import ANY, INCOMPLETE, NO_ROOM, RESERVED, SHARE, UNFIT, UNMET, WAITS, Why
 from vcsched.model.waiting.texts import first_unfit
 
 if TYPE_CHECKING:
@@ -32,7 +33,16 @@ FLAW = " pre-predicates failed "
 
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job that is not ready, or None; between sessions, as of the last session."""
-    return in_shard(cache, _obstacle(cache, compat, job))
+    return in_shard(cache, with_devices(cache, job, _obstacle(cache, compat, job)))
+
+
+def with_devices(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+    """Add to a sentence about nodes which claim of the job no device could serve."""
+    if found is None or not cache.cluster_state.devices.users or found.stage not in (UNFIT, NO_ROOM, SHARE):
+        return found
+    first = first_unfit(job) or next(iter(job.pending.values()), None)
+    told = about_devices(cache.cluster_state.devices, first) if first is not None else ""
+    return Why(found.stage, f"{found.sentence}; {told}", found.cause, found.text) if told else found
 
 
 def in_shard(cache: SchedulerCache, found: Why | None) -> Why | None:
@@ -152,7 +162,10 @@ def _does_not_fit(cache: SchedulerCache, job: Job) -> Why:
     told = about_claims(cache.cluster_state, first) if first is not None and first.volume_claims else ""
     _, nowhere, flaw = commonest.partition(FLAW)
     if nowhere:
-        return Why(UNMET, f"{flaw}; {told}" if told else flaw, commonest)
+        stage = (
+            UNFIT if flaw.endswith("does not exist") and ": device class " in flaw else UNMET
+        )  # Unschedulable, as upstream
+        return Why(stage, f"{flaw}; {told}" if told else flaw, commonest)
     text += f" on {listed}"
     if told:
         text += f"; {told}"

@@ -28,12 +28,12 @@ def task_signature(ssn: Session, task: Task) -> Hashable:
 def job_signature(ssn: Session, job: Job) -> Hashable:
     """Return a key that is equal for jobs that have the same standing, the same minimum and equal tasks.
 
-    A job with volumes equals only itself, because the shapes of its tasks change with the claims while the job does
-    not.
+    A job with volumes or devices equals only itself, because the shapes of its tasks change with the claims while the
+    job does not.
     """
     rights = standing(job)
     tasks = waiting_tasks(ssn, job)
-    if rights is job or any(task.volume_claims or task.disks for task in tasks):
+    if rights is job or any(task.volume_claims or task.disks or task.devices is not None for task in tasks):
         return job
     return rights, job.min_available, tuple([task_signature(ssn, task) for task in tasks])
 

@@ -126,6 +126,14 @@ VGPU_PREFIX = "volcano.sh/vgpu-"  # -number, -memory, -cores: parts of a GPU
 GPU_SHARE_PREFIX = "volcano.sh/gpu-"  # -number, -memory: the same, of an older device plugin
 NPU_CORE = "huawei.com/npu-core"
 ASCEND_PREFIX = "huawei.com/Ascend"  # and the model: cards, or shares of cards; with -memory or -core always shares
+DEVICE_CLASS_PREFIX = "deviceclass/"  # and a class: its devices, in queues and in the requests of pods with claims
+IMPLICIT_DEVICE_PREFIX = "deviceclass.resource.kubernetes.io/"  # and a class: the extended resource that it backs
+
+# ---------------------------------------------------------------- resource claims
+
+CLAIM_FINALIZER = "resource.kubernetes.io/delete-protection"
+EXTENDED_RESOURCE_CLAIM = "resource.kubernetes.io/extended-resource-claim"
+POD_CLAIM_NAME = "resource.kubernetes.io/pod-claim-name"
 
 # ---------------------------------------------------------------- conditions, reasons of conditions and events
 

@@ -192,6 +192,33 @@ class SelectNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     node: str
 
 
+class ReserveClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Reserve a ResourceClaim for `pods` (name, uid), and write its `allocation` if one is given.
+
+    With `requests` the claim is first created, for the extended resources of the one pod. `mappings` (container,
+    resource, request) is then written to that pod's status.
+    """
+
+    no: int
+    namespace: str
+    name: str
+    uid: str
+    pods: tuple[tuple[str, str], ...]
+    allocation: dict[str, Any] | None = None
+    requests: tuple[dict[str, Any], ...] = ()
+    mappings: tuple[tuple[str, str, str], ...] = ()
+
+
+class ReleaseClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Deallocate a ResourceClaim that is reserved for exactly these `pods` (name, uid), unless one has a node."""
+
+    no: int
+    namespace: str
+    name: str
+    uid: str
+    pods: tuple[tuple[str, str], ...]
+
+
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Record an Event; unnumbered, aggregated, dropped when the buffer is full (spec 02 §17)."""
 
@@ -201,7 +228,18 @@ class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     message: str
 
 
-Outbound = Bind | Evict | PodStatus | PodGroupStatus | QueueStatus | KeepVolume | SelectNode | Event
+Outbound = (
+    Bind
+    | Evict
+    | PodStatus
+    | PodGroupStatus
+    | QueueStatus
+    | KeepVolume
+    | SelectNode
+    | ReserveClaim
+    | ReleaseClaim
+    | Event
+)
 
 
 class Link:

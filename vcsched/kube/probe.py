@@ -22,7 +22,9 @@ from vcsched.kube.objects import (
     Pod,
     PodGroup,
     Queue,
+    ResourceClaim,
 )
+from vcsched.kube.objects.kinds import OPTIONAL
 
 _REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
 _WATCH_S = 10.0
@@ -72,8 +74,12 @@ async def server_version(client: Client) -> str:
 
 async def review(client: Client, kinds: Iterable[type[Object]]) -> Gaps:
     """Ask which of the rights that we use are missing; none if the server does not answer the question."""
-    kinds = tuple(kinds)
+    kinds = tuple(kind for kind in kinds if kind not in OPTIONAL)
     rights = [Right(verb, KINDS[k].group, KINDS[k].plural) for k in kinds for verb in ("list", "watch")]
+    if ResourceClaim in kinds:
+        claims = KINDS[ResourceClaim]
+        rights += [Right(verb, claims.group, claims.plural) for verb in ("get", "patch", "create")]
+        rights.append(Right("update", claims.group, f"{claims.plural}/status"))
     rights += [Right("update", "", KINDS[k].plural) for k in kinds if k in (PersistentVolume, PersistentVolumeClaim)]
     pods, queues = KINDS[Pod], KINDS[Queue]
     rights += [

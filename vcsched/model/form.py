@@ -17,6 +17,7 @@ from vcsched.model.rules.pinned_cpus import Wanted
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import PodSpec
+    from vcsched.model.rules.devices.claims import DeviceNeed
     from vcsched.model.rules.volumes.needs import Need
     from vcsched.model.task import Request
 
@@ -38,7 +39,7 @@ class Form:
         self.spec = spec
         self.extra = extra
         self.pinned = next((part for part in extra if isinstance(part, Wanted)), None)
-        self.needs_unbuilt = _unbuilt(spec, request)
+        self.needs_unbuilt = shared_devices.problem(request.by_name)
         self._compiled: dict[Callable[[Form], Any], Any] = {}
 
     def compiled(self, make: Callable[[Form], T]) -> T:
@@ -50,24 +51,25 @@ class Form:
         return found
 
 
-def _unbuilt(spec: PodSpec, request: Request) -> str:
-    if spec.resource_claims:
-        return "resource claims (DRA) are not supported yet"
-    return shared_devices.problem(request.by_name)
-
-
 @mypyc_attr(weakrefs=True)
 class Shape:
     """`match` is the set of registered selectors (by number) that the pod's labels meet; `need` is None for a pod
-    without claims. `of_queue` has what plugins with a `queue_key` read of the pod's queue."""
+    without volume claims, and `devices` for one without resource claims. `of_queue` has what plugins with a `queue_key`
+    read of the pod's queue."""
 
-    __slots__ = ("__weakref__", "form", "match", "need", "of_queue", "request")
+    __slots__ = ("__weakref__", "devices", "form", "match", "need", "of_queue", "request")
 
     def __init__(
-        self, form: Form, match: frozenset[int], need: Need | None = None, of_queue: tuple[Hashable, ...] = ()
+        self,
+        form: Form,
+        match: frozenset[int],
+        need: Need | None = None,
+        of_queue: tuple[Hashable, ...] = (),
+        devices: DeviceNeed | None = None,
     ) -> None:
         self.of_queue = of_queue
         self.form = form
         self.match = match
         self.need = need
+        self.devices = devices
         self.request = form.request

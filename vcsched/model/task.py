@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from vcsched.model.form import Form, Shape
     from vcsched.model.job import Job
     from vcsched.model.node import Node
+    from vcsched.model.rules.devices.claims import PodClaims
     from vcsched.model.rules.pinned_cpus import Chosen
     from vcsched.model.rules.volumes.objects import Claim
     from vcsched.model.subjob import SubJob
@@ -77,6 +78,7 @@ class Task:
         "best_effort",
         "cpus",
         "created",
+        "devices",
         "disks",
         "flaw",
         "form",
@@ -150,6 +152,7 @@ class Task:
         self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.numa` chooses them
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
+        self.devices: PodClaims | None = None  # its resource claims; `cache.devices` finds them
         self.marked: Mark | None = None  # what the pod was last told about its waiting
         self.show(pod)
 

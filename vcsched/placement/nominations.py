@@ -62,14 +62,15 @@ def show_leaving(ssn: Session) -> None:
 
 
 class WithoutLeaving:
-    """A context in which filters see a node without its terminating pods, and without the volumes that are still
-    attached although no pod uses them."""
+    """A context in which filters see a node without its terminating pods, and without the volumes and devices
+    that are still held although no pod uses them."""
 
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
         self._attachments = ssn.cluster_state.storage.attachments
         self._hides_volumes = False
+        self._allocations = ssn.cluster_state.devices.allocations
         if ssn.eviction_policy.keeps_nominations:
             self._hides_volumes = self._attachments.has_attachments(node)
             if ssn.node_table.cells.releasing[PODS][node.row] > 0:
@@ -82,8 +83,10 @@ class WithoutLeaving:
             self._accounting.place(task, RELEASING, self._node, hidden=True)
         if self._hides_volumes:
             self._attachments.hide(self._node)
+        self._allocations.hide_vacated(self._node, True)
 
     def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
+        self._allocations.hide_vacated(self._node, False)
         if self._hides_volumes:
             self._attachments.unhide(self._node)
         for task in self._leaving:

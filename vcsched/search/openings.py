@@ -107,9 +107,9 @@ class Openings:
 
     @property
     def _storage(self) -> int:
-        """A counter that changes when storage for the shape's claims may have become available."""
-        need = self._shape.need
-        return need.changed if need is not None else 0
+        """A counter that changes when storage or devices for the shape's claims may have become available."""
+        need, devices = self._shape.need, self._shape.devices
+        return (need.changed if need is not None else 0) + (devices.changed() if devices is not None else 0)
 
     def none_left(self) -> None:
         """Reset the bound to 0, after a search found that no node of the set takes another pod of any job."""

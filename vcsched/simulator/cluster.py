@@ -33,6 +33,7 @@ from vcsched.simulator.storage.store import Obj, Store
 from vcsched.simulator.workers.controllers import Controllers
 from vcsched.simulator.workers.kubelet import Kubelet, Pace
 from vcsched.simulator.workers.owners import Owners
+from vcsched.simulator.workers.resource_claims import ResourceClaims
 from vcsched.simulator.workers.unserved import Unserved
 from vcsched.simulator.workers.volumes import Volumes
 
@@ -66,6 +67,7 @@ class Simulation:
             Kubelet(self.registry, settings.pace),
             Controllers(self.registry, Owners(self.registry)),
             Volumes(self.registry),
+            ResourceClaims(self.registry),
             Unserved(self.registry),
         )
         self._tasks: list[asyncio.Task[None]] = []

@@ -67,6 +67,7 @@ class PodOptions(TypedDict, total=False):
     spread: str | Sequence[Obj]  # a topology key (max skew 1 among this set's pods) or raw constraints
     ports: Sequence[int | Obj]  # host ports (TCP) or raw container ports
     claims: Sequence[str] | Mapping[str, ClaimOptions]  # their names, or those that each pod gets for itself
+    devices: Sequence[str] | Mapping[str, str]  # names of ResourceClaims, or entry -> template for claims of its own
     gates: Sequence[str]  # names of scheduling gates
     scheduler: str  # default: the World's scheduler
     priority_class: str
@@ -186,6 +187,9 @@ def pod_spec(options: PodOptions, scheduler: str, own_labels: Mapping[str, str])
         spec["topologySpreadConstraints"] = _spread(spread, own_labels)
     if claims := options.get("claims"):
         spec["volumes"] = _volumes(claims)
+    if devices := options.get("devices"):
+        spec["resourceClaims"] = _resource_claims(devices)
+        spec["containers"][0].setdefault("resources", {})["claims"] = [{"name": name} for name in devices]
     if gates := options.get("gates"):
         spec["schedulingGates"] = [{"name": gate} for gate in gates]
     if raw := options.get("spec"):
@@ -219,6 +223,12 @@ def _volumes(claims: Sequence[str] | Mapping[str, ClaimOptions]) -> list[Obj]:
         templates = {name: {"volumeClaimTemplate": {"spec": claim_spec(own)}} for name, own in claims.items()}
         return [{"name": name, "ephemeral": template} for name, template in templates.items()]
     return [{"name": name.replace(".", "-"), "persistentVolumeClaim": {"claimName": name}} for name in claims]
+
+
+def _resource_claims(devices: Sequence[str] | Mapping[str, str]) -> list[Obj]:
+    if isinstance(devices, Mapping):
+        return [{"name": name, "resourceClaimTemplateName": template} for name, template in devices.items()]
+    return [{"name": name, "resourceClaimName": name} for name in devices]
 
 
 def _port(port: int | Obj) -> Obj:

@@ -23,15 +23,16 @@ from typing import Literal, Unpack
 
 from vcsched.kube import keys
 from vcsched.simulator import fragments
+from vcsched.simulator.devices import DeviceObjects
 from vcsched.simulator.fragments import Amount, NodeOptions, Obj, PodOptions
 from vcsched.simulator.gangs import Gang, Role, group_spec, role
 from vcsched.simulator.minting import Mint, owner_reference, running_status
 from vcsched.simulator.volumes import StorageObjects
 
-__all__ = ["Gang", "Mint", "NodeOptions", "PodOptions", "Role", "World", "role"]
+__all__ = ["Gang", "Mint", "NodeOptions", "PodOptions", "Role", "StorageObjects", "World", "role"]
 
 
-class World(StorageObjects):
+class World(DeviceObjects):
     """A cluster and its work. Every method returns the dicts it added, to read or to change."""
 
     def __init__(
@@ -192,7 +193,7 @@ class World(StorageObjects):
         self._add_priority(spec, options)
         if node:
             spec["nodeName"] = node
-        return self._object(
+        made = self._object(
             "v1",
             "Pod",
             name,
@@ -202,6 +203,8 @@ class World(StorageObjects):
             spec=spec,
             status=running_status(self._mint.stamp) if node else {"phase": "Pending"},
         )
+        self._claims_from_templates(made)
+        return made
 
     def _add_priority(self, spec: Obj, options: PodOptions) -> None:
         """What the API server's priority admission writes; an unknown class leaves the priority open."""

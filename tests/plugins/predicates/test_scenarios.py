@@ -92,7 +92,7 @@ def test_a_pod_that_needs_what_is_not_built_waits_with_that_reason() -> None:
     stage = Stage()
     stage.add(node("n1"), pod("b", resourceClaims=[{"name": "gpu"}]))
 
-    assert "resource claims (DRA) are not supported yet" in stage.problem("ns1/b")
+    assert 'waiting for the ResourceClaim of "gpu"' in stage.problem("ns1/b")
 
 
 def test_terms_that_cannot_be_read_are_told_once_for_all_nodes() -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from vcsched.cache.handlers import (
+    devices,
     namespaces,
     nodes,
     numatopologies,
@@ -26,6 +27,7 @@ from vcsched.kube.objects import (
     CSIDriver,
     CSINode,
     CSIStorageCapacity,
+    DeviceClass,
     Namespace,
     Node,
     Numatopology,
@@ -38,7 +40,10 @@ from vcsched.kube.objects import (
     Queue,
     ReplicaSet,
     ReplicationController,
+    ResourceClaim,
+    ResourceClaimTemplate,
     ResourceQuota,
+    ResourceSlice,
     Service,
     StatefulSet,
     StorageClass,
@@ -71,6 +76,10 @@ HANDLERS: dict[type, Handler] = {
     VolumeAttachment: Handler(storage.upsert_attachment, storage.delete_attachment),
     CSIDriver: Handler(storage.upsert_driver, storage.delete_driver),
     CSIStorageCapacity: Handler(storage.upsert_capacity, storage.delete_capacity),
+    DeviceClass: Handler(devices.upsert_class, devices.delete_class),
+    ResourceSlice: Handler(devices.upsert_slice, devices.delete_slice),
+    ResourceClaim: Handler(devices.upsert_claim, devices.delete_claim),
+    ResourceClaimTemplate: Handler(devices.upsert_template, devices.delete_template),
     **{
         kind: Handler(workloads.upsert_for(kind), workloads.delete_for(kind))
         for kind in (Service, ReplicationController, ReplicaSet, StatefulSet)

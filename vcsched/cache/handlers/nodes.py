@@ -42,11 +42,11 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
     else:
         labels_changed = node.labels != obj.metadata.labels or node.obj.spec.taints != obj.spec.taints
         node.obj = obj
-        cache.accounting.set_capacity(node, *capacity)
-        cache.cluster_state.storage.attachments.show(node)
+        show_capacity(cache, node, capacity)
         cache.cluster_state.read_node(node)
         if labels_changed:
             cache.cluster_state.counters.nodes_changed()
+    cache.cluster_state.devices.inventory.node_changed(name)
     if new_resources:
         cache.resources_came()
     return ""
@@ -58,12 +58,17 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         _remove(cache, node)
 
 
+def show_capacity(cache: SchedulerCache, node: Node, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
+    """Write what a node offers to the node table."""
+    cache.accounting.set_capacity(node, *capacity)
+    cache.cluster_state.storage.attachments.show(node)
+
+
 def _add(cache: SchedulerCache, obj: NodeObject, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
     cluster_state = cache.cluster_state
     node = Node(obj, cluster_state.nodes.new_row())
     cluster_state.new_node_row(node)
-    cache.accounting.set_capacity(node, *capacity)
-    cluster_state.storage.attachments.show(node)
+    show_capacity(cache, node, capacity)
     cluster_state.counters.nodes_changed()
     for task in cluster_state.tasks_without_node.pop(node.name, {}).values():
         cache.accounting.place(task, task.status, node)
@@ -81,6 +86,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]
+    cluster_state.devices.inventory.node_changed(node.name)
 
 
 def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:
@@ -88,10 +94,12 @@ def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:
     return not wanted or any(obj.metadata.labels.get(key) == value for key, value in wanted)
 
 
-def capacity_of(obj: NodeObject) -> tuple[dict[str, float], dict[str, float]]:
+def capacity_of(obj: NodeObject, devices: dict[str, float] | None = None) -> tuple[dict[str, float], dict[str, float]]:
     """(allocatable with oversubscription, plain allocatable), by resource name; as much as can be counted.
-    Raises `QuantityError`."""
+    `devices` is what the node offers through resource slices. Raises `QuantityError`."""
     plain = resources.amounts(obj.status.allocatable)
+    if devices:
+        plain.update(devices)
     more = oversubscription_of(obj)
     with_more = {**plain, **{name: plain.get(name, 0.0) + extra for name, extra in more.items()}}
     return _countable(with_more), _countable(plain)

@@ -132,6 +132,8 @@ def _reads_alike(task: Task, fresh: Task) -> bool:
         fresh.form is task.form
         and fresh.job_key == task.job_key
         and fresh.pod.spec.volumes == task.pod.spec.volumes
+        and fresh.pod.spec.resource_claims == task.pod.spec.resource_claims
+        and fresh.pod.status.resource_claim_statuses == task.pod.status.resource_claim_statuses
         and (fresh.priority, fresh.role, fresh.gates, fresh.flaw, fresh.preemptable)
         == (task.priority, task.role, task.gates, task.flaw, task.preemptable)
     )
@@ -185,6 +187,7 @@ def _same_reports(old: Pod, new: Pod) -> bool:
     return (
         a.container_statuses == b.container_statuses
         and a.init_container_statuses == b.init_container_statuses
+        and a.resource_claim_statuses == b.resource_claim_statuses
         and (a.conditions == b.conditions or resize_is_infeasible(old) == resize_is_infeasible(new))
     )
 
@@ -219,6 +222,8 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
         flaw, read = f"{excess}; the pod is not scheduled", limits.without_constraints(pod)
     try:
         request = cache.forms.request(pod)
+        if read.spec.resource_claims:
+            request = cache.forms.with_devices(request, cache.cluster_state.devices.counted(pod))
     except QuantityError as error:
         flaw = f"resource requests: {error}; the pod is not scheduled until it is made anew"
         request = cache.forms.nothing_asked()
@@ -262,6 +267,8 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
     cache.accounting.add_task(task, status, _node(cache, task, status))
+    if task.pod.spec.resource_claims or cluster_state.devices.inventory.backing:
+        cluster_state.devices.join(task)
     if status == RELEASING:
         cache.lingering.terminating(task, cache.clock(), cache.steady())
     if cluster_state.numa:
@@ -278,6 +285,8 @@ def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
     del cluster_state.tasks[task.uid]
     if task.volume_claims or task.disks:
         cluster_state.storage.leave(task)
+    if task.devices is not None:
+        cluster_state.devices.leave(task, for_good=dropping)
     _unpark(cache, task)
     if dropping:
         _forget_bind(cache, task)
@@ -323,6 +332,14 @@ def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
             cache.judge("Pod", task.key, task.flaw)
         elif fresh.form is not task.form:
             task.form, task.match_version = fresh.form, -1
+
+
+def read_devices_again(cache: SchedulerCache, task: Task) -> None:
+    """Read a pod again if its request or its claims differ now that claims, templates or device classes changed."""
+    fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
+    basis = None if task.devices is None else task.devices.basis
+    if fresh.request is not task.request or cache.cluster_state.devices.basis(fresh) != basis:
+        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
 
 
 def revert(cache: SchedulerCache, task: Task) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.cache.verify.devices import verify_devices
 from vcsched.cache.verify.differences import Inconsistent
 from vcsched.cache.verify.jobs import verify_jobs
 from vcsched.cache.verify.nodes import verify_nodes
@@ -27,6 +28,7 @@ def verify(cache: SchedulerCache, *, inside_session: bool = False) -> None:
     verify_nodes(cluster_state, inside_session=inside_session)
     verify_jobs(cluster_state, inside_session=inside_session)
     verify_queues(cluster_state)
+    verify_devices(cache.cluster_state, inside_session=inside_session)
     verify_storage(cluster_state, inside_session=inside_session)
     try:
         cluster_state.counters.verify()

@@ -44,7 +44,7 @@ def verify_nodes(cluster_state: ClusterState, *, inside_session: bool) -> None:
 
 def _recompute(cluster_state: ClusterState, node: Node, fresh: Recomputed) -> None:
     index, row = cluster_state.space.index, node.row
-    with_oversubscription, plain = capacity_of(node.obj)
+    with_oversubscription, plain = capacity_of(node.obj, cluster_state.devices.inventory.offered.get(node.name))
     fresh.add("alloc", row, [(index[name], amount) for name, amount in with_oversubscription.items()])
     fresh.add("view_alloc", row, [(index[name], amount) for name, amount in plain.items()])
     fresh["alive"][row] = True

@@ -14,6 +14,7 @@ import logging
 import math
 from typing import TYPE_CHECKING
 
+from vcsched.cache.writes.claim_writes import ClaimWrites
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
 from vcsched.cache.writes.volume_binds import TIMED_OUT, VolumeBinds
@@ -66,6 +67,7 @@ class Binder:
         self.failed = 0
         self.refusing = RefusingNodes()
         self.volume_binds = VolumeBinds(outbox, cluster_state, status_writer, steady, self._lacks_volumes)
+        self.volume_binds.steps.append(ClaimWrites(outbox, cluster_state, steady))
         self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
         self._gang = ""  # job whose bind was sent last
@@ -139,12 +141,13 @@ class Binder:
             job.partially_bound = job.is_partial_gang()
         if not why:
             return
-        log.warning("pod %s gets no volumes on node %s: %s", task.key, node, why)
+        what = why.partition(":")[0].removeprefix("binding ")
+        log.warning("pod %s gets no %s on node %s: %s", task.key, what, node, why)
         if by_node:
             self.refusing.refused(node, task.job_key, self._steady())
         text = f"execute preBind for pod {task.key} failed: {why}, resync the task"
-        self._tell(task, Why(BIND, f"pod {task.key} got no volumes on node {node}: {why}", why), text, is_first=True)
-        if job is not None and why.endswith(TIMED_OUT) and self.volume_binds.are_checked:
+        self._tell(task, Why(BIND, f"pod {task.key} got no {what} on node {node}: {why}", why), text, is_first=True)
+        if job is not None and what == "volumes" and why.endswith(TIMED_OUT) and self.volume_binds.are_checked:
             self.stalled.add(job, task, self._steady())
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:

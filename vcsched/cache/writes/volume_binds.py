@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
+from vcsched.cache.writes.pre_bind import DONE, NOT_YET, WRITING, PreBindStep
 from vcsched.kube.link import KeepVolume, SelectNode, Wrote
 from vcsched.model import readiness
 from vcsched.model.rules.node_affinity import evaluate, rule_of
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from vcsched.model.rules.volumes.objects import Choice, Claim
     from vcsched.model.task import Task
 
-NOT_YET, DONE = "not yet", ""
 TIMED_OUT = "timed out waiting for the condition"
 
 
@@ -67,6 +67,7 @@ class VolumeBinds:
         self._steady = steady
         self._failed = failed
         self._held: dict[str, dict[str, HeldBind]] = {}  # by key of the job and uid of the pod
+        self.steps: list[PreBindStep] = []  # what binds wait for besides volumes
         self._moved: set[str] = set()  # jobs about whose storage something came
         self.times: list[tuple[float, float]] = []  # how long a bind waited, and when its pod was made, for the metrics
 
@@ -75,7 +76,12 @@ class VolumeBinds:
 
     def takes(self, task: Task) -> bool:
         """Whether the bind has to wait: for volumes of the pod, or with its gang."""
-        return task.job_key in self._storage.choices.jobs or task.job_key in self._held
+        if task.job_key in self._storage.choices.jobs or task.job_key in self._held:
+            return True
+        for step in self.steps:  # noqa: SIM110 (asked for every bind: a loop costs half of any())
+            if step.takes(task):
+                return True
+        return False
 
     def jobs(self) -> Iterable[str]:
         """Keys of the jobs whose binds are held."""
@@ -86,12 +92,20 @@ class VolumeBinds:
         held = list(self._held.get(job, {}).values())
         lacking = [(each, claim) for each in held for claim in each.task.volume_claims if not claim.is_bound]
         if not held or not lacking:
-            return ""
+            return self._told_by_steps(held)
         first, claim = lacking[0]
         pods = len({each.task.uid for each, _ in lacking})
         since = round(self._steady() - first.since)
         text = f"{len(held)} pods have their nodes; {pods} wait for volumes"
         return f"{text}: claim {claim.name} for node {first.node.name} since {since} s"
+
+    def _told_by_steps(self, held: list[HeldBind]) -> str:
+        for step in self.steps:
+            if waiting := [(each, what) for each in held if (what := step.awaited(each.task))]:
+                first, what = waiting[0]
+                text = f"{len(held)} pods have their nodes; {len(waiting)} wait for {step.subject}"
+                return f"{text}: {what} for node {first.node.name} since {round(self._steady() - first.since)} s"
+        return ""
 
     def hold(self, task: Task, node: Node, message: Bind) -> None:
         """Write the claims of a pod that was given a node."""
@@ -100,6 +114,8 @@ class VolumeBinds:
         for claim in task.volume_claims:
             if claim.choice is not None and not (claim.is_bound or claim.choice.is_sent):
                 self._write(claim, claim.choice)
+        for step in self.steps:
+            step.begin(task, node)
 
     def _write(self, claim: Claim, choice: Choice) -> None:
         choice.is_sent = True
@@ -131,9 +147,11 @@ class VolumeBinds:
         if task.job_key in self._held:
             self._moved.add(task.job_key)
 
-    def forget(self, task: Task) -> None:
+    def forget(self, task: Task, *, has_failed: bool = False) -> None:
         """The pod is gone, or is no longer to be bound."""
         self._storage.choices.release(task)
+        for step in self.steps:
+            step.end(task, has_failed=has_failed)
         held = self._held.get(task.job_key)
         if held is not None and held.pop(task.uid, None) is not None:
             self._moved.add(task.job_key)
@@ -152,7 +170,10 @@ class VolumeBinds:
 
     def advance(self) -> None:
         """Bind whose volumes are there, and take back what has failed."""
+        for step in self.steps:
+            self._moved.update(step.advance())
         if not self._held:
+            self._moved.clear()
             return
         overdue = self._steady() - self._storage.patience_s
         if self._nodes_version != self._cluster_state.node_log.position:
@@ -167,17 +188,23 @@ class VolumeBinds:
                 self._advance(list(self._held[key].values()), overdue)
 
     def _advance(self, gang: list[HeldBind], overdue: float) -> None:
-        ready, waiting = [], []
+        ready, waiting, is_slow = [], [], False
         for held in gang:
             state = (self._node_flaw(held) if self.are_checked else "") or self._state(held)
-            if state == NOT_YET and held.since < overdue:
+            subject = "volumes"
+            for step in self.steps:
+                found = step.state(held.task, held.node) if state in (DONE, WRITING, NOT_YET) else DONE
+                if found != DONE and not (found == WRITING and state == NOT_YET):
+                    state, subject = found, step.subject
+            is_slow = is_slow or state == NOT_YET
+            if state in (WRITING, NOT_YET) and held.since < overdue:
                 state = TIMED_OUT
             if state == DONE:
                 ready.append(held)
-            elif state == NOT_YET:
+            elif state in (WRITING, NOT_YET):
                 waiting.append(held)
             else:
-                self._fail(held, f"binding volumes: {state}", by_node=state.startswith(_PROVISIONING))
+                self._fail(held, f"binding {subject}: {state}", by_node=state.startswith(_PROVISIONING))
         job = gang[0].task.job
         if job is not None and not _is_whole(job, ()):
             for held in (*ready, *waiting):
@@ -188,7 +215,7 @@ class VolumeBinds:
                 self.forget(held.task)
                 self.times.append((self._steady() - held.since, held.task.created))
                 self._outbox.send(held.message)
-        still_held = self._held.get(gang[0].task.job_key, {}) if self.are_checked else {}
+        still_held = self._held.get(gang[0].task.job_key, {}) if self.are_checked and is_slow else {}
         for held in still_held.values():
             if not held.is_nominated:
                 held.is_nominated = True
@@ -232,7 +259,7 @@ class VolumeBinds:
         return state
 
     def _fail(self, held: HeldBind, why: str, *, by_node: bool) -> None:
-        self.forget(held.task)
+        self.forget(held.task, has_failed=bool(why))
         if held.is_nominated:
             self._status_writer.clear_nomination(held.task)
         self._failed(held.task, why, by_node)

@@ -59,7 +59,7 @@ def translate(sources: Sequence[Source]) -> Migration:
             migration.note(source, "vcsched's controllers discover HyperNodes from node labels only, not from ufm")
     migration.note_workloads(sources, lambda each: each.kind == "NodeShard", "ignored; the scheduler uses all nodes")
     if "deviceshare" in NOT_YET:
-        text = "shared devices and resource claims are not supported; such pods stay Pending with that reason"
+        text = "shared devices are not supported; such pods stay Pending with that reason"
         migration.note_workloads(sources, _needs_devices, text)
     return migration
 
@@ -114,7 +114,7 @@ def _needs_devices(source: Source) -> bool:
         return False
     path = ("spec",) if source.kind == "Pod" else ("spec", "template", "spec")
     limits = [name for container in source.read(_PodSpec, *path).containers for name in container.resources.limits]
-    return bool(source.pod_field("spec", "resourceClaims")) or any(name.startswith(_SHARED_DEVICES) for name in limits)
+    return any(name.startswith(_SHARED_DEVICES) for name in limits)
 
 
 def _copy(queue: Source) -> Obj:

@@ -31,6 +31,7 @@ OWN: Mapping[str, bool] = MappingProxyType(
 READ = frozenset(
     {
         "NodeDeclaredFeatures",
+        "DynamicResourceAllocation",
         "PodDisruptionBudgetsSupport",
         "PriorityClass",
         "ResourceTopology",

@@ -16,6 +16,7 @@ from vcsched.kube.objects import (
     CSIDriver,
     CSINode,
     CSIStorageCapacity,
+    DeviceClass,
     Namespace,
     Node,
     Numatopology,
@@ -29,7 +30,10 @@ from vcsched.kube.objects import (
     Queue,
     ReplicaSet,
     ReplicationController,
+    ResourceClaim,
+    ResourceClaimTemplate,
     ResourceQuota,
+    ResourceSlice,
     Service,
     StatefulSet,
     StorageClass,
@@ -46,6 +50,7 @@ _STORAGE: tuple[type[Object], ...] = (
     CSINode,
     VolumeAttachment,
 )
+_DEVICES: tuple[type[Object], ...] = (DeviceClass, ResourceSlice, ResourceClaim, ResourceClaimTemplate)
 _WORKLOADS: tuple[type[Object], ...] = (ReplicationController, ReplicaSet, StatefulSet)
 
 
@@ -65,6 +70,8 @@ def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
         kinds += (CSIDriver, CSIStorageCapacity)
     if gates.is_on("PodDisruptionBudgetsSupport"):
         kinds.append(PodDisruptionBudget)
+    if gates.is_on("DynamicResourceAllocation"):
+        kinds += _DEVICES
     if gates.is_on("WorkLoadSupport"):
         kinds += _WORKLOADS
     return tuple(kinds)

@@ -12,7 +12,7 @@ from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import why_no_pods
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
-from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, key_of
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, key_of
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.status import SUCCEEDED, TERMINATED
 
@@ -33,7 +33,7 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
     state = life.cache.cluster_state
     existing = _existing_pods(state, {entry.namespace for entry in entries})
     others = [obj for entry in entries if entry.kind != "Pod" and not entry.is_workload for obj in entry.objects]
-    life.happen(upserts(_updated(state, obj) for obj in others))
+    life.happen(upserts(_updated(state, obj) for obj in others if not _is_existing_claim(state, obj)))
     claims = {f"{entry.namespace}/{entry.name}" for entry in entries if entry.kind == "PersistentVolumeClaim"}
     names: dict[str, str] = {}
     idle: list[Planned] = []
@@ -87,6 +87,12 @@ def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str,
                         task
                     )
     return found
+
+
+def _is_existing_claim(state: ClusterState, obj: Object) -> bool:
+    """Return whether an object is a ResourceClaim that exists. Its spec cannot change, and it keeps its devices."""
+    claim = state.devices.claims.get(key_of(obj)) if isinstance(obj, ResourceClaim) else None
+    return claim is not None and claim.exists
 
 
 def _updated(state: ClusterState, obj: Object) -> Object:

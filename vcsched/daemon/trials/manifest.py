@@ -15,14 +15,28 @@ import yaml
 from vcsched.conf import go_yaml
 from vcsched.daemon.trials.defaults import ManifestError, Obj, default_pod, default_spec
 from vcsched.daemon.trials.workloads import CONTROLLERS, why_no_pods
-from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, PriorityClass, Queue, decode
+from vcsched.kube.objects import (
+    KINDS,
+    DeviceClass,
+    Node,
+    Object,
+    Pod,
+    PodGroup,
+    PriorityClass,
+    Queue,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+    decode,
+)
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
+_DEVICES = (DeviceClass, ResourceSlice, ResourceClaim, ResourceClaimTemplate)
 _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
-    (KINDS[kind].api_version, KINDS[kind].kind): kind for kind in (Pod, PodGroup, Queue, Node, PriorityClass)
+    (KINDS[kind].api_version, KINDS[kind].kind): kind for kind in (Pod, PodGroup, Queue, Node, PriorityClass, *_DEVICES)
 }
-_CLUSTER_SCOPED = ("Queue", "Node", "PriorityClass")
+_CLUSTER_SCOPED = ("Queue", "Node", "PriorityClass", "DeviceClass", "ResourceSlice")
 _KNOWN = "Pod, PodGroup, Job (batch/v1 and Volcano's), Deployment, ReplicaSet, StatefulSet and ReplicationController"
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")
 """Kinds that create no pods, whatever they contain."""

@@ -24,6 +24,7 @@ from vcsched.columns.tree_sums import TreeSums
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity_text import Unit, render
 from vcsched.model.queue import ROOT
+from vcsched.model.rules.devices import amounts as device_amounts
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -102,6 +103,15 @@ class QueueStatuses:
         status = self._at[queue.row] if queue.row < len(self._at) else None
         return self._sums.total[queue.row].tolist() if status is not None and status.queue is queue else []
 
+    def _charged(self, ssn: Session, queue: Queue) -> dict[str, int]:
+        """Return the devices that a queue and those below it hold beyond the requests of their pods."""
+        found: dict[str, int] = {}
+        for other, sums in ssn.cluster_state.devices.charges.of.items():
+            if queue.row in _way(ssn.queues, other):
+                for name, amount in sums.items():
+                    found[name] = found.get(name, 0) + amount
+        return found
+
     def _write(self, ssn: Session, status: _Status) -> None:
         queue = status.queue
         said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
@@ -115,7 +125,11 @@ class QueueStatuses:
             amount = self._sums.at(queue.row, column)
             if amount != 0.0 or column <= MEMORY:
                 news[name] = render(amount, unit)
-        if news == said or (not is_ours and _same(said, ssn.space.names, self.held(queue))):
+        charged = self._charged(ssn, queue)
+        for name, more in charged.items():
+            held = self._sums.at(queue.row, ssn.space.index[name]) if name in ssn.space.index else 0.0
+            news[name] = device_amounts.text(int(held) + more)
+        if news == said or (not (is_ours or charged) and _same(said, ssn.space.names, self.held(queue))):
             status.has_moved = not is_ours
             return  # others may write the same amounts in other words
         status.written, status.has_moved, status.rests_until = news, False, ssn.steady + REST_S

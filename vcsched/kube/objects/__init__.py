@@ -28,6 +28,7 @@ from vcsched.kube.objects.base import (
     Quantity,
     Wire,
 )
+from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from vcsched.kube.objects.kinds import KINDS, Resource, decode, key_of
 from vcsched.kube.objects.node import (
     ContainerImage,
@@ -113,6 +114,7 @@ __all__ = [
     "ContainerImage",
     "ContainerPort",
     "ContainerStatus",
+    "DeviceClass",
     "Disk",
     "ExtendCluster",
     "Guarantee",
@@ -165,9 +167,12 @@ __all__ = [
     "ReplicationController",
     "Reservation",
     "Resource",
+    "ResourceClaim",
+    "ResourceClaimTemplate",
     "ResourceQuota",
     "ResourceQuotaSpec",
     "ResourceQuotaStatus",
+    "ResourceSlice",
     "Resources",
     "SchedulingGate",
     "Service",

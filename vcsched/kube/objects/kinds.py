@@ -11,6 +11,7 @@ import msgspec
 
 from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP
 from vcsched.kube.objects.base import Object
+from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from vcsched.kube.objects.node import Namespace, Node
 from vcsched.kube.objects.numa import Numatopology
 from vcsched.kube.objects.others import (
@@ -95,9 +96,16 @@ KINDS: dict[type[Object], Resource] = {
     VolumeAttachment: Resource("storage.k8s.io", "v1", "volumeattachments", False, "VolumeAttachment"),
     Numatopology: Resource(NODE_INFO_GROUP, "v1alpha1", "numatopologies", False, "Numatopology"),
     Lease: Resource("coordination.k8s.io", "v1", "leases", True, "Lease"),
+    DeviceClass: Resource("resource.k8s.io", "v1", "deviceclasses", False, "DeviceClass"),
+    ResourceSlice: Resource("resource.k8s.io", "v1", "resourceslices", False, "ResourceSlice"),
+    ResourceClaim: Resource("resource.k8s.io", "v1", "resourceclaims", True, "ResourceClaim"),
+    ResourceClaimTemplate: Resource("resource.k8s.io", "v1", "resourceclaimtemplates", True, "ResourceClaimTemplate"),
 }
 
-_MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment})
+_MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim})
+
+OPTIONAL = frozenset({ResourceClaimTemplate})
+"""Kinds that Volcano's role may not read and that no placement needs, so that a missing right is no fault."""
 
 
 def is_asked_for(obj: Object) -> bool:

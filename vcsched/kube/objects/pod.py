@@ -129,6 +129,13 @@ class ContainerStatus(Wire, frozen=True, kw_only=True):
     allocated_resources: Quantities = {}
 
 
+class PodResourceClaimStatus(Wire, frozen=True, kw_only=True):
+    """The claim that was made from a template. Without a name, the pod needs none."""
+
+    name: str = ""
+    resource_claim_name: str | None = None
+
+
 class PodStatus(Wire, frozen=True, kw_only=True):
     phase: str = ""
     conditions: tuple[PodCondition, ...] = ()
@@ -136,6 +143,7 @@ class PodStatus(Wire, frozen=True, kw_only=True):
     container_statuses: tuple[ContainerStatus, ...] = ()
     init_container_statuses: tuple[ContainerStatus, ...] = ()
     start_time: datetime | None = None
+    resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
 
 
 class Pod(Object, frozen=True, kw_only=True):

@@ -30,6 +30,7 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Inbound, Synced, Unwatched
 from vcsched.kube.objects import KINDS, Object
+from vcsched.kube.objects.kinds import OPTIONAL
 from vcsched.kube.settings import Pace
 from vcsched.kube.watch.known import Known, version_of
 from vcsched.kube.watch.unreadable import meta_of
@@ -298,7 +299,7 @@ class Reflector(Generic[O]):
         if text == self._said:
             return
         if text:
-            log.warning("%s", text)
+            log.log(logging.INFO if self.kind in OPTIONAL else logging.WARNING, "%s", text)
         else:
             log.info("%s: listed and watched now", self._resource.plural)
         self._said = text

@@ -17,11 +17,21 @@ import msgspec
 from vcsched.kube import keys
 from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.link import Bind, Event, Evict, PodGroupStatus, PodStatus, QueueStatus, Reference
-from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, decode, key_of
+from vcsched.kube.link import (
+    Bind,
+    Event,
+    Evict,
+    PodGroupStatus,
+    PodStatus,
+    QueueStatus,
+    Reference,
+    ReleaseClaim,
+    ReserveClaim,
+)
+from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, ResourceClaim, decode, key_of
 from vcsched.kube.probe import PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE, Right
 from vcsched.kube.watch.known import Known
-from vcsched.kube.write import bodies, overlay, storage
+from vcsched.kube.write import bodies, claims, overlay, storage
 from vcsched.kube.write.lanes import PendingWrite
 from vcsched.kube.write.rights import Verbs
 from vcsched.kube.write.storage import StorageWrite
@@ -83,6 +93,8 @@ class Applier:
             return await self._podgroup_status(job, message)
         if isinstance(message, StorageWrite):
             return await self._storage(message)
+        if isinstance(message, ReserveClaim | ReleaseClaim):
+            return await self._claim(message)
         return await self._queue_status(job, message)
 
     # ---------------------------------------------------------------- pods
@@ -244,6 +256,14 @@ class Applier:
             return Outcome(False, 409, refusal)
         path = KINDS[kind].path(namespace, write.name)
         return self._news(kind, await self._client.put(path, bodies.whole(raw), self._try_s))
+
+    async def _claim(self, write: ReserveClaim | ReleaseClaim) -> Outcome:
+        try:
+            if isinstance(write, ReserveClaim):
+                return self._news(ResourceClaim, await claims.reserve(self._client, write, self._try_s))
+            return self._news(ResourceClaim, await claims.release(self._client, write, self._try_s))
+        except claims.ObsoleteError as error:
+            return Outcome(False, 409, str(error))
 
     # ---------------------------------------------------------------- parts
 

@@ -15,12 +15,23 @@ from collections import deque
 
 import msgspec
 
-from vcsched.kube.link import Bind, Evict, KeepVolume, PodGroupStatus, PodStatus, QueueStatus, SelectNode
+from vcsched.kube.link import (
+    Bind,
+    Evict,
+    KeepVolume,
+    PodGroupStatus,
+    PodStatus,
+    QueueStatus,
+    ReleaseClaim,
+    ReserveClaim,
+    SelectNode,
+)
 
-Write = Bind | Evict | PodStatus | PodGroupStatus | QueueStatus | KeepVolume | SelectNode
+Write = Bind | Evict | PodStatus | PodGroupStatus | QueueStatus | KeepVolume | SelectNode | ReserveClaim | ReleaseClaim
 
 _LANES: dict[type, int] = {
     Bind: 0, KeepVolume: 0, SelectNode: 0, Evict: 1, PodStatus: 2, PodGroupStatus: 2, QueueStatus: 2,
+    ReserveClaim: 0, ReleaseClaim: 0,
 }  # fmt: skip
 
 

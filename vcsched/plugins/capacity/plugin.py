@@ -2,8 +2,8 @@
 
 Limits are computed when a session opens, if a queue or the cluster has changed. With `enableHierarchy` the queues
 form a tree: only queues without children may have jobs, and what a queue holds counts for all its ancestors. An error
-in the tree affects only the jobs of the queues concerned (design-notes §7 row 16). Devices that are claimed by class
-are not limited yet (spec 05 §10).
+in the tree affects only the jobs of the queues concerned (design-notes §7 row 16). `devices` has the quota by device
+class.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from vcsched.model.amounts.limits import Excess, listed
 from vcsched.model.queue import ROOT
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
+from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
 from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
 from vcsched.plugins.capacity.order import QueueOrder
@@ -69,8 +70,7 @@ class Capacity(Plugin):
         self._level = args.int(_LEVEL, 0, about="Levels of ancestors whose deserved amounts count in reclaim.")
         if self._level < 0:
             self._level = args.unusable(_LEVEL, self._level, "0 or more", 0)
-        for key in ("capacity.DynamicResourceAllocationEnable", "capacity.DRAConsumableCapacityEnable"):
-            args.silent(key, "devices are not counted by their class yet")
+        self._devices = DeviceQuota(args)
         self._grown_for: object = None  # what the tree was made from
         self._seen: object = None  # what the limits were computed from
         self._left: list[float] | None = None  # what they were cut to
@@ -145,6 +145,7 @@ class Capacity(Plugin):
             self._written = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
         else:
             self._written = flat_limits(ssn, queues.values(), self._tolerance)
+        self._written = self._devices.device_limits(ssn, self._tree, self._written)
         told = frozenset(self._tree.faults.values())
         for sentence in sorted(told - self._told):
             log.warning("plugin capacity: %s; the jobs of the queues concerned wait", sentence)
@@ -201,6 +202,8 @@ class Capacity(Plugin):
     def fits(self, queue: Queue, task: Task) -> bool:
         """The same, whether or not the queue is open."""
         way = self._books.ways.get(queue.name)
+        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+            return False
         return way is not None and self._books.fits(way, task)
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
@@ -212,10 +215,13 @@ class Capacity(Plugin):
             return ""
         needs = needs_of(task.job)
         row, found = self._whys.first_excess(queue, needs.amounts)
-        return (self._whys.no_more(queue, row, found, needs) if found else None) or ""
+        why = self._whys.no_more(queue, row, found, needs) if found else None
+        return why or self._devices.excess(self._ssn, self._books, queue, task) or ""
 
-    def hint(self, queue: Queue, task: Task) -> RetryHint:
-        """What has to change before the queue takes the task."""
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """What has to change before the queue takes the task; None if any change may do."""
+        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+            return None
         return (self._hints.of_task(queue, task) if self._is_open(queue) else None) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:

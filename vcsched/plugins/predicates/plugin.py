@@ -2,8 +2,8 @@
 
 Filters are asked in the order in which they are registered here. Reasons for a node are collected until one of them
 is unresolvable by evicting pods. Errors that do not depend on the node are reported once, before any node is checked.
-This includes what is wrong with the claims of a pod, and pods that need resource claims or a part of a device, which
-are not built yet.
+This includes what is wrong with the claims of a pod, and pods that need a part of a device, which
+is not built yet.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from vcsched.plugins.predicates import (
     volume_restrictions,
     volume_zone,
 )
+from vcsched.plugins.predicates.dynamic_resources import DynamicResources
 from vcsched.plugins.predicates.nominated import NominatedFilter
 from vcsched.plugins.predicates.pod_affinity import PodAffinityFilter
 from vcsched.plugins.predicates.spread import SpreadFilter
@@ -70,6 +71,7 @@ class Predicates(Plugin):
             patience_s = args.unusable("volumebinding.bindTimeoutSeconds", patience_s, "0 or more", 600)
         self._volume_binding = VolumeBindingFilter(patience_s) if volume_binding else None
         self._volume_score = VolumeScore(args)
+        self._dynamic_resources = DynamicResources()
         self._nominated = NominatedFilter()
         self._problems: dict[Form, Fit | None] = {}
 
@@ -117,10 +119,12 @@ class Predicates(Plugin):
         if self._volume_binding is not None:
             self._volume_binding.register(self, ssn)
             self._volume_score.register(self, ssn)
+        self._dynamic_resources.register(self, ssn)
 
     def explain(self, task: Task) -> str:
-        """A selector that was misspelt, or is for another cluster."""
-        return node_affinity.missing_labels(task, self._nodes.values()) if self._node_affinity else ""
+        """Name a node selector that was misspelt or is for another cluster, and count the devices of claims."""
+        labels = node_affinity.missing_labels(task, self._nodes.values()) if self._node_affinity else ""
+        return "; ".join(filter(None, (labels, self._dynamic_resources.explain(task))))
 
     def problem(self, task: Task) -> Fit | None:
         """Why the pod fits no node, as far as that follows from its form and its claims alone."""
@@ -128,6 +132,10 @@ class Predicates(Plugin):
             need = self._ask(task).shape.need
             if need is not None and need.problem:
                 return _failed("VolumeBinding", need.problem)._replace(stands=True)
+        if task.devices is not None:
+            devices = self._ask(task).shape.devices
+            if devices is not None and devices.problem:
+                return _failed("DynamicResources", devices.problem)._replace(stands=not task.devices.is_shared)
         form: Form = task.form
         try:
             return self._problems[form]
@@ -149,10 +157,8 @@ class Predicates(Plugin):
 
 SILENT = {
     "answers are always kept": ("predicate.CacheEnable",),
-    "pods with resource claims wait": (
-        "predicate.DynamicResourceAllocationEnable",
-        "dynamicresources.filterTimeoutSeconds",
-    ),
+    "the feature gate DynamicResourceAllocation decides": ("predicate.DynamicResourceAllocationEnable",),
+    "the search for devices is limited by its steps": ("dynamicresources.filterTimeoutSeconds",),
 }
 """What happens instead -> arguments without an effect."""
 

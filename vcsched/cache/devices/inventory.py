@@ -1,0 +1,317 @@
+"""The inventory: device classes, pools, and the devices that each node can use.
+
+A class is *countable* if it has devices, and each of them belongs to one node and to one claim at a time. Nodes offer
+the devices of such a class as the resource `deviceclass/<class>`, so shares, reservations and the victim search treat
+them like any other resource. That number is only an upper bound, and the allocator decides. Events mark pools and nodes
+as outdated, and `settle` reads them once.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.kube.keys import IMPLICIT_DEVICE_PREFIX
+from vcsched.model.amounts.quantity import whole
+from vcsched.model.rules.devices.amounts import ONE, resource_of
+from vcsched.model.rules.devices.pools import Pool
+from vcsched.model.rules.devices.requests import Class
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import IntArray
+    from vcsched.kube.objects import DeviceClass, ResourceSlice
+    from vcsched.model.node import Node
+    from vcsched.model.rules.devices.allocator import Site
+    from vcsched.model.rules.devices.pools import Device, Scope
+
+SHARES_OF_ONE = 1_000
+"""How many times a node offers a device that allows several allocations as an extended resource."""
+
+
+class _Members:
+    """The pools that have devices of one class. `wide` are those of several nodes, and `shared` those with devices
+    that allow several allocations. `failing` are pools for which a selector of the class gives an error."""
+
+    def __init__(self) -> None:
+        self.pools: set[Pool] = set()
+        self.wide: set[Pool] = set()
+        self.shared: set[Pool] = set()
+        self.failing: set[Pool] = set()
+
+    def read(self, of: Class, pool: Pool) -> None:
+        results = [of.result(device) for device in pool.devices]
+        matching = [device for device, result in zip(pool.devices, results, strict=True) if result is True]
+        for pools, belongs in (
+            (self.pools, bool(matching)),
+            (self.wide, bool(matching) and not pool.node_name),
+            (self.shared, any(device.obj.allow_multiple_allocations for device in matching)),
+            (self.failing, any(isinstance(result, str) for result in results)),
+        ):
+            (pools.add if belongs else pools.discard)(pool)
+
+
+class Inventory:
+    """Classes by name, and pools by driver and name.
+
+    `backing` maps extended resources to their classes. `offered` has what each node offers beyond its allocatable
+    resources. `version` counts changes of slices, classes and nodes, `classes_version` those of what a class means
+    for pods, `wide_version` those of the usage of pools that several nodes share, and `freed` those of all these that
+    may let a waiting pod start.
+    """
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self.classes: dict[str, Class] = {}
+        self.pools: dict[tuple[str, str], Pool] = {}
+        self.countable: frozenset[str] = frozenset()
+        self.wide: frozenset[str] = frozenset()
+        self.backing: dict[str, str] = {}
+        self.offered: dict[str, dict[str, float]] = {}
+        self.version = self.classes_version = self.wide_version = self.freed = 0
+        self._members: dict[str, _Members] = {}
+        self._pool_of: dict[str, Pool] = {}  # by slice
+        self._at: dict[str, dict[Pool, Sequence[Device]]] = {}  # by node, which may not have arrived
+        self._sites: dict[str, Site] = {}
+        self._nodes_of: dict[Pool, set[str]] = {}
+        self._parts: dict[Pool, dict[tuple[Scope, ...], Sequence[Device]]] = {}  # of wide pools, by the scopes reached
+        self._outdated_pools: dict[Pool, None] = {}
+        self._outdated_nodes: set[str] = set()
+        self._outdated_classes: set[str] = set()
+        self._width = 0
+        self._implicit: list[str] = []
+        self._clock = 0
+        self._versions: IntArray = np.zeros(0, dtype=np.int64)
+        self._epoch = 0
+
+    # ------------------------------------------------------------------ events
+
+    def class_came(self, obj: DeviceClass) -> str:
+        """Add or replace a class. Returns what is wrong with it, or ""."""
+        name, known = obj.metadata.name, self.classes.get(obj.metadata.name)
+        if known is None or (known.obj.spec, known.obj.metadata.uid) != (obj.spec, obj.metadata.uid):
+            self.classes[name] = Class(obj)
+            self._outdated_classes.add(name)
+        return self.classes[name].flaw
+
+    def class_gone(self, name: str) -> None:
+        if self.classes.pop(name, None) is not None:
+            self._outdated_classes.add(name)
+
+    def slice_came(self, obj: ResourceSlice) -> None:
+        self.slice_gone(obj.metadata.name)
+        pool = self._pool_of[obj.metadata.name] = self.pool(obj.spec.driver, obj.spec.pool.name)
+        pool.slices[obj.metadata.name] = obj.spec
+        self._outdated_pools[pool] = None
+
+    def slice_gone(self, name: str) -> None:
+        pool = self._pool_of.pop(name, None)
+        if pool is not None:
+            del pool.slices[name]
+            self._outdated_pools[pool] = None
+
+    def node_changed(self, name: str) -> None:
+        """Mark a node whose object, or whose pods' devices, changed."""
+        if self.pools:
+            self._outdated_nodes.add(name)
+
+    def pool(self, driver: str, name: str) -> Pool:
+        """Return a pool, which is empty if no slice names it."""
+        pool = self.pools.get((driver, name))
+        if pool is None:
+            pool = self.pools[driver, name] = Pool(driver, name)
+        return pool
+
+    def used(self, pool: Pool, *, is_freed: bool) -> None:
+        """Invalidate what depends on a pool's usage. `is_freed`: devices became free for good."""
+        state = self._cluster_state
+        if not pool.slices:
+            self._outdated_pools[pool] = None
+        elif not pool.node_name:
+            self.wide_version += 1
+            self.freed += is_freed
+        elif (node := state.nodes_by_name.get(pool.node_name)) is not None:
+            self._touch(node)
+            state.room_log.rows.append(node.row)
+            if is_freed:
+                state.freed_log.rows.append(node.row)
+                self.freed += 1
+
+    # ------------------------------------------------------------------ questions
+
+    def site(self, node_name: str) -> Site:
+        """Return the pools and devices that a node can use. Those with binding conditions come last."""
+        site = self._sites.get(node_name)
+        if site is None:
+            parts = self._at.get(node_name, {}).items()
+            site = tuple(sorted(parts, key=lambda part: (part[0].has_conditions, part[0].driver, part[0].name)))
+            self._sites[node_name] = site
+        return site
+
+    def pools_of(self, class_name: str) -> set[Pool]:
+        """Return the pools that have devices of a class, or for which its selectors fail."""
+        members = self._members.get(class_name)
+        return set() if members is None else members.pools | members.failing
+
+    @property
+    def any_version(self) -> int:
+        """A number that grows with every change of devices or their usage."""
+        return self.version + self.wide_version + self._clock
+
+    def versions(self) -> IntArray:
+        """Return a number for each row that changes with the node's devices and the usage of its own pools."""
+        state = self._cluster_state
+        if len(self._versions) < state.nodes.n or self._epoch != state.epoch:
+            self._clock, self._epoch = self._clock + 1, state.epoch
+            self._versions = np.full(state.nodes.capacity, self._clock, dtype=np.int64)
+        return self._versions
+
+    def _touch(self, node: Node) -> None:
+        versions = self.versions()
+        self._clock += 1
+        versions[node.row] = self._clock
+
+    # ------------------------------------------------------------------ reading what is outdated
+
+    def settle(self) -> list[Node]:
+        """Read the outdated pools and classes. Returns the nodes whose offer has to be written to the node table."""
+        state = self._cluster_state
+        if self.classes and self._width != state.space.width:
+            self._width = state.space.width
+            implicit = [name for name in state.space.names if name.startswith(IMPLICIT_DEVICE_PREFIX)]
+            if implicit != self._implicit:
+                self._implicit = implicit
+                self._outdated_nodes.update(self._at)
+        if not (self._outdated_pools or self._outdated_nodes or self._outdated_classes):
+            return []
+        for name in self._outdated_nodes:
+            for pool in self._parts:
+                self._link(pool, name)
+        for pool in self._outdated_pools:
+            self._read_pool(pool)
+        self._read_classes()
+        names, self._outdated_nodes, self._outdated_pools = self._outdated_nodes, set(), {}
+        self.version += 1
+        self.freed += 1
+        nodes: list[Node] = []
+        counts: dict[tuple[str, int], int] = {}  # by class and list of devices, which the nodes of a wide pool share
+        for name in sorted(names):
+            self._sites.pop(name, None)
+            self.offered.pop(name, None)
+            if (node := state.nodes_by_name.get(name)) is not None:
+                self._touch(node)
+                if offer := self._offer_of(node, counts):
+                    self.offered[name] = offer
+                nodes.append(node)
+        return nodes
+
+    def _read_pool(self, pool: Pool) -> None:
+        pool.read()
+        for name in self._nodes_of.pop(pool, ()):
+            self._unlink(pool, name)
+        self._parts.pop(pool, None)
+        if pool.scopes and not pool.node_name:
+            self._parts[pool] = {}
+        named = {scope.node_name for scope in pool.scopes}
+        for name in named if "" not in named else self._cluster_state.nodes_by_name:
+            self._link(pool, name)
+        self._outdated_nodes.update(self._nodes_of.get(pool, ()))
+        for name, members in self._members.items():
+            if name in self.classes and name not in self._outdated_classes:
+                members.read(self.classes[name], pool)
+        if not pool.slices and not pool.usage:
+            self.pools.pop((pool.driver, pool.name), None)
+
+    def _link(self, pool: Pool, name: str) -> None:
+        """Record which devices of a pool a node reaches."""
+        devices: Sequence[Device] = pool.devices
+        if not pool.node_name:
+            node = self._cluster_state.nodes_by_name.get(name)
+            reached = tuple([scope for scope in pool.scopes if node is not None and scope.includes(node.labels, name)])
+            if not reached:
+                if name in self._nodes_of.get(pool, ()):
+                    self._nodes_of[pool].remove(name)
+                    self._unlink(pool, name)
+                return
+            parts = self._parts[pool]
+            if reached not in parts:
+                parts[reached] = [device for device in devices if device.scope in reached]
+            devices = parts[reached]
+        self._at.setdefault(name, {})[pool] = devices
+        self._nodes_of.setdefault(pool, set()).add(name)
+
+    def _unlink(self, pool: Pool, name: str) -> None:
+        del self._at[name][pool]
+        if not self._at[name]:
+            del self._at[name]
+        self._outdated_nodes.add(name)
+
+    def _read_classes(self) -> None:
+        changed, self._outdated_classes = self._outdated_classes, set()
+        for name in changed:
+            self._members.pop(name, None)
+            if name in self.classes:
+                members = self._members[name] = _Members()
+                for pool in self.pools.values():
+                    members.read(self.classes[name], pool)
+        wide = frozenset(name for name, members in self._members.items() if members.wide)
+        countable = frozenset(name for name, of in self._members.items() if of.pools and not (of.wide or of.shared))
+        if not changed and (wide, countable) == (self.wide, self.countable):
+            return
+        self.wide, self.countable = wide, countable
+        self.classes_version += 1
+        self._outdated_nodes.update(self._at, self.offered)
+        self.backing = {IMPLICIT_DEVICE_PREFIX + name: name for name in self.classes}
+        for each in sorted(sorted(self.classes.values(), key=lambda each: each.name, reverse=True), key=_created):
+            if each.obj.spec.extended_resource_name:  # of several classes the newest wins, then the first by name
+                self.backing[each.obj.spec.extended_resource_name] = each.name
+
+    def resources(self) -> list[str]:
+        """Return the resources that nodes may offer for devices. An implicit name counts once a pod asks for it."""
+        explicit = [name for name in self.backing if not name.startswith(IMPLICIT_DEVICE_PREFIX)]
+        implicit = [name for name in self._implicit if name in self.backing]
+        return [*map(resource_of, sorted(self.countable)), *explicit, *implicit]
+
+    def _offer_of(self, node: Node, counts: dict[tuple[str, int], int]) -> dict[str, float]:
+        offer: dict[str, float] = {}
+        lost = _lost_devices(node)
+        for resource in self.resources():
+            if has_plugin(node, resource):
+                continue
+            of = self.classes[self.backing.get(resource) or resource.partition("/")[2]]
+            count = lost.get(resource, 0)
+            for pool, devices in self._at.get(node.name, {}).items():
+                if pool in self._members[of.name].pools:
+                    key = of.name, id(devices)
+                    if key not in counts:
+                        matching = [device.obj for device in devices if of.result(device) is True]
+                        counts[key] = sum(SHARES_OF_ONE if each.allow_multiple_allocations else 1 for each in matching)
+                    count += counts[key]
+            if count:
+                offer[resource] = float(count * ONE)
+        return offer
+
+
+def has_plugin(node: Node, resource: str) -> bool:
+    """Return whether a device plugin serves an extended resource on a node, so that no claim is needed there."""
+    return whole(node.obj.status.allocatable.get(resource, 0)) > 0
+
+
+def _lost_devices(node: Node) -> dict[str, int]:
+    """Count, for each resource of a node's pods, their devices that are no longer published. The node goes on offering
+    these, because otherwise each would keep a working device from being used."""
+    lost: dict[str, int] = {}
+    for task in node.tasks.values():
+        if task.devices is not None:
+            missing = sum(name not in pool.by_name for claim in task.devices.claims for pool, name, _ in claim.held)
+            for resource, amount in task.request.by_name.items() if missing else ():
+                lost[resource] = lost.get(resource, 0) + min(missing, int(amount) // ONE)
+    return lost
+
+
+def _created(each: Class) -> float:
+    stamp = each.obj.metadata.creation_timestamp
+    return stamp.timestamp() if stamp is not None else 0.0

@@ -1,0 +1,88 @@
+"""Device classes, resource slices, resource claims and their templates (spec 02 §10.3, 07 §12).
+
+The handlers only record what arrived. `settle` then brings nodes and pods up to date, once for all events of a drain.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.handlers import nodes, pods
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+
+
+def upsert_class(cache: SchedulerCache, obj: DeviceClass) -> str:
+    flaw = cache.cluster_state.devices.inventory.class_came(obj)
+    return f"{flaw}; pods that claim this class wait until it changes" if flaw else ""
+
+
+def delete_class(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.cluster_state.devices.inventory.class_gone(key)
+
+
+def upsert_slice(cache: SchedulerCache, obj: ResourceSlice) -> None:
+    cache.cluster_state.devices.inventory.slice_came(obj)
+
+
+def delete_slice(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.cluster_state.devices.inventory.slice_gone(key)
+
+
+def upsert_claim(cache: SchedulerCache, obj: ResourceClaim) -> str:
+    claim = cache.cluster_state.devices.claim_came(obj)
+    flaw = claim.spec.flaw if claim.spec is not None and claim.is_open else ""
+    return f"{flaw}; its pods wait until it is replaced" if flaw else ""
+
+
+def delete_claim(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.cluster_state.devices.claim_gone(key, uid)
+
+
+def upsert_template(cache: SchedulerCache, obj: ResourceClaimTemplate) -> str:
+    flaw = cache.cluster_state.devices.template_came(obj)
+    return f"{flaw}; pods with claims from this template wait" if flaw else ""
+
+
+def delete_template(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.cluster_state.devices.template_gone(key)
+
+
+def settle(cache: SchedulerCache) -> None:
+    """Write what nodes offer to the node table, and read the pods again whose devices count differently now."""
+    state = cache.cluster_state
+    devices, inventory = state.devices, state.devices.inventory
+    changed = inventory.settle()
+    if changed or devices.classes_version != inventory.classes_version:
+        are_new = state.space.offer(inventory.resources())
+        for node in changed:
+            nodes.show_capacity(cache, node, nodes.capacity_of(node.obj, inventory.offered.get(node.name)))
+        if are_new:
+            cache.resources_came()
+    if devices.classes_version != inventory.classes_version:
+        devices.classes_version = inventory.classes_version
+        devices.outdated.update({uid: task for uid, task in state.tasks.items() if devices.basis(task) is not None})
+        devices.outdated.update(devices.users)
+        for claim in devices.claims.values():
+            devices.charges.renew(claim)
+    while devices.outdated:
+        tasks = list(devices.outdated.values())
+        devices.outdated.clear()
+        for each in tasks:
+            pods.read_devices_again(cache, each)
+        devices.retry(tasks)
+
+
+def begin_session(cache: SchedulerCache) -> None:
+    """Follow the jobs that have changed their queue, and forget claims whose deallocation is no longer expected."""
+    state = cache.cluster_state
+    devices = state.devices
+    settle(cache)
+    devices.allocations.expire()
+    if devices.users:
+        for job in state.touched.values():
+            for task in job.tasks.values():
+                if task.devices is not None:
+                    devices.charges.follow(task, task.devices)

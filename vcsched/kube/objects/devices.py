@@ -1,0 +1,237 @@
+"""The objects of dynamic resource allocation (resource.k8s.io/v1), as far as the scheduler reads them."""
+
+# ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import Any
+
+import msgspec
+
+from vcsched.kube.objects.affinity import NodeSelector
+from vcsched.kube.objects.base import Object, Quantities, Quantity, Wire, part
+
+# ---------------------------------------------------------------- what drivers publish
+
+
+class DeviceAttribute(Wire, frozen=True, kw_only=True):
+    """One of the fields is set."""
+
+    integer: int | None = msgspec.field(default=None, name="int")
+    boolean: bool | None = msgspec.field(default=None, name="bool")
+    string: str | None = None
+    version: str | None = None
+
+
+class CapacityRange(Wire, frozen=True, kw_only=True):
+    min: Quantity | None = None
+    max: Quantity | None = None
+    step: Quantity | None = None
+
+
+class CapacityPolicy(Wire, frozen=True, kw_only=True):
+    default: Quantity | None = None
+    valid_values: tuple[Quantity, ...] = ()
+    valid_range: CapacityRange | None = None
+
+
+class DeviceCapacity(Wire, frozen=True, kw_only=True):
+    value: Quantity = 0
+    request_policy: CapacityPolicy | None = None
+
+
+class DeviceCounter(Wire, frozen=True, kw_only=True):
+    value: Quantity = 0
+
+
+class CounterSet(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    counters: dict[str, DeviceCounter] = {}
+
+
+class CounterConsumption(Wire, frozen=True, kw_only=True):
+    counter_set: str = ""
+    counters: dict[str, DeviceCounter] = {}
+
+
+class DeviceTaint(Wire, frozen=True, kw_only=True):
+    key: str = ""
+    value: str = ""
+    effect: str = ""
+
+
+class SliceDevice(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    attributes: dict[str, DeviceAttribute] = {}
+    capacity: dict[str, DeviceCapacity] = {}
+    consumes_counters: tuple[CounterConsumption, ...] = ()
+    node_name: str = ""
+    node_selector: NodeSelector | None = None
+    all_nodes: bool = False
+    taints: tuple[DeviceTaint, ...] = ()
+    binds_to_node: bool = False
+    binding_conditions: tuple[str, ...] = ()
+    binding_failure_conditions: tuple[str, ...] = ()
+    allow_multiple_allocations: bool = False
+
+
+class ResourcePool(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    generation: int = 0
+    resource_slice_count: int = 0
+
+
+class ResourceSliceSpec(Wire, frozen=True, kw_only=True):
+    driver: str = ""
+    pool: ResourcePool = part(ResourcePool)
+    node_name: str = ""
+    node_selector: NodeSelector | None = None
+    all_nodes: bool = False
+    per_device_node_selection: bool = False
+    devices: tuple[SliceDevice, ...] = ()
+    shared_counters: tuple[CounterSet, ...] = ()
+
+
+class ResourceSlice(Object, frozen=True, kw_only=True):
+    spec: ResourceSliceSpec = part(ResourceSliceSpec)
+
+
+# ---------------------------------------------------------------- what users ask for
+
+
+class CelSelector(Wire, frozen=True, kw_only=True):
+    expression: str = ""
+
+
+class DeviceSelector(Wire, frozen=True, kw_only=True):
+    cel: CelSelector = part(CelSelector)
+
+
+class DeviceConfig(Wire, frozen=True, kw_only=True):
+    """`opaque` is the driver's, and is copied into allocations unread."""
+
+    requests: tuple[str, ...] = ()
+    opaque: Any = None
+
+
+class DeviceClassSpec(Wire, frozen=True, kw_only=True):
+    selectors: tuple[DeviceSelector, ...] = ()
+    config: tuple[DeviceConfig, ...] = ()
+    extended_resource_name: str = ""
+
+
+class DeviceClass(Object, frozen=True, kw_only=True):
+    spec: DeviceClassSpec = part(DeviceClassSpec)
+
+
+class DeviceToleration(Wire, frozen=True, kw_only=True, omit_defaults=True):
+    key: str = ""
+    operator: str = ""
+    value: str = ""
+    effect: str = ""
+    toleration_seconds: int | None = None
+
+
+class CapacityRequirements(Wire, frozen=True, kw_only=True):
+    requests: Quantities = {}
+
+
+class ExactRequest(Wire, frozen=True, kw_only=True):
+    """The `exactly` of a request, or one entry of its `firstAvailable`, which has a name."""
+
+    name: str = ""
+    device_class_name: str = ""
+    selectors: tuple[DeviceSelector, ...] = ()
+    allocation_mode: str = ""
+    count: int = 0
+    admin_access: bool = False
+    tolerations: tuple[DeviceToleration, ...] = ()
+    capacity: CapacityRequirements | None = None
+
+
+class DeviceRequest(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    exactly: ExactRequest | None = None
+    first_available: tuple[ExactRequest, ...] = ()
+
+
+class DeviceConstraint(Wire, frozen=True, kw_only=True):
+    requests: tuple[str, ...] = ()
+    match_attribute: str = ""
+    distinct_attribute: str = ""
+
+
+class DeviceClaim(Wire, frozen=True, kw_only=True):
+    requests: tuple[DeviceRequest, ...] = ()
+    constraints: tuple[DeviceConstraint, ...] = ()
+    config: tuple[DeviceConfig, ...] = ()
+
+
+class ResourceClaimSpec(Wire, frozen=True, kw_only=True):
+    devices: DeviceClaim = part(DeviceClaim)
+
+
+class TemplateSpec(Wire, frozen=True, kw_only=True):
+    spec: ResourceClaimSpec = part(ResourceClaimSpec)
+
+
+class ResourceClaimTemplate(Object, frozen=True, kw_only=True):
+    spec: TemplateSpec = part(TemplateSpec)
+
+
+# ---------------------------------------------------------------- what was allocated
+
+
+class DeviceResult(Wire, frozen=True, kw_only=True):
+    request: str = ""
+    driver: str = ""
+    pool: str = ""
+    device: str = ""
+    admin_access: bool = False
+    share_id: str = msgspec.field(default="", name="shareID")
+    consumed_capacity: Quantities = {}
+    binding_conditions: tuple[str, ...] = ()
+    binding_failure_conditions: tuple[str, ...] = ()
+
+
+class DeviceResults(Wire, frozen=True, kw_only=True):
+    results: tuple[DeviceResult, ...] = ()
+
+
+class AllocationResult(Wire, frozen=True, kw_only=True):
+    devices: DeviceResults = part(DeviceResults)
+    node_selector: NodeSelector | None = None
+    allocation_timestamp: datetime | None = None
+
+
+class ClaimConsumer(Wire, frozen=True, kw_only=True):
+    resource: str = ""
+    name: str = ""
+    uid: str = ""
+
+
+class DeviceCondition(Wire, frozen=True, kw_only=True):
+    type: str = ""
+    status: str = ""
+    message: str = ""
+
+
+class DeviceStatus(Wire, frozen=True, kw_only=True):
+    """What a driver reports about an allocated device. The scheduler never writes it."""
+
+    driver: str = ""
+    pool: str = ""
+    device: str = ""
+    conditions: tuple[DeviceCondition, ...] = ()
+
+
+class ResourceClaimStatus(Wire, frozen=True, kw_only=True):
+    allocation: AllocationResult | None = None
+    reserved_for: tuple[ClaimConsumer, ...] = ()
+    devices: tuple[DeviceStatus, ...] = ()
+
+
+class ResourceClaim(Object, frozen=True, kw_only=True):
+    spec: ResourceClaimSpec = part(ResourceClaimSpec)
+    status: ResourceClaimStatus = part(ResourceClaimStatus)

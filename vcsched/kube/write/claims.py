@@ -1,0 +1,128 @@
+"""The requests that allocate, reserve and deallocate a ResourceClaim (spec 07 §12.2).
+
+The status is put back whole, with the resource version that it was read with, so what a driver has written to
+`status.devices` stays. Every step can be repeated, because a try may have succeeded without an answer.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from vcsched.kube import keys
+from vcsched.kube.http.client import STRATEGIC_PATCH, Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.link import ReleaseClaim, ReserveClaim
+from vcsched.kube.objects import KINDS, Pod, ResourceClaim, decode
+from vcsched.kube.write import bodies
+
+Raw = dict[str, Any]
+
+_CLAIMS, _PODS = KINDS[ResourceClaim], KINDS[Pod]
+_encode = msgspec.json.encode
+
+
+class ObsoleteError(Exception):
+    """The claim or its pod has changed, so that the write must not be made."""
+
+
+async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
+    """Allocate a claim unless it is, and reserve it for the pods. Returns the claim. Raises `ObsoleteError`."""
+    raw = await _protected(client, write, try_s)
+    status, key = raw.setdefault("status", {}), f"{write.namespace}/{write.name}"
+    if raw["metadata"].get("deletionTimestamp"):
+        raise ObsoleteError(f"claim {key} got deleted in the meantime")
+    known = status.get("allocation")
+    if known is None and write.allocation is None:
+        raise ObsoleteError(f"claim {key} got deallocated elsewhere in the meantime")
+    if known is not None and write.allocation is not None and _devices(known) != _devices(write.allocation):
+        raise ObsoleteError(f"claim {key} got allocated elsewhere in the meantime")
+    if known is None and write.allocation is not None:
+        status["allocation"] = {**write.allocation, "allocationTimestamp": bodies.now_text()}
+    consumers = status.get("reservedFor") or []
+    listed = {consumer.get("uid") for consumer in consumers}
+    further = [{"resource": "pods", "name": name, "uid": uid} for name, uid in write.pods if uid not in listed]
+    status["reservedFor"] = consumers + further
+    written = await client.put(_CLAIMS.path(write.namespace, write.name, "status"), _encode(raw), try_s)
+    if write.requests:
+        await _tell_pod(client, write, try_s)
+    return written
+
+
+async def _protected(client: Client, write: ReserveClaim, try_s: float) -> Raw:
+    """Return the newest state of a claim, with the finalizer that lets its controller deallocate it before it goes."""
+    path = _CLAIMS.path(write.namespace, write.name)
+    if write.requests:
+        try:
+            return _read(await client.create(_CLAIMS.path(write.namespace), _encode(_extended(write)), try_s), write)
+        except ApiError as error:
+            if error.status != 409:  # otherwise an earlier attempt has created it
+                raise
+    if write.allocation is None:
+        return _read(await client.get(path), write)
+    patch = {"metadata": {"finalizers": [keys.CLAIM_FINALIZER], **({"uid": write.uid} if write.uid else {})}}
+    return _read(await client.patch(path, _encode(patch), STRATEGIC_PATCH, try_s), write)
+
+
+def _read(body: bytes, write: ReserveClaim | ReleaseClaim) -> Raw:
+    raw: Raw = msgspec.json.decode(body)
+    if write.uid and raw["metadata"].get("uid") != write.uid:
+        raise ApiError(404, "NotFound", f"ResourceClaim {write.namespace}/{write.name} was replaced by a namesake")
+    raw["metadata"].pop("managedFields", None)  # the server keeps them, and need not parse them
+    return raw
+
+
+def _devices(allocation: Raw) -> list[tuple[Any, ...]]:
+    results = (allocation.get("devices") or {}).get("results") or ()
+    return [tuple(result.get(field) for field in ("request", "driver", "pool", "device")) for result in results]
+
+
+def _extended(write: ReserveClaim) -> Raw:
+    """Return the claim for a pod's extended resources. It is deleted with the pod."""
+    name, uid = write.pods[0]
+    fields = ("deviceClassName", "allocationMode", "count")
+    requests = [{"name": each["name"], "exactly": {f: each["exactly"][f] for f in fields}} for each in write.requests]
+    metadata = {
+        "name": write.name,
+        "annotations": {keys.EXTENDED_RESOURCE_CLAIM: "true"},
+        "finalizers": [keys.CLAIM_FINALIZER],
+        "ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": name, "uid": uid, "controller": True}],
+    }
+    spec = {"devices": {"requests": requests}}
+    return {"apiVersion": _CLAIMS.api_version, "kind": _CLAIMS.kind, "metadata": metadata, "spec": spec}
+
+
+async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
+    """Write on a pod which request serves which container, for the kubelet."""
+    name, uid = write.pods[0]
+    mappings = [
+        {"containerName": container, "resourceName": resource, "requestName": request}
+        for container, resource, request in write.mappings
+    ]
+    status = {"extendedResourceClaimStatus": {"resourceClaimName": write.name, "requestMappings": mappings}}
+    path = _PODS.path(write.namespace, name, "status")
+    try:
+        await client.patch(path, _encode({"metadata": {"uid": uid}, "status": status}), STRATEGIC_PATCH, try_s)
+    except ApiError as error:
+        if not error.forbidden_by_role:  # Volcano's role has update, and no patch
+            raise
+        pod: Raw = msgspec.json.decode(await client.get(_PODS.path(write.namespace, name)))
+        pod["metadata"]["uid"], pod["status"] = uid, pod.get("status", {}) | status
+        await client.put(path, _encode(pod), try_s)
+
+
+async def release(client: Client, write: ReleaseClaim, try_s: float) -> bytes:
+    """Deallocate a claim that is reserved only for these pods, if none of them has a node. Returns the claim. Raises
+    `ObsoleteError`."""
+    raw = _read(await client.get(_CLAIMS.path(write.namespace, write.name)), write)
+    status = raw.setdefault("status", {})
+    if {consumer.get("uid") for consumer in status.get("reservedFor") or ()} != {uid for _, uid in write.pods}:
+        raise ObsoleteError(f"claim {write.namespace}/{write.name} has other consumers by now")
+    for name, uid in write.pods:
+        pod = decode(Pod, await client.get(_PODS.path(write.namespace, name)))
+        if pod.metadata.uid == uid and pod.spec.node_name:
+            raise ObsoleteError(f"pod {write.namespace}/{name} is bound by now")
+    status.pop("allocation", None)
+    status.pop("reservedFor", None)
+    return await client.put(_CLAIMS.path(write.namespace, write.name, "status"), _encode(raw), try_s)

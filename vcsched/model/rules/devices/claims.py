@@ -1,0 +1,135 @@
+"""A ResourceClaim in the cluster state, the claims of one pod, and what they require of a node."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.kube.objects.devices import ResourceClaimStatus
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.model.queue import Queue
+    from vcsched.model.rules.devices.allocator import Pick
+    from vcsched.model.rules.devices.extended import Backed
+    from vcsched.model.rules.devices.pools import Pool, Share
+    from vcsched.model.rules.devices.requests import Spec
+    from vcsched.model.rules.node_affinity import NodeRule
+    from vcsched.model.task import Task
+
+MOST_CONSUMERS = 256
+"""The API server's limit for `status.reservedFor`."""
+
+NO_STATUS = ResourceClaimStatus()
+OFF, VISIBLE, HIDDEN = range(3)
+"""Where a pod is: on no node, on one, or on one where filters do not see it because it is being evicted."""
+
+Held = tuple[tuple["Pool", str, "Share | None"], ...]
+"""Allocated devices by pool and name, each with its share unless it is exclusive."""
+
+
+class Choice:
+    """Devices that were picked for a claim on a node, until the claim's status shows an allocation."""
+
+    __slots__ = ("held", "node_name", "picks")
+
+    def __init__(self, picks: list[Pick], node_name: str) -> None:
+        self.picks = picks
+        self.node_name = node_name
+        self.held: Held = tuple([(d.pool, d.name, share) for option, d, share in picks if not option.is_admin])
+
+
+class ResourceClaim:
+    """A claim that exists, or that a pod names. One that does not exist has the `spec` of its template, if known.
+
+    `allocated` has the devices in its status, and `held` those that count in the pools' usage now. `holders` are the
+    uids of the pods that were given a node and are not bound yet. `visible` and `hidden` count its users on nodes.
+    """
+
+    __slots__ = (
+        "allocated", "choice", "exists", "held", "hidden", "holders", "is_extended", "is_leaving", "is_vacated",
+        "is_writing", "name", "namespace", "owner", "queues", "sharers", "spec", "status", "uid", "users", "visible",
+    )  # fmt: skip
+
+    def __init__(self, namespace: str, name: str) -> None:
+        self.namespace = namespace
+        self.name = name
+        self.uid = ""
+        self.owner = ""  # uid of its controller
+        self.exists = False
+        self.is_leaving = False
+        self.is_extended = False  # made by a scheduler for the extended resources of its owner
+        self.is_writing = False
+        self.is_vacated = False  # a dry run treats its devices as free, because its pods are gone
+        self.spec: Spec | None = None
+        self.status = NO_STATUS
+        self.allocated: Held = ()
+        self.choice: Choice | None = None
+        self.held: Held = ()
+        self.users: dict[str, Task] = {}
+        self.sharers = 0  # users that exist, which the placeholder of a lost pod does not
+        self.holders: tuple[str, ...] = ()
+        self.visible = 0
+        self.hidden = 0
+        self.queues: dict[Queue, tuple[int, dict[str, int]]] | None = None  # see `cache.devices.charges`
+
+    @property
+    def key(self) -> str:
+        return f"{self.namespace}/{self.name}"
+
+    @property
+    def is_open(self) -> bool:
+        """Whether devices still have to be found for the claim."""
+        return self.choice is None and self.status.allocation is None
+
+    def is_reserved_for(self, uid: str) -> bool:
+        return any(consumer.uid == uid for consumer in self.status.reserved_for)
+
+
+class PodClaims:
+    """The claims of one pod. `basis` is what they were derived from, and `unresolved` names an entry of
+    `spec.resourceClaims` whose claim has not been created yet. `backed` has the pod's extended resources that a device
+    class backs; the claim for them joins `claims` once it is chosen."""
+
+    __slots__ = ("backed", "basis", "charged", "claims", "seat", "unresolved")
+
+    def __init__(self, basis: object, backed: tuple[Backed, ...]) -> None:
+        self.basis = basis
+        self.backed = backed
+        self.claims: list[ResourceClaim] = []
+        self.unresolved = ""
+        self.seat = OFF
+        self.charged: Queue | None = None
+
+    @property
+    def is_shared(self) -> bool:
+        """Whether the node of another pod can decide where this one may go."""
+        return any(len(claim.users) > 1 for claim in self.claims)
+
+
+class DeviceNeed:
+    """What the claims of a pod require of a node. Interned, and part of the pod's shape.
+
+    `problem` says why no node can take the pod, or is "". `specs` are the claims that need devices, and `reaches` the
+    node selectors of those that have them. A need `is_wide` if it may take devices that several nodes can use.
+    `changed()` grows when such devices may have become free.
+    """
+
+    __slots__ = ("__weakref__", "backed", "changed", "has_alternatives", "is_wide", "problem", "reaches", "specs")
+
+    def __init__(
+        self, problem: str, specs: tuple[Spec, ...], reaches: tuple[NodeRule, ...], backed: tuple[Backed, ...]
+    ) -> None:
+        self.problem = problem
+        self.specs = specs
+        self.reaches = reaches
+        self.backed = backed
+        self.has_alternatives = any(option.score for spec in specs for option in spec.options)
+        self.is_wide = False
+        self.changed: Callable[[], int] = int
+
+    @property
+    def class_names(self) -> set[str]:
+        """The classes of the devices that have to be found."""
+        asked = {option.class_name for spec in self.specs for option in spec.options}
+        return asked | {each.class_name for each in self.backed}

@@ -1,0 +1,205 @@
+"""Pools: the devices that a driver publishes in ResourceSlices, and how much of them is allocated (spec 07 §12).
+
+Only the slices of a pool's newest generation count, and its devices can be allocated only when all of them are there.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.rules.devices.amounts import ONE, amount
+from vcsched.model.rules.node_affinity import required_rule
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.kube.objects import NodeSelector
+    from vcsched.kube.objects.devices import DeviceAttribute, DeviceCapacity, ResourceSliceSpec, SliceDevice
+    from vcsched.model.rules.node_affinity import NodeRule
+
+CounterName = tuple[str, str]
+"""A counter set, and a counter in it."""
+
+Share = tuple[tuple[str, int], ...]
+"""What one allocation consumes of the capacities of a device that allows several, sorted by name."""
+
+INCOMPLETE = "is being updated"
+
+
+class Scope(NamedTuple):
+    """The nodes that can use a device: one by name, those of a selector, or all if neither is set."""
+
+    node_name: str
+    selector: NodeSelector | None
+    rule: NodeRule | None
+
+    def includes(self, labels: Mapping[str, str], name: str) -> bool:
+        return name == self.node_name if self.node_name else self.rule is None or self.rule.matches(labels, name)
+
+
+class Device:
+    """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated."""
+
+    __slots__ = ("counters", "driver", "name", "obj", "pool", "scope")
+
+    def __init__(self, pool: Pool, obj: SliceDevice, scope: Scope) -> None:
+        self.pool = pool
+        self.obj = obj
+        self.name = obj.name
+        self.driver = pool.driver
+        self.scope = scope
+        self.counters = tuple(
+            ((use.counter_set, name), amount(counter.value))
+            for use in obj.consumes_counters
+            for name, counter in use.counters.items()
+        )
+        for capacity in obj.capacity.values():
+            consumed(capacity, None)  # raises now for a quantity that cannot be read, and not in a session
+            consumed(capacity, 1)
+
+    def attribute(self, name: str) -> DeviceAttribute | None:
+        """Return an attribute by its qualified name. Names in the driver's own domain may be published without it."""
+        domain, _, identifier = name.partition("/")
+        return self.obj.attributes.get(name) or (self.obj.attributes.get(identifier) if domain == self.driver else None)
+
+    def share_for(self, requests: Mapping[str, int]) -> Share | None:
+        """Return what a request consumes of each capacity, or None if the device could never serve it."""
+        capacities = self.obj.capacity
+        if not requests.keys() <= capacities.keys():
+            return None
+        share = []
+        for name in sorted(capacities):
+            taken = consumed(capacities[name], requests.get(name))
+            if taken is None or taken > amount(capacities[name].value):
+                return None
+            share.append((name, taken))
+        return tuple(share)
+
+
+def consumed(capacity: DeviceCapacity, asked: int | None) -> int | None:
+    """Return a requested amount rounded up by the capacity's policy, or None if the policy does not allow it. Without
+    a request it is the policy's default, or else the whole capacity."""
+    policy = capacity.request_policy
+    if asked is None:
+        return amount(capacity.value if policy is None or policy.default is None else policy.default)
+    if policy is not None and (valid := policy.valid_range) is not None:
+        least = amount(valid.min or 0)
+        step = -(-amount(valid.step or 0) // ONE) * ONE
+        if asked <= least:
+            asked = least
+        elif step > 0:
+            asked = least + -(-(asked - least) // step) * step
+        return asked if valid.max is None or asked <= amount(valid.max) else None
+    if policy is not None and policy.valid_values:
+        return min([value for value in map(amount, policy.valid_values) if value >= asked], default=None)
+    return asked
+
+
+class Usage:
+    """What is allocated of one pool, by device name. It outlives the slices, because claims do."""
+
+    __slots__ = ("consumed", "shares", "taken")
+
+    def __init__(self) -> None:
+        self.taken: dict[
+            str, int
+        ] = {}  # exclusive allocations; two while a preemptor is pipelined on a victim's device
+        self.shares: dict[str, int] = {}  # allocations of a part
+        self.consumed: dict[tuple[str, str], int] = {}  # by device and capacity
+
+    def __bool__(self) -> bool:
+        return bool(self.taken or self.shares)
+
+    def add(self, name: str, share: Share | None, sign: int) -> None:
+        """Count an allocation of a device (`sign` 1), or take it back (-1). Without a share it is exclusive."""
+        counts = self.taken if share is None else self.shares
+        if count := counts.pop(name, 0) + sign:
+            counts[name] = count
+        for dimension, taken in share or ():
+            if total := self.consumed.pop((name, dimension), 0) + sign * taken:
+                self.consumed[name, dimension] = total
+
+
+class Pool:
+    """The devices of one driver and pool name, in the order in which they are allocated.
+
+    `flaw` says why none can be allocated now, or is "". `node_name` is set if only that one node can use them.
+    """
+
+    __slots__ = (
+        "by_name", "counters", "devices", "driver", "flaw", "has_conditions", "name", "node_name", "scopes", "slices",
+        "usage",
+    )  # fmt: skip
+
+    def __init__(self, driver: str, name: str) -> None:
+        self.driver = driver
+        self.name = name
+        self.slices: dict[str, ResourceSliceSpec] = {}
+        self.usage = Usage()
+        self.read()
+
+    def __str__(self) -> str:
+        return f"{self.driver}/{self.name}"
+
+    def read(self) -> None:
+        """Recompute everything from `slices`."""
+        newest = max([spec.pool.generation for spec in self.slices.values()], default=0)
+        current = [spec for _, spec in sorted(self.slices.items()) if spec.pool.generation == newest]
+        self.devices: list[Device] = []
+        self.counters: dict[CounterName, int] = {}
+        self.scopes: set[Scope] = set()
+        self.flaw = ""
+        try:
+            for spec in current:
+                self._read_slice(spec)
+        except QuantityError as error:
+            self.flaw = f"is invalid: {error}"
+        self.by_name = {device.name: device for device in self.devices}
+        self.has_conditions = any(device.obj.binding_conditions for device in self.devices)
+        self.node_name = next(iter(self.scopes)).node_name if len(self.scopes) == 1 else ""
+        if current and len(current) != current[0].pool.resource_slice_count:
+            self.flaw = INCOMPLETE
+        self.flaw = self.flaw or self._inconsistency(current)
+
+    def _read_slice(self, spec: ResourceSliceSpec) -> None:
+        for counter_set in spec.shared_counters:
+            for name, counter in counter_set.counters.items():
+                self.counters[counter_set.name, name] = amount(counter.value)
+        of_slice = _scope(spec)
+        if of_slice is not None and not spec.shared_counters:
+            self.scopes.add(of_slice)
+        for obj in spec.devices:
+            scope = _scope(obj) if spec.per_device_node_selection else of_slice
+            if scope is not None:
+                self.scopes.add(scope)
+                self.devices.append(Device(self, obj, scope))
+
+    def _inconsistency(self, current: list[ResourceSliceSpec]) -> str:
+        if len(self.by_name) < len(self.devices):
+            twice = Counter(device.name for device in self.devices).most_common(1)[0][0]
+            return f"is invalid: duplicate device name {twice}"
+        sets = [counter_set.name for spec in current for counter_set in spec.shared_counters]
+        if len(set(sets)) < len(sets):
+            return f"is invalid: duplicate counter set name {Counter(sets).most_common(1)[0][0]}"
+        for device in self.devices:
+            for name, _ in device.counters:
+                if name not in self.counters:
+                    return f"is invalid: device {device.name} consumes the unknown counter {'/'.join(name)}"
+        return ""
+
+    def counters_left(self, usage: Usage) -> dict[CounterName, int]:
+        """Return what the allocated devices leave of each shared counter."""
+        left = dict(self.counters)
+        for name in usage.taken.keys() | usage.shares.keys():
+            if (device := self.by_name.get(name)) is not None:
+                for counter, taken in device.counters:
+                    left[counter] -= taken
+        return left
+
+
+def _scope(obj: ResourceSliceSpec | SliceDevice) -> Scope | None:
+    if obj.node_name or obj.all_nodes:
+        return Scope(obj.node_name, None, None)
+    return None if obj.node_selector is None else Scope("", obj.node_selector, required_rule(obj.node_selector))

@@ -1,0 +1,175 @@
+"""What a ResourceClaim asks for and what a DeviceClass selects, read once for all objects with the same spec."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from weakref import WeakValueDictionary
+
+import msgspec
+
+from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.rules.devices.amounts import ONE, amount, resource_of
+from vcsched.model.rules.devices.selectors import Selector, selector
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects.devices import (
+        DeviceClaim,
+        DeviceClass,
+        DeviceConstraint,
+        DeviceRequest,
+        DeviceTaint,
+        DeviceToleration,
+        ExactRequest,
+    )
+    from vcsched.model.rules.devices.pools import Device
+
+MOST_DEVICES = 32
+"""The API server's limit for the devices of one allocation."""
+
+MOST_ALTERNATIVES = 8
+"""The limit for `firstAvailable`. The first alternative scores this much, and each later one less."""
+
+_BLOCKING = ("NoSchedule", "NoExecute")
+
+
+class Class:
+    """A DeviceClass."""
+
+    __slots__ = ("name", "obj", "selectors")
+
+    def __init__(self, obj: DeviceClass) -> None:
+        self.obj = obj
+        self.name = obj.metadata.name
+        self.selectors = tuple(selector(each.cel.expression) for each in obj.spec.selectors)
+
+    @property
+    def flaw(self) -> str:
+        """Why the class cannot be used, or ""."""
+        return _flaw_of(self.selectors)
+
+    def result(self, device: Device) -> bool | str:
+        """Return whether a device is of this class, or the error of a selector."""
+        return result_of(self.selectors, device)
+
+
+def result_of(selectors: tuple[Selector, ...], device: Device) -> bool | str:
+    """Return whether a device matches all selectors, or the error of the first that neither accepts nor refuses."""
+    for each in selectors:
+        result = each.result(device)
+        if result is not True:
+            return result and f"selector #{selectors.index(each)}: {result}"
+    return True
+
+
+def _flaw_of(selectors: tuple[Selector, ...]) -> str:
+    return next((f"selector #{number}: {each.flaw}" for number, each in enumerate(selectors) if each.flaw), "")
+
+
+class Option:
+    """One way to satisfy a request: its `exactly`, or an entry of its `firstAvailable`.
+
+    `name` is the one in allocation results. `count` is None for all matching devices. `constraints` has the indexes of
+    the claim's constraints that apply.
+    """
+
+    __slots__ = ("capacity", "class_name", "constraints", "count", "is_admin", "name", "obj", "score", "selectors")
+
+    def __init__(self, request: str, obj: ExactRequest, score: int, constraints: tuple[DeviceConstraint, ...]) -> None:
+        self.obj = obj
+        self.name = f"{request}/{obj.name}" if score else request
+        self.score = score
+        self.class_name = obj.device_class_name
+        self.selectors = tuple(selector(each.cel.expression) for each in obj.selectors)
+        self.count = None if obj.allocation_mode == "All" else obj.count or 1
+        self.is_admin = obj.admin_access
+        self.capacity = {name: amount(value) for name, value in obj.capacity.requests.items()} if obj.capacity else {}
+        self.constraints = tuple(
+            number
+            for number, each in enumerate(constraints)
+            if not each.requests or request in each.requests or self.name in each.requests
+        )
+
+    @property
+    def flaw(self) -> str:
+        """Why the option cannot be used, or ""."""
+        if self.obj.allocation_mode not in ("", "All", "ExactCount"):
+            return f"unsupported allocation mode {self.obj.allocation_mode}"
+        if self.obj.count < 0 or any(asked < 0 for asked in self.capacity.values()):
+            return "a count or capacity is negative"
+        return _flaw_of(self.selectors)
+
+    def tolerates(self, device: Device) -> bool:
+        """Return whether the option tolerates all taints of a device that keep others away."""
+        taints = [taint for taint in device.obj.taints if taint.effect in _BLOCKING]
+        return all(any(_tolerates(each, taint) for each in self.obj.tolerations) for taint in taints)
+
+
+def _tolerates(toleration: DeviceToleration, taint: DeviceTaint) -> bool:
+    if toleration.effect not in ("", taint.effect) or toleration.key not in ("", taint.key):
+        return False
+    return toleration.operator == "Exists" or (toleration.operator in ("", "Equal") and toleration.value == taint.value)
+
+
+class Spec:
+    """The spec of a claim. Interned, so identity is equality. `requests` has the options of each request, in order.
+
+    `counts` (by class) and `capacities` (by resource) are what counts against the quota of a queue: exact requests for
+    a number of devices, without admin access, which takes no device from anybody (spec 05 §10.2).
+    """
+
+    __slots__ = ("__weakref__", "_unread", "capacities", "counts", "obj", "options", "requests")
+
+    def __init__(self, obj: DeviceClaim) -> None:
+        self.obj = obj
+        self._unread = ""
+        self.requests: tuple[tuple[Option, ...], ...] = ()
+        try:
+            self.requests = tuple(_options(request, obj.constraints) for request in obj.requests)
+        except QuantityError as error:
+            self._unread = f"capacity.requests: {error}"
+        self.options = tuple(option for options in self.requests for option in options)
+        self.counts: dict[str, int] = {}
+        self.capacities: dict[str, int] = {}
+        for option in self.options:
+            if option.count is not None and option.class_name and not (option.score or option.is_admin or self.flaw):
+                self.counts[option.class_name] = self.counts.get(option.class_name, 0) + option.count * ONE
+                for dimension, asked in option.capacity.items():
+                    resource = resource_of(option.class_name, dimension)
+                    self.capacities[resource] = self.capacities.get(resource, 0) + option.count * asked
+
+    @property
+    def flaw(self) -> str:
+        """Why no node can satisfy the claim, whatever classes and devices there are, or ""."""
+        for request, options in zip(self.obj.requests, self.requests, strict=False):
+            if not options or not all(option.class_name for option in options):
+                return f"request {request.name}: unsupported request type"
+        for option in self.options:
+            if option.flaw:
+                return f"request {option.name}: {option.flaw}"
+        for number, constraint in enumerate(self.obj.constraints):
+            if not (constraint.match_attribute or constraint.distinct_attribute):
+                return f"constraint #{number}: unsupported constraint type"
+        least = sum(min(option.count or 1 for option in options) for options in self.requests)
+        if least > MOST_DEVICES:
+            return f"number of requested devices {least} exceeds the claim limit of {MOST_DEVICES}"
+        return self._unread
+
+
+def _options(request: DeviceRequest, constraints: tuple[DeviceConstraint, ...]) -> tuple[Option, ...]:
+    if request.exactly is not None:
+        return (Option(request.name, request.exactly, 0, constraints),)
+    ranked = zip(range(MOST_ALTERNATIVES, 0, -1), request.first_available, strict=False)
+    return tuple(Option(request.name, each, score, constraints) for score, each in ranked)
+
+
+_SPECS: WeakValueDictionary[bytes, Spec] = WeakValueDictionary()
+_encode = msgspec.json.Encoder().encode
+
+
+def spec_of(obj: DeviceClaim) -> Spec:
+    """Return the interned spec of a claim or template."""
+    key = _encode(obj)
+    found = _SPECS.get(key)
+    if found is None:
+        found = _SPECS[key] = Spec(obj)
+    return found

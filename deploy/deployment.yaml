@@ -47,6 +47,8 @@ spec:
             - --schedule-period=1s
             # Not a flag of the scheduler it replaces: a gang starts a moment after its last pod was made.
             - --schedule-at-once
+            # Nor is this: Jobs, JobSets and others are gangs without a PodGroup. Remove it to keep them as they were.
+            - --gangs-from=groups,owners
             - -v=3
           env:
             - name: DEBUG_SOCKET_DIR

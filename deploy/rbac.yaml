@@ -51,6 +51,31 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get]
+  # --gangs-from=groups: the groups of Kubernetes, which get conditions, and of scheduler-plugins.
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups, compositepodgroups, workloads]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups/status]
+    verbs: [patch]
+  - apiGroups: [scheduling.x-k8s.io]
+    resources: [podgroups]
+    verbs: [list, watch]
+  # --gangs-from=owners. Only the kinds that the cluster serves are watched.
+  - { apiGroups: [batch], resources: [jobs, cronjobs], verbs: [list, watch] }
+  - { apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list, watch] }
+  - { apiGroups: [leaderworkerset.x-k8s.io], resources: [leaderworkersets], verbs: [list, watch] }
+  - { apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [list, watch] }
+  - { apiGroups: [ray.io], resources: [rayclusters, rayjobs, rayservices], verbs: [list, watch] }
+  - { apiGroups: [sparkoperator.k8s.io], resources: [sparkapplications], verbs: [list, watch] }
+  - { apiGroups: [scheduler.grove.io], resources: [podgangs], verbs: [list, watch] }
+  - { apiGroups: [serving.knative.dev], resources: [revisions], verbs: [list, watch] }
+  - { apiGroups: [workspace.devfile.io], resources: [devworkspaces], verbs: [list, watch] }
+  - { apiGroups: [argoproj.io], resources: [workflows], verbs: [list, watch] }
+  - { apiGroups: [tekton.dev], resources: [taskruns, pipelineruns], verbs: [list, watch] }
+  - apiGroups: [kubeflow.org]
+    resources: [pytorchjobs, tfjobs, xgboostjobs, jaxjobs, mpijobs, notebooks]
+    verbs: [list, watch]
   # The CPUs of nodes, as an agent on each reports them; read if the plugin numa-aware is configured.
   - apiGroups: [nodeinfo.volcano.sh]
     resources: [numatopologies]

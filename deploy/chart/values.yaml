@@ -36,6 +36,8 @@ custom:
   scheduler_name: ~ # a name or a list of names; default: volcano
   scheduler_config_override: ~ # the text of scheduler.conf; default: deploy/volcano-scheduler.conf
   scheduler_schedule_period: 1s
+  # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
+  scheduler_gangs_from: [groups, owners]
   scheduler_kube_api_qps: 2000
   scheduler_kube_api_burst: 2000
   scheduler_feature_gates: ~

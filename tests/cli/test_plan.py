@@ -66,7 +66,7 @@ def other(version, kind, name, **fields):
         ("podgroup-alone", 1, "it has no pods"),
         ("utf16", 0, "would start now"),
         ("with-service", 0, "would start now"),
-        ("pytorchjob", 2, "this kind cannot be read; plan reads Pod"),
+        ("pytorchjob", 0, "would start now on n-0 (2), n-1 (2)"),
     ],
 )
 def test_manifests_as_users_write_them(run, name, status, part):

@@ -36,8 +36,9 @@ class ControlPlane:
     `url` and `ca` say where and whom to trust; `admin` is the path of the admin's kubeconfig.
     """
 
-    def __init__(self, folder: Path, binaries: Path | None = None) -> None:
+    def __init__(self, folder: Path, binaries: Path | None = None, flags: tuple[str, ...] = ()) -> None:
         self.folder = folder
+        self.flags = flags  # further ones of the API server
         self.token = secrets.token_hex(16)
         self.ca = folder / "certificates" / "apiserver.crt"
         self._binaries = binaries
@@ -151,6 +152,7 @@ class ControlPlane:
             f"--audit-log-path={self._audit_log}",
             f"--token-auth-file={self._tokens}",
             "--authorization-mode=RBAC",
+            *self.flags,
             "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
             "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-account-key-file={key}",

@@ -87,6 +87,8 @@ def daemon(installed: ControlPlane, cluster: Cluster) -> Iterator[StartDaemon]:
 
     def start(*flags: str, account: str = OUR_ACCOUNT, ready: str = "/readyz", **options: str) -> Daemon:
         kubeconfig = installed.service_account_kubeconfig("volcano-system", account)
+        if account == REFERENCE_ACCOUNT:  # a swap keeps the arguments as well as the role
+            flags = ("--gangs-from=", *flags)
         one = Daemon(kubeconfig, *flags, **options)
         started.append(one)
         one.wait_until(ready)

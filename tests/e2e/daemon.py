@@ -54,7 +54,7 @@ class Daemon:
         self._log = self.folder / "log"
         command = [
             str(Path(sys.executable).with_name("vc-scheduler")),
-            *_deployed_arguments(),
+            *(each for each in _deployed_arguments() if "--gangs-from=" not in flags or "--gangs-from" not in each),
             f"--kubeconfig={kubeconfig}",
             f"--scheduler-conf={self._mount / name}",
             f"--listen-address=127.0.0.1:{metrics}",

@@ -79,4 +79,5 @@ def test_every_example_is_in_the_list_and_has_a_test() -> None:
     assert {name for name in files if name.endswith(".yaml")} == {
         "gang.yaml", "job.yaml", "two-queues.yaml", "limited-queue.yaml", "numa.yaml",
         "vcjob.yaml",  # in tests/e2e/controllers
+        "pytorch.yaml", "ray.yaml", "spark.yaml", "mpi.yaml", "argo.yaml", "serving.yaml",  # in tests/e2e/embedded
     }  # fmt: skip

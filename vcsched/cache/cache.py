@@ -19,6 +19,7 @@ from vcsched.cache.affinity.counters import PodCounters
 from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
+from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.devices.devices import Devices
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
@@ -89,6 +90,7 @@ class SchedulerCache:
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.successors = Successors(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
+        self.derived = DerivedGangs(self)
         self.outbox = Outbox(self.link)
         self.status_writer = StatusWriter(self.outbox, self.cluster_state, self.accounting)
         self.binder = Binder(self.outbox, self.cluster_state, self.accounting, self.status_writer, self.revert, steady)
@@ -138,6 +140,7 @@ class SchedulerCache:
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
         if changed:
+            self.derived.settle()
             self.cluster_state.changes += 1
         self.flush()
         return changed
@@ -196,7 +199,7 @@ class SchedulerCache:
         yield from cluster_state.priority_classes.values()
         yield from (queue.obj for queue in cluster_state.queues.values())
         yield from (node.obj for node in cluster_state.nodes_by_name.values())
-        yield from (job.obj for job in cluster_state.jobs.values() if job.obj is not None)
+        yield from (job.obj for job in cluster_state.jobs.values() if job.obj is not None and job.derived is None)
         yield from (task.pod for task in cluster_state.tasks.values())
 
     def detach(self) -> Link:
@@ -224,6 +227,7 @@ class SchedulerCache:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
+        self.derived.settle()
         self.lingering.expire(self.steady())
         self.successors.come()
         compact_if_due(cluster_state)

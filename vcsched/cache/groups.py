@@ -6,6 +6,7 @@ A job exists from its first pod or PodGroup until both are gone. Its derived val
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from sys import intern
 from typing import TYPE_CHECKING
 
@@ -38,6 +39,8 @@ class Groups:
         self._accounting = accounting
         self._default_queue = default_queue
         self.history = History(accounting)
+        self.namespace_queues: dict[str, str] = {}  # the default queue of namespaces that name one
+        self.on_drop: Callable[[Job], None] | None = None
         self._gone = gone  # jobs that were deleted, for metrics and others that keep data about jobs
 
     # -- life of a job
@@ -51,12 +54,17 @@ class Groups:
 
     def drop_if_empty(self, job: Job) -> None:
         """Forget a job that has neither PodGroup nor pods."""
-        if job.obj is not None or job.tasks:
+        if job.tasks or (job.obj is not None and job.derived is None):
             return
+        if self.on_drop is not None:
+            if self._cluster_state.jobs.get(job.key) is not job:  # a generated PodGroup that was set aside
+                return
+            self.on_drop(job)
         self.history.park(job)
         self._accounting.detach(job)
         self._forget_waiting(job)
         cluster_state = self._cluster_state
+        job.obj = None
         cluster_state.forget(job)
         cluster_state.job_table.free(job.row)
         self._gone.append(job)
@@ -83,7 +91,7 @@ class Groups:
         self._set_minimum(job)
         if policies_changed or minimum_changed:
             self.rebuild_subjobs(job)
-        if not job.status_write:
+        if not job.status_write and job.derived is None:
             job.phase = intern(obj.status.phase)  # often compared, and then not far away
         queue = job.queue
         self.place_in_queue(job, spec.queue or self._default_queue)
@@ -114,7 +122,7 @@ class Groups:
         """Set up the job of pods without a PodGroup, which exists in the cache only and is admitted at once. Its
         minimum and priority are what the youngest of them says, since the owner's template may have changed."""
         meta = task.pod.metadata
-        if job.obj is not None or meta.annotations.get(GROUP_NAME):
+        if job.obj is not None or job.derived is not None or meta.annotations.get(GROUP_NAME):
             return
         minimum, priority_class = podflags.bare_group_minimum(task.pod), task.pod.spec.priority_class_name
         if not job.bare:
@@ -124,7 +132,7 @@ class Groups:
             job.priority_class = priority_class
             self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
-            self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self._default_queue)
+            self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self.default_queue(job.namespace))
         elif (minimum, priority_class) != (job.min_available, job.priority_class) and all(
             task.created >= other.created for other in job.tasks.values()
         ):
@@ -136,6 +144,10 @@ class Groups:
             self._accounting.touch(job)
 
     # -- queue
+
+    def default_queue(self, namespace: str) -> str:
+        """The queue of a namespace's pods that have no PodGroup and name no queue."""
+        return self.namespace_queues.get(namespace) or self._default_queue
 
     def place_in_queue(self, job: Job, name: str) -> None:
         """Attach a job to a queue, or remember that it waits for one."""

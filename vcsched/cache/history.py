@@ -36,7 +36,7 @@ class History:
         job = task.job
         if not self.is_kept or job is None or job.min_available <= 1:
             return
-        owner = _owner(task.pod.metadata)
+        owner = _run_of(job, task)
         if job.collected and owner != job.collected_owner:
             return
         enough = job.min_available
@@ -49,17 +49,18 @@ class History:
         job = task.job
         if job is None or not (job.collected or self._parked):
             return
-        owner = _owner(task.pod.metadata)
+        owner = _run_of(job, task)
         for name, role in self._parked.pop(job.key, {}).items():
             job.collected_owner = owner
             self._accounting.count_collected(job, name, role)
-        is_whole_run = len(job.pending) >= job.min_available and not readiness.holding(job.counts)
+        is_new = job.derived is not None and job.obj is None  # its minimum is not known yet
+        is_whole_run = job.min_available <= len(job.pending) and not is_new and not readiness.holding(job.counts)
         if job.collected and (is_whole_run or owner != job.collected_owner or task.name in job.collected):
             self._accounting.forget_collected(job)
 
     def park(self, job: Job) -> None:
         """Keep the history of a group without PodGroup whose last pod is gone, since its owner may create more."""
-        if job.bare and job.collected:
+        if (job.bare or job.derived is not None) and job.collected:
             self._parked[job.key] = job.collected
             if len(self._parked) > _MOST_PARKED:
                 del self._parked[next(iter(self._parked))]
@@ -72,9 +73,14 @@ class History:
         if gone <= 0 or len(job.pending) >= job.min_available:
             return
         task = next(iter(job.tasks.values()), None)
-        job.collected_owner = _owner(job.obj.metadata if task is None else task.pod.metadata)
+        job.collected_owner = _owner(job.obj.metadata) if task is None else _run_of(job, task)
         for number in range(gone):
             self._accounting.count_collected(job, f" {number}", "" if task is None else task.role)
+
+
+def _run_of(job: Job, task: Task) -> str:
+    """What the pods of one run have in common. Those of a derived gang may have several owners."""
+    return job.key if job.derived is not None else _owner(task.pod.metadata)
 
 
 def _owner(meta: ObjectMeta) -> str:

@@ -15,6 +15,7 @@ class CacheOptions:
     is_part: bool = False  # other schedulers have the rest of the cluster
     shard: str = ""  # the name of this part, for reasons: "volcano-1 of 3"
     is_silent: bool = False  # nobody reads why jobs wait, and nothing is spent on saying it
+    gangs_from: tuple[str, ...] = ()  # "groups", "owners": the sources of `cache.derived`
     bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (design-notes §7 row 28)
 
     compares_tolerations: bool = False  # the operators Lt and Gt tolerate taints

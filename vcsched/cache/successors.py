@@ -76,7 +76,7 @@ class Successors:
         allowed = MOST_GONE_IN_ALL
         for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without
             job.partially_bound = True
-            may_have_run = job.obj is None or job.phase in ("Running", "Unknown")
+            may_have_run = job.obj is None or job.derived is not None or job.phase in ("Running", "Unknown")
             job.whole_with = job.min_available if may_have_run else 0
             if may_have_run and self.are_awaited:
                 allowed -= self._look_back(job, min(MOST_GONE, allowed))

@@ -36,7 +36,7 @@ from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
 from vcsched.kube.link import Event, Link
-from vcsched.kube.objects import KINDS, Object
+from vcsched.kube.objects import KINDS, Object, Workload
 from vcsched.kube.process.parent import IOProcess
 from vcsched.metrics.metrics import Metrics
 
@@ -181,6 +181,8 @@ class SchedulingThread:
             return FATAL
         kinds = kinds_of(options, gates)
         self.cache.options = for_server(self.cache.options, gates)
+        if options.gangs_from and not self.cache.options.gangs_from:
+            log.warning("--gangs-from has no effect while several schedulers divide the cluster")
         for right in io.missing_rights(kinds):
             log.warning("our role lacks a right: %s", right)
         for queue, reclaimable in (("root", False), (options.default_queue, True)):
@@ -211,7 +213,7 @@ class SchedulingThread:
             read = allowed([*kinds, *(kind for _, plugin in scheduler.plugins for kind in plugin.kinds)], gates)
             io.follow(read)
             self._loads.configure(scheduler.configuration.metrics)
-            return read
+            return (*read, Workload) if self.cache.options.gangs_from else read
 
         self._watchdog.rest()
         at_once = AtOnce() if options.schedule_at_once else None

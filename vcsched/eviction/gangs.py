@@ -21,6 +21,8 @@ def breaks(task: Task) -> bool:
     """Return whether the rest of the gang is useless without this pod. That is true of every pod of a partially bound
     gang, and never of a job whose minimum is one."""
     job = task.job
+    if job is not None and job.is_indivisible():
+        return True
     if job is None or job.min_available < 2:
         return False
     left = readiness.counted(job.counts) - job.min_available
@@ -35,6 +37,8 @@ def breaks(task: Task) -> bool:
 
 def spare(job: Job) -> int:
     """Return how many pods a gang has above the job's minimum; negative if it is below."""
+    if job.is_indivisible():
+        return min(0, readiness.counted(job.counts) - job.min_available)
     return readiness.counted(job.counts) - job.min_available
 
 

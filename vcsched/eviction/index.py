@@ -151,7 +151,7 @@ class VictimIndex:
         for task, kind in victims:
             job = task.job
             assert job is not None
-            gang = 0 if job.min_available < 2 else sizes.get(job)
+            gang = 0 if job.min_available < 2 and not job.is_indivisible() else sizes.get(job)
             if gang is None:
                 gang = self.gang_size(task)
                 if not (job.role_minimum or job.policies):  # else it differs from pod to pod

@@ -132,6 +132,7 @@ class PreemptionContext:
         if len(unit) == 1 or job is None:
             return self.action
         name = f"{job.namespace}/{job.owner}" if job.bare and job.owner else job.key
+        name = f"{job.namespace}/{job.derived.name}" if job.derived is not None else name
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
@@ -154,7 +155,7 @@ class PreemptionContext:
         needed: list[Task] = []
         for task in tasks:
             job = task.job
-            if job is None or job is self.ask.job or job.min_available < 2:
+            if job is None or job is self.ask.job or (job.min_available < 2 and not job.is_indivisible()):
                 spared.append(task)
                 continue
             left[job.key] = left.get(job.key, gangs.spare(job)) - 1

@@ -60,6 +60,8 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
     refused = cache.refused.get(("PodGroup", job.key)) if cache.refused else None
     if refused is not None:
         return Why("invalid", refused)
+    if job.obj is None and job.derived is not None:
+        return Why("no PodGroup" if job.derived.is_missing else "invalid", job.derived.obstacle)
     if job.obj is None and not job.bare:
         if shard := cache.options.shard:
             where = f"PodGroup {job.key} is not in shard {shard}, which has its pods"

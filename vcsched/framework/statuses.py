@@ -12,7 +12,7 @@ from vcsched.framework import reasons
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
-from vcsched.framework.reporting.conditions import Listed, says_scheduled, write_status
+from vcsched.framework.reporting.conditions import Listed, says_scheduled, write_group_conditions, write_status
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model import podflags, readiness
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED, RUNNING
@@ -97,9 +97,12 @@ def _write_job(ssn: Session, job: Job) -> None:
     is_setback = unready and not job.releasing_placed and says_scheduled(job)
     told = bool(unready or waiting) and (why is not NOTHING or whole) and is_due(ssn, job, why, is_setback=is_setback)
     written = False
-    if job.obj is not None:
+    has_object = job.obj is not None and job.derived is None
+    if job.derived is not None and job.derived.groups:
+        write_group_conditions(ssn, job, why, told=told and unready)
+    elif has_object:
         written = write_status(ssn, job, phase, found, why, told=told and unready)
-    if unready and told and (job.obj is not None or whole):
+    if unready and told and (has_object or whole):
         _tell(ssn, job, why)
     elif written and phase not in WAITING and not unready:
         ssn.event(job, "Normal", REASON_SCHEDULED, "pod group is ready")

@@ -26,13 +26,14 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.http.tally import Figures
 from vcsched.kube.lease import Election
 from vcsched.kube.link import Deleted, Inbound, Link, Upsert
-from vcsched.kube.objects import KINDS, Node, Object, Pod, Queue
+from vcsched.kube.objects import KINDS, Node, Object, Pod, Queue, Workload
 from vcsched.kube.settings import IOSettings, Stats
 from vcsched.kube.watch.filters import Filter, own_or_bound, own_part
 from vcsched.kube.watch.known import Known
 from vcsched.kube.watch.reflector import Reflector
 from vcsched.kube.watch.ring import Ring
 from vcsched.kube.watch.ungrouped import UngroupedPods
+from vcsched.kube.watch.workloads import WorkloadWatches
 from vcsched.kube.write.apply import Applier
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.rights import Verbs
@@ -70,7 +71,8 @@ class IO:
         self._login = Login.load(settings.kubeconfig, settings.master)
         self._client = Client(self._login, qps=settings.qps, burst=settings.burst, fence=self.fence)
         self._verbs = Verbs(self._client)
-        self._ungrouped = UngroupedPods(link.put)
+        self._workloads = WorkloadWatches(self._client, link, settings, self._reflect)
+        self._ungrouped = UngroupedPods(self._workloads.gate.put if settings.gangs_from else link.put)
         self._stateless: set[str] = set()  # own queues whose state no controller had set when they were last seen
         own_names = settings.own_names
         self._recorder = Recorder(self._client, own_names[0] if len(own_names) == 1 else "volcano")
@@ -135,7 +137,7 @@ class IO:
 
     def lagging(self) -> dict[str, str]:
         """Kinds whose first list has not arrived, with the reason (spec 02 W9)."""
-        return {KINDS[r.kind].plural: r.lag for r in self._reflectors if not r.synced}
+        return {KINDS[r.kind].plural: r.lag for r in self._reflectors if not r.synced} | self._workloads.lagging()
 
     def stats(self) -> Stats:
         writer = self._writer
@@ -204,7 +206,7 @@ class IO:
             for queue in list(self._own_queues):
                 await self._look_for_controller(queue)
         puts: dict[type[Object], Callable[[Inbound], None]] = {Queue: self._put_queue, Pod: self._ungrouped.put}
-        followed = {reflector.kind for reflector in self._reflectors}
+        followed = {Workload, *(reflector.kind for reflector in self._reflectors)}
         filters = self._filters()
         new = [
             Reflector(
@@ -221,6 +223,8 @@ class IO:
         ]
         self._reflectors += new
         if self._writer is None:
+            if self._settings.gangs_from:
+                self._spawn(self._workloads.run())
             self._begin_to_write({reflector.kind: reflector.known for reflector in new})
         for reflector in new:
             self._spawn(self._reflect(reflector))
@@ -262,6 +266,8 @@ class IO:
 
     async def _reflect(self, reflector: Reflector[Any]) -> None:
         """Run a reflector, and start it again with a new list after an unexpected error."""
+        if reflector.kind is Pod and self._settings.gangs_from:
+            await self._workloads.head_start()
         while True:
             try:
                 await reflector.run()

@@ -24,6 +24,40 @@ JOB_NAME = "volcano.sh/job-name"
 SCORING_TYPE = "volcano.sh/resource-strategy-scoring-type"  # pod annotation: LeastAllocated or MostAllocated
 SCORING_WEIGHTS = "volcano.sh/resource-strategy-weight"  # pod annotation: JSON, resource -> weight
 
+# ---------------------------------------------------------------- gangs without a Volcano PodGroup (spec 10)
+
+PLUGINS_GROUP = "scheduling.x-k8s.io/pod-group"  # pod label: name of its PodGroup of scheduler-plugins
+OLD_PLUGINS_GROUP = "pod-group.scheduling.sigs.k8s.io"
+KAI_MIN_MEMBER = "kai.scheduler/batch-min-member"  # this and the next: annotations of an owner
+KUEUE_MIN_PARALLELISM = "kueue.x-k8s.io/job-min-parallelism"
+KUEUE_GROUP = "kueue.x-k8s.io/pod-group-name"  # label of plain pods
+KUEUE_GROUP_SIZE = "kueue.x-k8s.io/pod-group-total-count"  # their annotation
+JOBSET_ROLE = "jobset.sigs.k8s.io/replicatedjob-name"
+JOBSET_EXCLUSIVE = "alpha.jobset.sigs.k8s.io/exclusive-topology"  # annotation of a JobSet or of a Job template
+LWS_NAME = "leaderworkerset.sigs.k8s.io/name"
+LWS_GROUP_INDEX = "leaderworkerset.sigs.k8s.io/group-index"
+LWS_WORKER_INDEX = "leaderworkerset.sigs.k8s.io/worker-index"
+LWS_SIZE = "leaderworkerset.sigs.k8s.io/size"  # pod annotation
+LWS_EXCLUSIVE = "leaderworkerset.sigs.k8s.io/exclusive-topology"  # this and the next: annotations of the set
+LWS_SUBGROUP_EXCLUSIVE = "leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology"
+KUBEFLOW_REPLICA_TYPE = "training.kubeflow.org/replica-type"
+KUBEFLOW_JOB_ROLE = "training.kubeflow.org/job-role"
+RAY_GROUP = "ray.io/group"
+RAY_PRIORITY_CLASS = "ray.io/priority-class-name"
+SPARK_APPLICATION = "sparkoperator.k8s.io/app-name"
+SPARK_SELECTOR = "spark-app-selector"
+SPARK_ROLE = "spark-role"
+SPARK_EXECUTOR_ID = "spark-exec-id"
+GROVE_GANG = "grove.io/podgang"
+GROVE_CLIQUE = "grove.io/podclique"
+KNATIVE_REVISION = "serving.knative.dev/revision"
+KNATIVE_MIN_SCALE = "autoscaling.knative.dev/min-scale"
+KNATIVE_OLD_MIN_SCALE = "autoscaling.knative.dev/minScale"
+NOTEBOOK_NAME = "notebook-name"
+DEV_WORKSPACE_NAME = "controller.devfile.io/devworkspace_name"
+GROUP_SCHEDULED = "PodGroupInitiallyScheduled"  # condition of Kubernetes' own PodGroups
+OLD_GROUP_SCHEDULED = "PodGroupScheduled"  # its name in v1alpha2
+
 # ---------------------------------------------------------------- eviction
 
 PREEMPTABLE = "volcano.sh/preemptable"  # pod and PodGroup, annotation then label

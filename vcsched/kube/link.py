@@ -163,6 +163,17 @@ class PodGroupStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type
     said: tuple[str, ...] = ()
 
 
+class GroupConditions(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Set conditions of a PodGroup of `scheduling.k8s.io`; those of other types stay."""
+
+    no: int
+    namespace: str
+    name: str
+    uid: str
+    api_version: str
+    conditions: tuple[Condition, ...]
+
+
 class QueueStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Set `status.allocated` of a Queue (resource name -> quantity text)."""
 
@@ -233,6 +244,7 @@ Outbound = (
     | Evict
     | PodStatus
     | PodGroupStatus
+    | GroupConditions
     | QueueStatus
     | KeepVolume
     | SelectNode

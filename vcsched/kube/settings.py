@@ -95,6 +95,7 @@ class IOSettings:
     pace: Pace | None = None
     patience: Patience | None = None
     log_level: int = logging.INFO
+    gangs_from: tuple[str, ...] = ()  # "groups", "owners": which kinds of `kube.workloads` are watched
 
 
 @dataclass(frozen=True)

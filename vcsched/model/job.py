@@ -14,6 +14,7 @@ from vcsched.model.status import PIPELINED, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
+    from vcsched.model.derived import Derived
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Counts, Task
@@ -46,6 +47,7 @@ class Job:
         "contribution",
         "counts",
         "created",
+        "derived",
         "failures",
         "fit_errors",
         "gated_count",
@@ -90,6 +92,7 @@ class Job:
         self.row = row
         self.obj: PodGroup | None = None
         self.bare = False  # a group in the cache only, for pods without PodGroup (design-notes §7 row 28)
+        self.derived: Derived | None = None  # set if `obj` is derived from other objects, and not in the API
         self.uid = ""
         self.created = 0.0
         self.queue: Queue | None = None  # set while attached
@@ -155,6 +158,10 @@ class Job:
     @property
     def pending_phase(self) -> bool:
         return self.phase in ("", "Pending")
+
+    def is_indivisible(self) -> bool:
+        """Whether its group of Kubernetes asks that all pods be evicted together, also those above the minimum."""
+        return self.derived is not None and self.derived.is_evicted_whole
 
     def is_ready(self) -> bool:
         return readiness.counted(self.counts) >= self.min_available

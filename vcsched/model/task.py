@@ -165,7 +165,8 @@ class Task:
         """Take a version of the API object, and what is asked of thousands of waiting pods in a session."""
         self.pod = pod
         self.nominated = pod.status.nominated_node_name
-        self.never_preempts = pod.spec.preemption_policy == "Never"
+        derived = self.job.derived if self.job is not None else None
+        self.never_preempts = pod.spec.preemption_policy == "Never" or (derived is not None and derived.never_preempts)
 
     @property
     def is_held(self) -> bool:

@@ -217,7 +217,9 @@ def placed_needlessly(job: Job) -> int:
 
 def has_surplus(job: Job) -> bool:
     """Whether the gang has more pods than its minimum."""
-    return len(job.tasks) > job.min_available < readiness.ready(job.counts) and job.attached
+    return (
+        len(job.tasks) > job.min_available < readiness.ready(job.counts) and job.attached and not job.is_indivisible()
+    )
 
 
 def above_minimum(evictor: Task, candidates: Sequence[Task]) -> Victims:

@@ -28,7 +28,6 @@ from vcsched.simulator.http.apiserver import Api
 from vcsched.simulator.http.faults import Fault, Faults
 from vcsched.simulator.storage import seed
 from vcsched.simulator.storage.registry import Registry
-from vcsched.simulator.storage.resources import BY_KIND, BY_PLURAL
 from vcsched.simulator.storage.store import Obj, Store
 from vcsched.simulator.workers.controllers import Controllers
 from vcsched.simulator.workers.kubelet import Kubelet, Pace
@@ -213,7 +212,7 @@ class ApiServer(Address):
 
     def objects(self, kind: str, api_version: str = "v1", namespace: str = "") -> list[Obj]:
         """The present objects of a kind, in order of their keys; not to be changed."""
-        table = BY_KIND[api_version, kind].table
+        table = self.call(lambda simulation: simulation.registry.by_kind[api_version, kind].table)
 
         def read(simulation: Simulation) -> list[Obj]:
             found = simulation.store.table(table).objects
@@ -223,13 +222,13 @@ class ApiServer(Address):
 
     def create(self, obj: Obj) -> Obj:
         """Create an object by the API's rules and return it."""
-        resource = BY_KIND[obj["apiVersion"], obj["kind"]]
+        resource = self.call(lambda simulation: simulation.registry.by_kind[obj["apiVersion"], obj["kind"]])
         home = obj["metadata"].get("namespace", "default") if resource.namespaced else ""
         return self.call(lambda simulation: simulation.registry.create(resource, home, obj).obj)
 
     def delete(self, plural: str, name: str, namespace: str = "default", group: str = "", version: str = "v1") -> None:
         """Delete an object with its own grace period."""
-        resource = BY_PLURAL[group, version, plural]
+        resource = self.call(lambda simulation: simulation.registry.by_plural[group, version, plural])
         home = namespace if resource.namespaced else ""
         self.call(lambda simulation: simulation.registry.delete(resource, home, name, {}))
 

@@ -47,6 +47,9 @@ data:
             - --kube-api-burst={{ int $custom.scheduler_kube_api_burst }}
             - {{ print "--schedule-period=" $custom.scheduler_schedule_period | quote }}
             - --schedule-at-once
+            {{- with $custom.scheduler_gangs_from }}
+            - --gangs-from={{ join "," . }}
+            {{- end }}
             {{- range $flag, $key := dict "plugins-dir" "scheduler_plugins_dir" "feature-gates" "scheduler_feature_gates" "ignored-provisioners" "ignored_provisioners" }}
             {{- with index $custom $key }}
             - {{ printf "--%s=%s" $flag . | quote }}

@@ -49,6 +49,7 @@ from vcsched.kube.objects import (
     StorageClass,
     VolcanoJob,
     VolumeAttachment,
+    Workload,
 )
 
 
@@ -80,6 +81,7 @@ HANDLERS: dict[type, Handler] = {
     ResourceSlice: Handler(devices.upsert_slice, devices.delete_slice),
     ResourceClaim: Handler(devices.upsert_claim, devices.delete_claim),
     ResourceClaimTemplate: Handler(devices.upsert_template, devices.delete_template),
+    Workload: Handler(workloads.upsert, workloads.delete),
     **{
         kind: Handler(workloads.upsert_for(kind), workloads.delete_for(kind))
         for kind in (Service, ReplicationController, ReplicaSet, StatefulSet)

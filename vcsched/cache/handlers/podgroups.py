@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
     """A PodGroup was added or changed. A minimum below 0 makes it invalid until it changes. A spec with a list
     beyond its limit is not taken in: the last good one stays in force, and without one the pods wait."""
+    if cache.options.gangs_from and cache.derived.sets_aside(obj):
+        return ""
     known = cache.cluster_state.jobs.get(f"{obj.metadata.namespace}/{obj.metadata.name}")
     if excess := group_excess(obj):
         if known is not None and known.obj is not None and known.uid == obj.metadata.uid:
@@ -76,6 +78,7 @@ def is_older(obj: Object, known: Object) -> bool:
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.derived.unused.pop(key, None)
     job = cache.cluster_state.jobs.get(key)
     if job is not None and job.obj is not None and (not uid or job.uid == uid):
         cache.groups.remove(job)

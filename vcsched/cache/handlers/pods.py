@@ -95,6 +95,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         if not (same_labels and _reads_alike(task, fresh)):
             _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
             return
+        if task.job is not None and task.job.derived is not None:
+            cache.derived.changed(task.job)
         task.match_version = -1  # its owner determines against which pods it is spread
         if status == PENDING and task.job is not None:
             cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept
@@ -235,13 +237,17 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
             if not pod.spec.node_name:  # who has a node needs no plugin to find one
                 flaw = flaw or f"{error}; the pod waits until the plugins are loaded anew"
     job_key = podflags.job_key(pod)
-    if not job_key and ours and cache.options.bare_pods:
+    member = cache.derived.member(pod) if ours and cache.options.gangs_from else None
+    if member is not None:
+        job_key = member.key
+        flaw = flaw or podflags.bare_group_flaw(pod)
+    elif not job_key and ours and cache.options.bare_pods:
         job_key = f"{pod.metadata.namespace}/{podflags.bare_group_name(pod)}"
         flaw = flaw or podflags.bare_group_flaw(pod)
     task = Task(pod, request, cache.forms.form(read, request, extra))
     task.priority = podflags.task_priority(pod)
     task.preemptable = podflags.preemptable(pod)
-    task.role = podflags.role(pod)
+    task.role = podflags.role(pod) if member is None else member.role
     task.gates = podflags.gates(pod)
     task.flaw = flaw if ours else ""
     task.gated = bool(task.gates or task.flaw)
@@ -264,6 +270,8 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
         cluster_state.storage.join(task)
     if task.job_key:
         job = cache.groups.job(task.job_key)
+        if cache.options.gangs_from:
+            cache.derived.joined(job, task)
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
     cache.accounting.add_task(task, status, _node(cache, task, status))
@@ -288,6 +296,8 @@ def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
     if task.devices is not None:
         cluster_state.devices.leave(task, for_good=dropping)
     _unpark(cache, task)
+    if task.job is not None and task.job.derived is not None:
+        cache.derived.left(task.job)
     if dropping:
         _forget_bind(cache, task)
         if task.job is not None:
@@ -327,7 +337,7 @@ def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
     plugins, or whether pods without a PodGroup are ours."""
     for task in list(tasks):
         fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
-        if (fresh.flaw, fresh.job_key) != (task.flaw, task.job_key):
+        if (fresh.flaw, fresh.job_key, fresh.role) != (task.flaw, task.job_key, task.role):
             _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
             cache.judge("Pod", task.key, task.flaw)
         elif fresh.form is not task.form:

@@ -1,4 +1,5 @@
-"""Services and workload controllers: their selectors are what default spreading counts by (spec 06 §3.7)."""
+"""Services and workload controllers: their selectors are what default spreading counts by (spec 06 §3.7).
+Gangs are derived from `Workload`s (spec 10)."""
 
 from __future__ import annotations
 
@@ -7,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import Workload
 
 
 def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
@@ -17,6 +19,8 @@ def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
         key = f"{obj.metadata.namespace}/{obj.metadata.name}"
         old = known.get(key)
         known[key] = obj
+        if cache.options.gangs_from:
+            cache.derived.upsert_replicated(obj)
         if old is None or old.spec != obj.spec:
             cache.cluster_state.counters.workload_changed(obj.metadata.namespace)
 
@@ -27,7 +31,17 @@ def delete_for(kind: type) -> Callable[[SchedulerCache, str, str], None]:
     """The handler for deleted objects of one of the kinds."""
 
     def delete(cache: SchedulerCache, key: str, uid: str) -> None:
+        cache.derived.delete(uid)
         if cache.cluster_state.workloads.get(kind, {}).pop(key, None) is not None:
             cache.cluster_state.counters.workload_changed(key.partition("/")[0])
 
     return delete
+
+
+def upsert(cache: SchedulerCache, obj: Workload) -> None:
+    """An owner of pods, or a group of another API, was added or changed."""
+    cache.derived.upsert(obj)
+
+
+def delete(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.derived.delete(uid)

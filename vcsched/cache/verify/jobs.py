@@ -43,7 +43,7 @@ def verify_jobs(cluster_state: ClusterState, *, inside_session: bool) -> None:
     fresh = Recomputed(table, lambda row: f"job {names.get(row, f'of row {row}, which is gone')}")
     for key, job in cluster_state.jobs.items():
         same(f"job {key}", "key", job.key, key)
-        same(f"job {key}", "kept although empty", job.obj is None and not job.tasks, False)
+        same(f"job {key}", "kept although empty", (job.obj is None or job.derived is not None) and not job.tasks, False)
         same_objects(f"job {key}", "tasks", job.tasks, members[key])
         _verify_counts(job)
         _verify_rules(cluster_state, job)

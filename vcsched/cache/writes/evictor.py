@@ -170,6 +170,8 @@ def _for_whom(task: Task, winner: Job | None) -> str:
 
 def _as_the_user_made_it(job: Job) -> str:
     """Kind and name of the object behind a job, such as `job train`; never a generated `podgroup-<uid>`."""
+    if job.derived is not None:
+        return f"{job.derived.kind.lower()} {job.derived.name}"
     source = job.obj if job.obj is not None else next((task.pod for task in job.tasks.values()), None)
     if source is None:
         return f"job {job.name}"

@@ -8,9 +8,21 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE, POD_SCHEDULED, REASON_FAILED_SCHEDULING, SCHEDULING_API
-from vcsched.kube.link import Condition, Event, PodGroupStatus, PodStatus, QueueStatus, Reference, Wrote
+from vcsched.kube.link import (
+    Condition,
+    Event,
+    GroupConditions,
+    PodGroupStatus,
+    PodStatus,
+    QueueStatus,
+    Reference,
+    Wrote,
+)
 from vcsched.kube.printable import printable
+from vcsched.kube.workloads.groups import scheduled_condition
 from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Mark
 
@@ -21,6 +33,7 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Queue as QueueObject
     from vcsched.kube.objects import scheduling
     from vcsched.kube.objects.scheduling import PodGroupCondition
+    from vcsched.model.derived import Derived
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
@@ -158,6 +171,27 @@ class StatusWriter:
         self._accounting.set_phase(job, job.obj.status.phase)
         self._accounting.touch(job)
 
+    def group_condition(self, derived: Derived, condition: Condition) -> None:
+        """Write a condition on the PodGroups of Kubernetes that a job is derived from, where it is new. One that is
+        True is never replaced. Without a type it is the condition that says whether the group was scheduled."""
+        for group in derived.groups:
+            meta = group.metadata
+            new = condition if condition.type else replace(condition, type=scheduled_condition(group.api_version))
+            shown = [Condition(c.type, c.status, c.reason, c.message) for c in group.conditions if c.type == new.type]
+            last = derived.sent.get((meta.uid, new.type)) or (shown[0] if shown else None)
+            if last is None or (last != new and last.status != "True"):
+                derived.sent[meta.uid, new.type] = new
+                number = self._outbox.number(self._group_written, (derived, meta.uid, new.type))
+                self._outbox.send(
+                    GroupConditions(number, meta.namespace, meta.name, meta.uid, group.api_version, (new,))
+                )
+
+    def _group_written(self, about: tuple[Derived, str, str], wrote: Wrote) -> None:
+        """After a failure that may pass, the condition is sent again when the job changes."""
+        derived, uid, kind = about
+        if not wrote.ok and wrote.status not in (403, 404):
+            derived.sent.pop((uid, kind), None)
+
     def queue_status(self, queue: Queue, allocated: dict[str, str]) -> None:
         """Write what a queue's jobs hold."""
         queue.status_sent = allocated
@@ -177,7 +211,9 @@ class StatusWriter:
 
 def reference_of(job: Job) -> Reference:
     """The PodGroup; a pod of the job, where the group is kept in the cache only."""
-    if job.obj is None and job.tasks:
+    if job.derived is not None and job.derived.about is not None:
+        return job.derived.about
+    if (job.obj is None or job.derived is not None) and job.tasks:
         task = next(iter(job.tasks.values()))
         return Reference("Pod", task.namespace, task.name, task.uid)
     return Reference("PodGroup", job.namespace, job.name, job.uid, SCHEDULING_API)

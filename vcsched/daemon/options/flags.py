@@ -51,6 +51,7 @@ class Options:
     scheduler_conf: str
     schedule_period: float
     schedule_at_once: bool
+    gangs_from: tuple[str, ...] = ()
     resync_period: float
     default_queue: str
     version: bool
@@ -119,6 +120,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("scheduler-conf", STRING, "", "path of the configuration file"),
     Flag("schedule-period", DURATION, 1.0, "pause between two sessions"),
     Flag("schedule-at-once", BOOL, False, "end the pause early when something came that could start"),
+    Flag("gangs-from", SLICE, (), "also form gangs from: groups (of other APIs), owners (Jobs, JobSets and others)"),
     Flag("resync-period", DURATION, 0.0, "accepted, watches need no resync"),
     Flag("default-queue", STRING, "default", "queue of PodGroups that name none; made at start"),
     Flag("version", BOOL, False, "print the version and exit"),
@@ -207,6 +209,9 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
         raise SystemExit(0)
     if options.lock_object_namespace:
         sys.stderr.write("Flag --lock-object-namespace has been deprecated, use --leader-elect-resource-namespace\n")
+    if unknown := [name for name in options.gangs_from if name not in ("groups", "owners")]:
+        sys.stderr.write(f'--gangs-from has "{unknown[0]}"; write groups, owners, or groups,owners\n')
+        raise SystemExit(2)
     problem = election_problem(options)
     if problem:
         _fail(problem)

@@ -82,6 +82,12 @@ def allowed(kinds: Iterable[type[Object]], gates: FeatureGates) -> tuple[type[Ob
     return tuple(kind for kind in dict.fromkeys(kinds) if kind is not Numatopology or gates.is_on("ResourceTopology"))
 
 
+def gangs_from(options: Options, member: Member | None = None) -> tuple[str, ...]:
+    """The sources of derived gangs. Schedulers that divide a cluster have none: they divide pods by their direct
+    owners, which would split the gang of a JobSet."""
+    return options.gangs_from if member is None else ()
+
+
 def cache_options_of(options: Options, member: Member | None = None) -> CacheOptions:
     """What the cache is told before the server's version is known."""
     gates = FeatureGates(dict(options.feature_gates), 0)
@@ -90,6 +96,7 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         default_queue=options.default_queue,
         node_selector=tuple(_pairs(options.node_selector)),
         is_part=member is not None,
+        gangs_from=gangs_from(options, member),
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
         scores_capacity=gates.is_on("StorageCapacityScoring"),
@@ -119,6 +126,7 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
         burst=options.kube_api_burst,
         lease=lease_of(options, member),
         member=member,
+        gangs_from=gangs_from(options, member),
         log_level=logging.getLogger().level,
     )
 

@@ -22,6 +22,8 @@ def shown(key: str, hidden: Container[str]) -> str:
 
 def called(job: Job) -> str:
     """ "namespace/name" of the PodGroup, or of the owner of its pods, or of the one pod that has none."""
+    if job.derived is not None:
+        return f"{job.namespace}/{job.derived.name}"
     if not job.bare or not job.tasks:
         return job.key
     return f"{job.namespace}/{job.owner or next(iter(job.tasks.values())).name}"
@@ -31,6 +33,13 @@ def owned_by(cluster_state: ClusterState, key: str) -> Job | None:
     """The group of the owner "namespace/name", whichever kind it is, or of the pod of that name that nobody owns; None
     if the scheduler knows none."""
     namespace, _, name = key.partition("/")
+    derived = [
+        job
+        for job in cluster_state.jobs.values()
+        if job.derived is not None and job.namespace == namespace and name in job.derived.names
+    ]
+    if derived:  # of the replicas of one object, one that waits is what the question is about
+        return min(derived, key=lambda job: (not job.is_waiting(), job.key))
     # groups are named after their owner, or after its uid: so few have to be looked at
     starts = key, f"{namespace}/podgroup-"
     likely = (group for known, group in cluster_state.jobs.items() if known.startswith(starts))

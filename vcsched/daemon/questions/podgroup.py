@@ -23,13 +23,14 @@ if TYPE_CHECKING:
 
 def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
     """The PodGroup with key `args["key"]` ("namespace/name"); None if there is none."""
-    job = cache.cluster_state.jobs.get(args["key"])
+    jobs, (namespace, _, name) = cache.cluster_state.jobs, args["key"].partition("/")
+    job = jobs.get(args["key"]) or jobs.get(f"{namespace}/wk:{name}") or jobs.get(f"{namespace}/spl:{name}")
     if job is None:
         return None
     return AboutPodGroup(
         pod_group=job.key,
         name=called(job),
-        in_cache_only=job.bare,
+        in_cache_only=job.bare or job.derived is not None,
         queue=job.queue_name,
         priority=job.priority,
         phase=job.phase or "Pending",

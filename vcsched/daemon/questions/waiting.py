@@ -90,7 +90,7 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
         placed=readiness.ready(job.counts),
         needs=job.min_available,
         created=readiness.valid(job.counts),
-        name=called(job) if job.bare else "",
+        name=called(job) if job.bare or job.derived is not None else "",
         pods=sorted(task.name for task in job.pending.values())[:MOST] if job.bare else [],
     )
 

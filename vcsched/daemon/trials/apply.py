@@ -12,7 +12,7 @@ from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import why_no_pods
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
-from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, key_of
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.status import SUCCEEDED, TERMINATED
 
@@ -38,7 +38,7 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
     names: dict[str, str] = {}
     idle: list[Planned] = []
     for entry in entries:
-        if entry.kind == "PodGroup":
+        if entry.kind == "PodGroup" and isinstance(entry.objects[0], PodGroup):
             names.setdefault(key_of(entry.objects[0]), "")
         if entry.kind != "Pod" and not entry.is_workload:
             continue
@@ -80,6 +80,9 @@ def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str,
             if meta.deletion_timestamp is not None:
                 continue
             found["v1", KINDS[Pod].kind, namespace, meta.name].append(task)
+            direct = {(owner.kind, owner.name) for owner in meta.owner_references}
+            if job.derived is not None and (top := job.derived.about) and (top.kind, top.name) not in direct:
+                found[top.api_version, top.kind, namespace, top.name].append(task)
             for owner in meta.owner_references:
                 found[owner.api_version, owner.kind, namespace, owner.name].append(task)
                 if owner.kind == "ReplicaSet" and (suffix := meta.labels.get("pod-template-hash")):
@@ -120,6 +123,13 @@ def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
     if _is_vcjob(entry):
         if live and not all(pod.metadata.name in by_name and _alike(pod, by_name[pod.metadata.name]) for pod in wanted):
             raise ManifestError(f"{where} with other tasks; {_ANOTHER_NAME}")
+        return []
+    if any(isinstance(obj, Workload) and obj.roles for obj in entry.objects):
+        shapes = list({repr(pod.spec): pod for pod in wanted}.values())
+        if len(live) > len(wanted) or not all(any(_alike(pod, task.pod) for pod in shapes) for task in live):
+            raise ManifestError(f"{where} with other pods; {_ANOTHER_NAME}")
+        if 0 < len(live) < len(wanted):
+            raise ManifestError(f"{where} with {len(live):,} of {len(wanted):,} pods; {_ANOTHER_NAME}")
         return []
     if wanted and not all(_alike(wanted[0], task.pod) for task in live or tasks):
         raise ManifestError(f"{where} with another pod spec; {_ANOTHER_NAME}")
@@ -163,7 +173,7 @@ def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
     pods = [obj for obj in objects if isinstance(obj, Pod)]
     if pods and entry.kind == "StatefulSet" and entry.given["spec"].get("podManagementPolicy") != "Parallel":
         # Its controller waits for each pod to be ready, so a gang never gets the second one.
-        life.happen(upserts(pods[:1]))
+        life.happen(upserts([*(obj for obj in objects if isinstance(obj, Workload)), pods[0]]))
         first = state.tasks[pods[0].metadata.uid]
         if first.job is not None and len(first.job.tasks) < first.job.min_available:
             return [first]

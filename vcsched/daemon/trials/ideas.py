@@ -86,7 +86,7 @@ def _sum(tasks: list[Task]) -> dict[str, float]:
 def any_number(job: Job) -> list[Inbound]:
     """Let the job start with whichever of its pods find room, which shows how many do; nothing if its user said more
     about them than a number."""
-    if job.obj is None or job.role_minimum or job.min_available < 2:
+    if job.obj is None or job.derived is not None or job.role_minimum or job.min_available < 2:
         return []
     spec = replace(job.obj.spec, min_member=1, min_resources=None)
     return upserts([replace(job.obj, spec=spec)])

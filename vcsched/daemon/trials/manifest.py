@@ -14,7 +14,7 @@ import yaml
 
 from vcsched.conf import go_yaml
 from vcsched.daemon.trials.defaults import ManifestError, Obj, default_pod, default_spec
-from vcsched.daemon.trials.workloads import CONTROLLERS, why_no_pods
+from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
@@ -29,6 +29,7 @@ from vcsched.kube.objects import (
     ResourceSlice,
     decode,
 )
+from vcsched.kube.workloads import kinds
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
@@ -37,7 +38,8 @@ _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
     (KINDS[kind].api_version, KINDS[kind].kind): kind for kind in (Pod, PodGroup, Queue, Node, PriorityClass, *_DEVICES)
 }
 _CLUSTER_SCOPED = ("Queue", "Node", "PriorityClass", "DeviceClass", "ResourceSlice")
-_KNOWN = "Pod, PodGroup, Job (batch/v1 and Volcano's), Deployment, ReplicaSet, StatefulSet and ReplicationController"
+_KNOWN = ", ".join(dict.fromkeys(("Pod", "PodGroup", *(kind for _, kind in CONTROLLERS))))
+_GROUPS = frozenset(kind for kind, source in kinds.BY_KIND.items() if source.family == kinds.GROUPS)
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")
 """Kinds that create no pods, whatever they contain."""
 _WORKLOAD_KIND = re.compile(r".*(Job|Set|Cluster|Application|[Ff]low|Run|Deployment)|Pod|PodGroup|Queue|PriorityClass")
@@ -127,6 +129,8 @@ def _kind(obj: Obj) -> tuple[str, str]:
 def _matters(obj: Obj) -> bool:
     """Whether scheduling depends on an object. Raises `ManifestError` if it does in a way that cannot be tried."""
     version, kind = _kind(obj)
+    if (version, kind) in _GROUPS:
+        return True
     if (version, kind) in _KIND_OF or (version, kind) in CONTROLLERS or kind in ("LimitRange", "PersistentVolumeClaim"):
         return True
     where = f"{kind} {obj.get('metadata', {}).get('name', '')}".strip()
@@ -164,7 +168,8 @@ def _entries(given: list[Obj], schedulers: tuple[str, ...], classes: dict[str, P
         own = [each for each in ranges if each["metadata"]["namespace"] == entry.namespace]
         for number, raw in enumerate(made):
             obj = msgspec.json.decode(raw)  # a deep copy, since pods share their template
-            obj["metadata"]["uid"] = f"{entry.given['metadata']['uid']}-{number}"
+            if _kind(obj) not in kinds.BY_KIND:  # pods refer to these
+                obj["metadata"]["uid"] = f"{entry.given['metadata']['uid']}-{number}"
             try:
                 entry.objects.append(_stored(obj, schedulers, classes, own))
             except (ManifestError, msgspec.ValidationError) as error:
@@ -191,10 +196,10 @@ def _expanded(entries: list[Entry], classes: Mapping[str, PriorityClass]) -> lis
 
 def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj]:
     try:
-        if _kind(entry.given) in _KIND_OF:
+        if _kind(entry.given) in _KIND_OF or _kind(entry.given) in _GROUPS:
             yield entry.given
         elif entry.is_workload and not why_no_pods(entry.given):
-            yield from CONTROLLERS[_kind(entry.given)](entry.given, classes)
+            yield from made_of(entry.given, classes)
     except ManifestError as error:
         raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
 
@@ -202,6 +207,8 @@ def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj
 def _stored(obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass], ranges: list[Obj]) -> Object:
     """Return an object as the API server would store it."""
     obj["metadata"] |= {"creationTimestamp": datetime.now(UTC).isoformat(), "resourceVersion": ""}
+    if (source := kinds.BY_KIND.get(_kind(obj))) is not None:
+        return kinds.read(source, obj["apiVersion"], msgspec.json.encode(obj))
     kind = _KIND_OF[_kind(obj)]
     if kind is Pod:
         given = obj["spec"].get("schedulerName") or "default-scheduler"

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.trials.defaults import ManifestError, Obj
 from vcsched.kube import keys
+from vcsched.kube.workloads import kinds, owners
+from vcsched.kube.workloads.outline import FieldError, PodSet, at, mapping, text
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import PriorityClass
@@ -18,7 +21,7 @@ def why_no_pods(obj: Obj) -> str:
     """Return why the controller of a workload creates no pod, or ""."""
     spec = obj["spec"]
     for field in ("suspend", "paused"):
-        if spec.get(field):
+        if spec.get(field) or at(spec, f"runPolicy.{field}"):
             return f"spec.{field} is true, so no pods are created; set it to false"
     for field in ("replicas", "parallelism", "completions"):
         if spec.get(field) == 0:
@@ -58,8 +61,9 @@ def _job(obj: Obj, _: Classes) -> Iterator[Obj]:
     if spec.get("managedBy", keys.JOB_CONTROLLER) != keys.JOB_CONTROLLER:
         raise ManifestError(f"spec.managedBy is {spec['managedBy']}, whose pods cannot be predicted")
     labels = {"job-name": name, keys.BATCH_JOB_NAME: name, "controller-uid": uid, keys.BATCH_CONTROLLER_UID: uid}
-    parallelism = _count(spec, "parallelism")
-    for number in range(min(parallelism, _count(spec, "completions", parallelism))):
+    for field in ("parallelism", "completions"):
+        _count(spec, field)
+    for number in range(owners.job(obj).pod_sets[0].count):
         index = {keys.COMPLETION_INDEX: str(number)} if spec.get("completionMode") == "Indexed" else {}
         yield _pod(obj, number, index if spec.get("manualSelector") else labels | index, index)
 
@@ -100,9 +104,83 @@ def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
                 yield {"apiVersion": "v1", "kind": "Pod", **pod}
 
 
+def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
+    """The pods of an operator's kind, from the rule that gives the scheduler its gang. Those that the operator creates
+    later are included, and the Jobs or StatefulSets in between are left out."""
+    source = kinds.BY_KIND[obj["apiVersion"], obj["kind"]]
+    outline, number = source.rule(obj), 0
+    for gang in range(outline.gangs):
+        first = number
+        for pods in outline.pod_sets:
+            owner = {
+                **obj,
+                "spec": {"template": _spark_template(obj, pods) if source is kinds.SPARK else pods.template},
+            }
+            for _index in range(pods.count):
+                labels = {source.role_label: pods.name, source.label: obj["metadata"]["name"]}
+                if source is kinds.LEADER_WORKER_SET:
+                    labels |= {keys.LWS_GROUP_INDEX: str(gang), keys.LWS_WORKER_INDEX: str(number - first)}
+                yield _pod(owner, number, {name: value for name, value in labels.items() if name})
+                number += 1
+
+
+def _spark_template(obj: Obj, pods: PodSet) -> Obj:
+    """The pod that Spark makes of a driver or executor: its memory is the heap and an overhead."""
+    part = pods.template
+    factor = at(obj, "spec.memoryOverheadFactor") or (0.4 if at(obj, "spec.type") in ("Python", "R") else 0.1)
+    heap = _mebibytes(part.get("memory", "1g"))
+    overhead = _mebibytes(part["memoryOverhead"]) if "memoryOverhead" in part else max(384, int(heap * float(factor)))
+    requests = {"cpu": part.get("coreRequest") or part.get("cores", 1), "memory": f"{heap + overhead}Mi"}
+    if gpu := mapping(part, "gpu"):
+        requests[text(gpu, "name")] = gpu.get("quantity", 1)
+    placement = ("schedulerName", "nodeSelector", "affinity", "tolerations", "priorityClassName")
+    spec = {"nodeSelector": mapping(obj, "spec.nodeSelector")} | mapping(part, "template.spec")
+    spec |= {name: part[name] for name in placement if name in part}
+    spec["containers"] = [{"name": pods.name, "resources": {"requests": requests}}]
+    return {"metadata": {name: mapping(part, name) for name in ("labels", "annotations")}, "spec": spec}
+
+
+def _mebibytes(size: Any) -> int:
+    if (found := re.fullmatch(r"(\d+)([kmgt]?)b?", str(size).lower())) is None:
+        raise ManifestError(f"memory is {size!r}; write it as Spark does, such as 512m or 4g")
+    return int(int(found[1]) * 1024.0 ** ("kmgt".index(found[2] or "m") - 1))
+
+
+def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
+    """The controller of a kind that creates an object of another kind, whose spec is at a path."""
+
+    def created(obj: Obj, classes: Classes) -> Iterator[Obj]:
+        meta = obj["metadata"]
+        if not (spec := mapping(obj, path)):
+            raise ManifestError(f"{path} is missing")
+        reference = {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "name": meta["name"], "uid": meta["uid"]}
+        own = {**meta, "uid": f"{meta['uid']}-of", "ownerReferences": [{**reference, "controller": True}]}
+        inner = {"apiVersion": obj["apiVersion"], "kind": kind, "metadata": own, "spec": spec}
+        return made_of(inner, classes)
+
+    return created
+
+
+def made_of(obj: Obj, classes: Classes) -> Iterator[Obj]:
+    """Yield what exists once the controller has seen a workload, beginning with the workload itself if gangs are
+    derived from its kind. Raises `ManifestError`."""
+    if (kind := (obj["apiVersion"], obj["kind"])) in kinds.BY_KIND:
+        yield obj
+    try:
+        yield from CONTROLLERS[kind](obj, classes)
+    except FieldError as error:
+        raise ManifestError(str(error)) from None
+
+
+_OPERATED = ("JobSet", "PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "MPIJob", "RayCluster", "LeaderWorkerSet")
+
 CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] = {
     ("batch/v1", "Job"): _job,
     ("batch.volcano.sh/v1alpha1", "Job"): _vcjob,
+    **{kind: _operated for kind, source in kinds.BY_KIND.items() if source.kind in _OPERATED or source is kinds.SPARK},
+    ("batch/v1", "CronJob"): _wrapper("spec.jobTemplate.spec", "Job"),
+    ("ray.io/v1", "RayJob"): _wrapper("spec.rayClusterSpec", "RayCluster"),
+    ("ray.io/v1", "RayService"): _wrapper("spec.rayClusterConfig", "RayCluster"),
     ("apps/v1", "Deployment"): _replicas,
     ("apps/v1", "ReplicaSet"): _replicas,
     ("apps/v1", "StatefulSet"): _stateful_set,

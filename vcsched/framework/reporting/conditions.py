@@ -11,9 +11,11 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from vcsched.framework.notices import joined
-from vcsched.kube.keys import REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION, REASON_SCHEDULED, REASON_UNSCHEDULABLE
+from vcsched.kube.link import Condition
 from vcsched.kube.objects import PodGroupCondition, PodGroupStatus
-from vcsched.model.status import FAILED, PENDING, RUNNING, SUCCEEDED
+from vcsched.model import podflags
+from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
 
 if TYPE_CHECKING:
@@ -79,6 +81,25 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *,
     status = PodGroupStatus(phase=phase, conditions=conditions, running=running, succeeded=succeeded, failed=failed)
     ssn.cache.status_writer.job_status(job, status, said)
     return True
+
+
+def write_group_conditions(ssn: Session, job: Job, why: Why, *, told: bool) -> None:
+    """Write on a job's PodGroups of `scheduling.k8s.io` that its minimum is bound, or why it is not (spec 10 §5)."""
+    assert job.derived is not None
+    writer, counts = ssn.cache.status_writer, job.counts
+    if job.obj is not None and counts[BOUND] + counts[RUNNING] + counts[SUCCEEDED] >= max(1, job.min_available):
+        writer.group_condition(job.derived, Condition("", "True", REASON_SCHEDULED, job.derived.note))
+    elif told:
+        writer.group_condition(job.derived, Condition("", "False", REASON_UNSCHEDULABLE, why.sentence))
+    if job.releasing_placed and job.derived.is_evicted_whole and _is_victim(job):
+        text = "the group is evicted to make room for another"
+        writer.group_condition(job.derived, Condition(DISRUPTION_TARGET, "True", REASON_PREEMPTION, text))
+
+
+def _is_victim(job: Job) -> bool:
+    return any(
+        task.status == RELEASING and (task.assumed or podflags.makes_way(task.pod)) for task in job.tasks.values()
+    )
 
 
 def says_scheduled(job: Job) -> bool:

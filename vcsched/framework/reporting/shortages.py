@@ -182,6 +182,8 @@ def named(holder: Job, job: Job) -> str:
     """Return how to refer to `holder` in a message for `job`. A job of another namespace is not named."""
     if holder.namespace != job.namespace:
         return f"a job of queue {holder.queue_name}"
+    if holder.derived is not None:
+        return holder.derived.name
     if not holder.bare:
         return holder.name
     return holder.owner or f"pod {next(iter(holder.tasks.values())).name}"

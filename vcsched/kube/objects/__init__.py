@@ -100,6 +100,7 @@ from vcsched.kube.objects.storage import (
     VolumeAttachment,
     VolumeSpec,
 )
+from vcsched.kube.objects.workload import Workload
 
 __all__ = [
     "KINDS",
@@ -188,6 +189,7 @@ __all__ = [
     "VolumeSpec",
     "WeightedPodAffinityTerm",
     "Wire",
+    "Workload",
     "WorkloadSpec",
     "decode",
     "key_of",

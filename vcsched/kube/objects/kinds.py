@@ -35,6 +35,7 @@ from vcsched.kube.objects.storage import (
     StorageClass,
     VolumeAttachment,
 )
+from vcsched.kube.objects.workload import Workload
 
 O = TypeVar("O", bound=Object)  # noqa: E741
 
@@ -100,9 +101,10 @@ KINDS: dict[type[Object], Resource] = {
     ResourceSlice: Resource("resource.k8s.io", "v1", "resourceslices", False, "ResourceSlice"),
     ResourceClaim: Resource("resource.k8s.io", "v1", "resourceclaims", True, "ResourceClaim"),
     ResourceClaimTemplate: Resource("resource.k8s.io", "v1", "resourceclaimtemplates", True, "ResourceClaimTemplate"),
+    Workload: Resource("", "", "workloads", True, "Workload"),  # stands for the resources of `kube.workloads`
 }
 
-_MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim})
+_MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim, Workload})
 
 OPTIONAL = frozenset({ResourceClaimTemplate})
 """Kinds that Volcano's role may not read and that no placement needs, so that a missing right is no fault."""

@@ -90,6 +90,20 @@ class PodResourceClaim(Wire, frozen=True, kw_only=True):
     resource_claim_template_name: str = ""
 
 
+class SchedulingGroup(Wire, frozen=True, kw_only=True):
+    """Names a PodGroup of `scheduling.k8s.io`, from Kubernetes 1.36 on."""
+
+    pod_group_name: str = ""
+
+
+class WorkloadReference(Wire, frozen=True, kw_only=True):
+    """Names a group in a Workload of Kubernetes 1.35."""
+
+    name: str = ""
+    pod_group: str = ""
+    pod_group_replica_key: str = ""
+
+
 class PodSpec(Wire, frozen=True, kw_only=True):
     scheduler_name: str = ""
     node_name: str = ""
@@ -110,6 +124,8 @@ class PodSpec(Wire, frozen=True, kw_only=True):
     host_network: bool = False
     host_users: bool | None = None
     active_deadline_seconds: int | None = None
+    scheduling_group: SchedulingGroup | None = None
+    workload_ref: WorkloadReference | None = None
 
 
 class PodCondition(Wire, frozen=True, kw_only=True):

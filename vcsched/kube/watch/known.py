@@ -10,6 +10,7 @@ No I/O here; the reflector feeds it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import partial
 from operator import attrgetter
 from typing import Generic, TypeVar
 
@@ -48,6 +49,7 @@ class Known(Generic[O]):
         self.kind = kind
         self._put = put
         self._keep = keep
+        self.decode: Callable[[msgspec.Raw | bytes], O] = partial(decode, kind)
         self._entries: dict[str, _Entry[O]] = {}
         self._body = tuple(name for name in kind.__struct_fields__ if name != "metadata")
         meta = type(kind().metadata)
@@ -78,7 +80,7 @@ class Known(Generic[O]):
     def upsert(self, raw: msgspec.Raw | bytes) -> tuple[str, str]:
         """Take one object of a list or watch; returns its key and resourceVersion, "" where it has none."""
         try:
-            obj = decode(self.kind, raw)
+            obj = self.decode(raw)
         except msgspec.DecodeError as error:
             meta = meta_of(raw)
             if key := name_of(meta):

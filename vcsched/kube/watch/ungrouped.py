@@ -17,7 +17,8 @@ from collections.abc import Callable
 
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
-from vcsched.kube.objects import ObjectMeta
+from vcsched.kube.objects import Pod
+from vcsched.kube.workloads.references import is_generated
 
 log = logging.getLogger(__name__)
 
@@ -44,8 +45,8 @@ class UngroupedPods:
             pod = message.obj
             meta = pod.metadata
             if group := meta.annotations.get(GROUP_NAME):
-                self.has_controller = self.has_controller or _is_generated(group, meta)
-            elif self.has_controller and not pod.spec.node_name and not pod.status.conditions:
+                self.has_controller = self.has_controller or is_generated(group, meta)
+            elif self.has_controller and not pod.spec.node_name and not pod.status.conditions and _needs_one(pod):
                 self._hold(meta.uid, message)
                 return
             if meta.uid in self._held:
@@ -77,7 +78,6 @@ class UngroupedPods:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S / 10, self._release)
 
 
-def _is_generated(group: str, meta: ObjectMeta) -> bool:
-    """Whether a PodGroup has the name that the controller makes from the uid of the pod or of its owner."""
-    uid = group.removeprefix("podgroup-")
-    return uid != group and (uid == meta.uid or any(owner.uid == uid for owner in meta.owner_references))
+def _needs_one(pod: Pod) -> bool:
+    """Whether a controller makes a PodGroup for a pod. One that names a group of Kubernetes keeps that."""
+    return pod.spec.scheduling_group is None and pod.spec.workload_ref is None

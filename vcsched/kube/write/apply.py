@@ -21,6 +21,7 @@ from vcsched.kube.link import (
     Bind,
     Event,
     Evict,
+    GroupConditions,
     PodGroupStatus,
     PodStatus,
     QueueStatus,
@@ -31,7 +32,7 @@ from vcsched.kube.link import (
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, ResourceClaim, decode, key_of
 from vcsched.kube.probe import PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE, Right
 from vcsched.kube.watch.known import Known
-from vcsched.kube.write import bodies, claims, overlay, storage
+from vcsched.kube.write import bodies, claims, group_conditions, overlay, storage
 from vcsched.kube.write.lanes import PendingWrite
 from vcsched.kube.write.rights import Verbs
 from vcsched.kube.write.storage import StorageWrite
@@ -91,6 +92,9 @@ class Applier:
             return await self._pod_status(job, message)
         if isinstance(message, PodGroupStatus):
             return await self._podgroup_status(job, message)
+        if isinstance(message, GroupConditions):
+            await group_conditions.write(self._client, message, self._try_s)
+            return Outcome(True, 200)
         if isinstance(message, StorageWrite):
             return await self._storage(message)
         if isinstance(message, ReserveClaim | ReleaseClaim):

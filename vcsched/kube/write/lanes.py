@@ -18,6 +18,7 @@ import msgspec
 from vcsched.kube.link import (
     Bind,
     Evict,
+    GroupConditions,
     KeepVolume,
     PodGroupStatus,
     PodStatus,
@@ -27,11 +28,22 @@ from vcsched.kube.link import (
     SelectNode,
 )
 
-Write = Bind | Evict | PodStatus | PodGroupStatus | QueueStatus | KeepVolume | SelectNode | ReserveClaim | ReleaseClaim
+Write = (
+    Bind
+    | Evict
+    | PodStatus
+    | PodGroupStatus
+    | GroupConditions
+    | QueueStatus
+    | KeepVolume
+    | SelectNode
+    | ReserveClaim
+    | ReleaseClaim
+)
 
 _LANES: dict[type, int] = {
     Bind: 0, KeepVolume: 0, SelectNode: 0, Evict: 1, PodStatus: 2, PodGroupStatus: 2, QueueStatus: 2,
-    ReserveClaim: 0, ReleaseClaim: 0,
+    ReserveClaim: 0, ReleaseClaim: 0, GroupConditions: 2,
 }  # fmt: skip
 
 
@@ -197,6 +209,9 @@ def merge(older: Write, newer: Write) -> Write:
         kept = tuple(condition for condition in older.conditions if condition.type not in said)
         nominated = older.nominated if newer.nominated is None else newer.nominated
         return msgspec.structs.replace(newer, conditions=kept + newer.conditions, nominated=nominated)
+    if isinstance(older, GroupConditions) and isinstance(newer, GroupConditions):
+        newest = {condition.type: condition for condition in (*older.conditions, *newer.conditions)}
+        return msgspec.structs.replace(newer, conditions=tuple(newest.values()))
     if isinstance(older, PodGroupStatus) and isinstance(newer, PodGroupStatus):
         annotations = {**(older.annotations or {}), **(newer.annotations or {})} or None
         return msgspec.structs.replace(newer, annotations=annotations)

@@ -51,7 +51,7 @@ class Api:
             if path.startswith(("/api/v1/", "/apis/")) and path.count("/") > 2 + path.startswith("/apis/"):
                 if path.startswith("/apis/authorization.k8s.io/"):
                     return _json(discovery.access_review(_body(request, await request.read())), 201)
-                return await self._resource(request, route(path, query))
+                return await self._resource(request, route(path, query, self._registry.by_plural))
             return await self._other(request, path)
         except ApiError as error:
             headers = {"Retry-After": str(error.retry_after_s)} if error.retry_after_s else None
@@ -183,7 +183,7 @@ class Api:
     async def _other(self, request: web.BaseRequest, path: str) -> web.StreamResponse:
         if path.startswith("/simulator/"):
             return await self._control(request, path)
-        document = discovery.document(path.rstrip("/") or "/", request.headers.get("Accept", ""))
+        document = discovery.document(path.rstrip("/") or "/", request.headers.get("Accept", ""), self._registry.custom)
         if document is None:
             raise ApiError(404, "the server could not find the requested resource")
         content, content_type = document

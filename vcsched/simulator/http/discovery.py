@@ -6,7 +6,8 @@ that the server supports `fieldValidation`, so that kubectl does not validate ob
 
 from __future__ import annotations
 
-from functools import cache
+from collections.abc import Iterable
+from functools import lru_cache
 from itertools import groupby
 from typing import Any
 
@@ -37,15 +38,15 @@ VERSION = {
 }
 
 
-def document(path: str, accept: str) -> tuple[Any, str] | None:
+def document(path: str, accept: str, custom: tuple[Resource, ...] = ()) -> tuple[Any, str] | None:
     """The document at a path with its content type; None if there is none. Texts and bytes are sent as they are."""
     if path in ("/healthz", "/livez", "/readyz"):
         return "ok", "text/plain"
     if path in ("/api", "/apis") and "as=APIGroupDiscoveryList" in accept and "v=v2;" in accept:
-        return _aggregated(core=path == "/api"), _AGGREGATED
+        return _aggregated(custom, core=path == "/api"), _AGGREGATED
     if path == "/openapi/v2" and "proto-openapi" in accept:
         return _NO_SCHEMAS, _PROTOBUF
-    found = _documents().get(path)
+    found = _documents(custom).get(path)
     return None if found is None else (found, _JSON)
 
 
@@ -60,9 +61,9 @@ def access_review(asked: Obj) -> Obj:
     return {**asked, "status": status}
 
 
-@cache
-def _documents() -> dict[str, Obj]:
-    groups = _groups()
+@lru_cache(maxsize=4)
+def _documents(custom: tuple[Resource, ...]) -> dict[str, Obj]:
+    groups = _groups(custom)
     made: dict[str, Obj] = {
         "/": {"paths": ["/api", "/apis", "/healthz", "/openapi/v2", "/openapi/v3", "/version"]},
         "/version": VERSION,
@@ -70,7 +71,7 @@ def _documents() -> dict[str, Obj]:
         "/apis": {
             "kind": "APIGroupList",
             "apiVersion": "v1",
-            "groups": [_group(group, version) for group, version in groups if group],
+            "groups": [_group(name, groups) for name in dict.fromkeys(group for group, _ in groups) if name],
         },
         "/openapi/v2": {"swagger": "2.0", "info": {"title": "simulator", "version": "1"}, "paths": {}},
     }
@@ -84,23 +85,22 @@ def _documents() -> dict[str, Obj]:
             "resources": _resources(group, resources),
         }
         if group:
-            made[f"/apis/{group}"] = {"kind": "APIGroup", "apiVersion": "v1", **_group(group, version)}
+            made[f"/apis/{group}"] = {"kind": "APIGroup", "apiVersion": "v1", **_group(group, groups)}
         index[api] = {"serverRelativeURL": f"/openapi/v3/{api}"}
         made[f"/openapi/v3/{api}"] = _openapi(api, resources)
     made["/openapi/v3"] = {"paths": index}
     return made
 
 
-@cache
-def _groups() -> dict[tuple[str, str], list[Resource]]:
-    ordered = sorted(RESOURCES, key=lambda each: (each.group, each.version))
+def _groups(custom: tuple[Resource, ...]) -> dict[tuple[str, str], list[Resource]]:
+    ordered = sorted((*RESOURCES, *custom), key=lambda each: (each.group, each.version))
     found = {key: list(each) for key, each in groupby(ordered, lambda each: (each.group, each.version))}
     return found | {_AUTHORIZATION: []}
 
 
-def _group(group: str, version: str) -> Obj:
-    entry = {"groupVersion": f"{group}/{version}", "version": version}
-    return {"name": group, "versions": [entry], "preferredVersion": entry}
+def _group(name: str, served: Iterable[tuple[str, str]]) -> Obj:
+    entries = [{"groupVersion": f"{name}/{version}", "version": version} for group, version in served if group == name]
+    return {"name": name, "versions": entries, "preferredVersion": entries[0]}
 
 
 def _resources(group: str, resources: list[Resource]) -> list[Obj]:
@@ -142,10 +142,10 @@ def _api_of(kind: str) -> dict[str, str]:
     return dict(zip(("group", "version"), groups[kind], strict=True)) if kind in groups else {}
 
 
-@cache
-def _aggregated(*, core: bool) -> Obj:
-    items = []
-    for (group, version), resources in _groups().items():
+@lru_cache(maxsize=4)
+def _aggregated(custom: tuple[Resource, ...], *, core: bool) -> Obj:
+    items: dict[str, Obj] = {}
+    for (group, version), resources in _groups(custom).items():
         if bool(group) == core:
             continue
         entries = [_discovered(each) for each in resources]
@@ -161,17 +161,13 @@ def _aggregated(*, core: bool) -> Obj:
                 for plural, kind in _REVIEWS.items()
             ]
         meta = {"name": group} if group else {}
-        items.append(
-            {
-                "metadata": meta,
-                "versions": [{"version": version, "resources": entries, "freshness": "Current"}],
-            }
-        )
+        item = items.setdefault(group, {"metadata": meta, "versions": []})
+        item["versions"].append({"version": version, "resources": entries, "freshness": "Current"})
     return {
         "kind": "APIGroupDiscoveryList",
         "apiVersion": "apidiscovery.k8s.io/v2",
         "metadata": {},
-        "items": items,
+        "items": list(items.values()),
     }
 
 

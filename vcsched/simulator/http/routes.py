@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import parse_qsl, unquote
 
@@ -45,7 +46,7 @@ def split(raw_path: str) -> tuple[str, dict[str, str]]:
     return path, dict(parse_qsl(query, keep_blank_values=True)) if mark else {}
 
 
-def route(path: str, query: dict[str, str]) -> Route:
+def route(path: str, query: dict[str, str], served: Mapping[tuple[str, str, str], Resource] = BY_PLURAL) -> Route:
     """The route of a path under /api or /apis. ApiError 404 for what is not served."""
     parts = path.strip("/").split("/")
     if parts[0] == "api" and len(parts) > 2:
@@ -60,7 +61,7 @@ def route(path: str, query: dict[str, str]) -> Route:
         rest = rest[1:]
     if len(rest) > 2 and rest[0] == "namespaces" and (group or rest[2] not in ("status", "finalize")):
         namespace, rest = rest[1], rest[2:]
-    resource = BY_PLURAL.get((group, version, rest[0])) if rest else None
+    resource = served.get((group, version, rest[0])) if rest else None
     if resource is None or len(rest) > 3 or bool(namespace) > resource.namespaced:
         raise _unknown()
     name, subresource = (*rest[1:], "", "")[:2]

@@ -19,9 +19,9 @@ from vcsched.simulator.storage import admission
 from vcsched.simulator.storage.binding import bound
 from vcsched.simulator.storage.errors import ApiError, not_found
 from vcsched.simulator.storage.preconditions import check_delete, check_update
-from vcsched.simulator.storage.resources import BY_KIND, BY_PLURAL, Resource
+from vcsched.simulator.storage.resources import BY_KIND, BY_PLURAL, Resource, defined_by
 from vcsched.simulator.storage.selectors import matches
-from vcsched.simulator.storage.store import Obj, Store, Version
+from vcsched.simulator.storage.store import Change, Obj, Store, Table, Version
 
 _SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 _WITHOUT_GENERATION = {
@@ -49,6 +49,17 @@ class Registry:
         self._random = random.Random(seed)
         self._second = 0
         self._stamp = ""
+        self.custom: tuple[Resource, ...] = ()  # the kinds of the CustomResourceDefinitions that users created
+        self.by_kind = dict(BY_KIND)
+        self.by_plural = dict(BY_PLURAL)
+        self._definitions = store.table("customresourcedefinitions.apiextensions.k8s.io")
+        store.listeners.append(self._saw)
+
+    def _saw(self, table: Table, _: Change) -> None:
+        if table is self._definitions:
+            self.custom = tuple(each for version in table.objects.values() for each in defined_by(version.obj))
+            self.by_kind |= {(each.api_version, each.kind): each for each in self.custom}  # objects may outlive theirs
+            self.by_plural = BY_PLURAL | {(each.group, each.version, each.plural): each for each in self.custom}
 
     def now(self) -> str:
         """The present second as Kubernetes writes it."""
@@ -78,7 +89,7 @@ class Registry:
         meta = obj.get("metadata") if isinstance(obj, dict) else None
         if not isinstance(meta, dict) or not meta.get("name"):
             raise ApiError(400, f"an object needs apiVersion, kind and metadata.name, not {str(obj)[:200]}")
-        resource = BY_KIND.get((obj.get("apiVersion", ""), obj.get("kind", "")))
+        resource = self.by_kind.get((obj.get("apiVersion", ""), obj.get("kind", "")))
         if resource is None:
             what = f"{obj.get('kind')} {meta['name']}"
             raise ApiError(404, f"{what}: kind {obj.get('kind')!r} of {obj.get('apiVersion')!r} is not served here")

@@ -2,12 +2,13 @@
 
 Only what kubectl, the official client, the scheduler and the demo need. Custom resources are known from the
 start with the names and columns of the CRDs in `deploy/first` (spec 08 §0; a test holds the two together). PodGroup
-has no status subresource: its status is written with the object.
+has no status subresource: its status is written with the object. Other definitions that are created are served, too.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Any
 
 CORE_VERBS = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
 
@@ -125,3 +126,25 @@ RESOURCES: tuple[Resource, ...] = (
 
 BY_PLURAL: dict[tuple[str, str, str], Resource] = {(r.group, r.version, r.plural): r for r in RESOURCES}
 BY_KIND: dict[tuple[str, str], Resource] = {(r.api_version, r.kind): r for r in RESOURCES}
+
+
+def defined_by(definition: dict[str, Any]) -> list[Resource]:
+    """The kinds that a CustomResourceDefinition adds, one for each served version. They share one table, and have no
+    schema."""
+    spec = definition.get("spec") or {}
+    names = spec.get("names") or {}
+    found = [
+        Resource(
+            str(spec.get("group", "")),
+            str(version.get("name", "")),
+            str(names.get("kind", "")),
+            str(names.get("plural", "")),
+            spec.get("scope") != "Cluster",
+            tuple(names.get("shortNames") or ()),
+            status="status" in (version.get("subresources") or {}),
+            columns=(Column("AGE", AGE, "date"),),
+        )
+        for version in spec.get("versions") or ()
+        if version.get("served")
+    ]
+    return [each for each in found if each.group and (each.group, each.version, each.plural) not in BY_PLURAL]

@@ -7,7 +7,6 @@ from collections import defaultdict
 
 from vcsched.simulator.storage.errors import ApiError
 from vcsched.simulator.storage.registry import Registry
-from vcsched.simulator.storage.resources import BY_KIND
 from vcsched.simulator.storage.store import Change, Obj, Table
 
 
@@ -44,7 +43,7 @@ class Owners:
         for obj in orphans:
             meta = obj["metadata"]
             if all(owner.get("uid") == uid for owner in meta["ownerReferences"]):
-                resource = BY_KIND[obj["apiVersion"], obj["kind"]]
+                resource = self._registry.by_kind[obj["apiVersion"], obj["kind"]]
                 only = {"preconditions": {"uid": meta["uid"]}}
                 try:
                     self._registry.delete(resource, meta.get("namespace", ""), meta["name"], only)

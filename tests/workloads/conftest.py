@@ -1,0 +1,69 @@
+"""A world whose scheduler derives gangs."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+
+import pytest
+
+from tests.harness import SessionWorld, wire
+from vcsched.cache.cache import SchedulerCache
+from vcsched.cache.options import CacheOptions
+from vcsched.kube.link import Deleted, Upsert
+from vcsched.kube.objects import Workload
+from vcsched.kube.workloads import kinds
+from vcsched.model.job import Job
+from vcsched.simulator.fragments import Obj
+
+
+class WorkloadWorld(SessionWorld):
+    gangs_from = ("groups", "owners")
+
+    def _know_nothing(self) -> None:
+        super()._know_nothing()
+        options = CacheOptions(gangs_from=self.gangs_from)
+        self.cache = SchedulerCache(options=options, clock=self.cache.clock, steady=self.cache.steady)
+        self.made: dict[str, Obj] = {}
+
+    def upsert(self, objects: Iterable[Obj]) -> None:
+        for obj in objects:
+            source = kinds.BY_KIND.get((obj["apiVersion"], obj["kind"]))
+            is_workload = source is not None and source not in kinds.REPLICATED
+            read = kinds.read(source, obj["apiVersion"], json.dumps(obj).encode()) if is_workload else wire(obj)
+            self.cache.link.put(Upsert(read))
+            if obj["kind"] == "Pod":
+                self.made[obj["metadata"]["name"]] = obj
+        self.cache.drain()
+
+    def delete(self, obj: Obj) -> None:
+        if (obj["apiVersion"], obj["kind"]) not in kinds.BY_KIND:
+            self.made.pop(obj["metadata"]["name"], None)
+            super().delete(obj)
+            return
+        self.cache.link.put(Deleted(Workload, f"default/{obj['metadata']['name']}", obj["metadata"]["uid"]))
+        self.cache.drain()
+
+    def create(self, *objects: Obj) -> int:
+        """Let objects arrive and run a session; return how many pods have a node."""
+        self.sync()
+        self.upsert(objects)
+        self.session()
+        for key, node in self.binds().items():
+            if (pod := self.made.get(key.partition("/")[2])) is not None and "nodeName" not in pod["spec"]:
+                pod["spec"]["nodeName"], pod["status"] = node, {"phase": "Running"}
+                self.upsert([pod])
+        self.session()
+        return sum("nodeName" in pod["spec"] for pod in self.made.values())
+
+    def gang_of(self, pod: str = "") -> Job:
+        """The job of a pod, by default of the last one."""
+        return self.task(pod or next(reversed(self.made))).job
+
+    def reason(self) -> str:
+        return self.why(self.gang_of().name)
+
+
+@pytest.fixture
+def world() -> WorkloadWorld:
+    return WorkloadWorld()

@@ -1,0 +1,260 @@
+"""Keeps derived gangs up to date as pods, workloads and namespaces change.
+
+Handlers only note what changed. `settle` runs when all events of a batch are in, so that a gang of a thousand pods is
+derived once and not a thousand times.
+"""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
+from vcsched.cache.derived.podgroup import Obstacle, derive, leaves
+from vcsched.cache.handlers import podgroups, pods
+from vcsched.kube import keys
+from vcsched.kube.link import Event, Reference
+from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
+from vcsched.kube.workloads import kinds
+from vcsched.model import podflags
+from vcsched.model.derived import Derived
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.workloads.references import Name
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+log = logging.getLogger(__name__)
+
+
+class DerivedGangs:
+    """`unused` has the generated PodGroups whose pods are in derived gangs, by key. They are kept out of the cluster
+    state, where they would wait for pods for ever and be admitted against their queue."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self.workloads = Workloads(cache.options.gangs_from)
+        self.unused: dict[str, PodGroup | None] = {}
+        self._cache = cache
+        self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
+        self._read: dict[Job, list[Name]] = {}  # the same by job
+        self._changed: dict[Name, bool] = {}  # since `settle`: whether pods may be in other gangs now
+        self._deleted: set[Name] = set()  # owners that are kept until their pods are gone
+        self._stale: dict[Job, None] = {}
+        self._last: tuple[Pod, Member | None] | None = None  # a new pod is asked about twice
+        if cache.options.gangs_from:
+            cache.groups.on_drop = self._dropped
+
+    # ---------------------------------------------------------------- pods
+
+    def member(self, pod: Pod) -> Member | None:
+        """Return the place of one of our pods in a derived gang, or None."""
+        if self._last is None or self._last[0] is not pod:
+            self.workloads.looked_up = []
+            self._last = pod, self.workloads.member(pod)
+        return self._last[1]
+
+    def joined(self, job: Job, task: Task) -> None:
+        """Note that a task joins a job."""
+        if task.pod.spec.scheduler_name not in self._cache.options.scheduler_names:
+            return
+        member = self.member(task.pod)
+        self._track(job)
+        if member is None:
+            if self.unused and (group := self.unused.pop(job.key, None)) is not None:
+                podgroups.upsert(self._cache, group)
+            return
+        if job.derived is None:
+            job.derived = Derived()
+        self._stale[job] = None
+        if (generated := podflags.job_key(task.pod)) and generated not in self.unused:
+            self._set_aside(generated)
+
+    def left(self, job: Job) -> None:
+        """Note that a derived gang has lost a pod."""
+        if job.derived is not None and (job.derived.is_staged or job.derived.obstacle):
+            self._stale[job] = None
+
+    def changed(self, job: Job) -> None:
+        """Note that the annotations of a derived gang's pod may have changed."""
+        self._stale[job] = None
+
+    def _track(self, job: Job) -> None:
+        for name in self.workloads.looked_up:
+            if name not in (read := self._read.setdefault(job, [])):
+                read.append(name)
+                self._readers.setdefault(name, []).append(job)
+
+    def _dropped(self, job: Job) -> None:
+        self._stale.pop(job, None)
+        for name in self._read.pop(job, ()):
+            self._readers[name].remove(job)
+            if not self._readers[name]:
+                del self._readers[name]
+                if name in self._deleted:
+                    self.delete(self.workloads.by_name[name].metadata.uid)
+
+    # ---------------------------------------------------------------- generated PodGroups
+
+    def _set_aside(self, key: str) -> None:
+        job = self._cache.cluster_state.jobs.get(key)
+        if job is None or not job.tasks:
+            self.unused[key] = job.obj if job is not None else None
+            if job is not None and job.obj is not None:
+                self._cache.groups.remove(job)
+
+    def sets_aside(self, group: PodGroup) -> bool:
+        """Keep a PodGroup if it is one of `unused`, and return whether it is."""
+        if is_unused := key_of(group) in self.unused:
+            self.unused[key_of(group)] = group
+        return is_unused
+
+    # ---------------------------------------------------------------- workloads and namespaces
+
+    def upsert(self, workload: Workload) -> None:
+        """Take in a workload that was added or changed."""
+        name = name_of(workload)
+        old = self.workloads.by_name.get(name)
+        self.workloads.add(workload)
+        self._deleted.discard(name)
+        self._note(workload, regroups=old is None or _without_status(old) != _without_status(workload))
+        if workload.note and (old is None or old.note != workload.note):
+            self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))
+
+    def upsert_replicated(self, obj: Object) -> None:
+        """Take in a ReplicaSet or StatefulSet, if it has an annotation that a gang inherits. Other kinds are
+        ignored."""
+        resource = KINDS[type(obj)]
+        source = kinds.BY_KIND.get((resource.api_version, resource.kind))
+        is_known = obj.metadata.uid in self.workloads.by_uid
+        if source is not None and (is_known or not kinds.INHERITED.isdisjoint(obj.metadata.annotations)):
+            self.upsert(kinds.from_metadata(source, resource.api_version, obj.metadata))
+
+    def delete(self, uid: str) -> None:
+        """Forget a workload. The pods of a deleted owner stay a gang, or they would start before they are collected."""
+        if (workload := self.workloads.by_uid.get(uid)) is None:
+            return
+        name = name_of(workload)
+        if kinds.BY_NAME[workload.source].family == kinds.OWNERS and name in self._readers:
+            self._deleted.add(name)
+        else:
+            self._deleted.discard(name)
+            self.workloads.remove(workload)
+            self._note(workload, regroups=True)
+
+    def _note(self, workload: Workload, *, regroups: bool) -> None:
+        self._last = None
+        for name in (name_of(workload), parent_of(workload)) if workload.parent else (name_of(workload),):
+            if name in self._readers:
+                self._changed[name] = regroups or self._changed.get(name, False)
+
+    def set_namespace_queue(self, namespace: str, queue: str) -> None:
+        """Set the queue of a namespace's pods that have no PodGroup and name no queue; "" for the default queue."""
+        groups = self._cache.groups
+        if groups.namespace_queues.get(namespace, "") == queue:
+            return
+        groups.namespace_queues[namespace] = queue
+        for job in [job for job in self._cache.cluster_state.jobs.values() if job.namespace == namespace]:
+            if job.derived is not None:
+                self._stale[job] = None
+            elif job.bare and not any(keys.QUEUE_NAME in task.pod.metadata.annotations for task in job.tasks.values()):
+                groups.place_in_queue(job, groups.default_queue(namespace))
+
+    # ---------------------------------------------------------------- deriving
+
+    def settle(self) -> None:
+        """Regroup the pods of the workloads that changed, and derive the PodGroups that may have changed."""
+        if self._changed:
+            jobs: dict[Job, bool] = {}
+            for name, regroups in self._changed.items():
+                for job in self._readers.get(name, ()):
+                    jobs[job] = regroups or jobs.get(job, False)
+            self._changed = {}
+            for job, regroups in jobs.items():
+                if regroups:
+                    self._regroup(job)
+                if job.derived is not None:
+                    self._stale[job] = None
+        while self._stale:
+            stale, self._stale = self._stale, {}
+            for job in stale:
+                try:
+                    self._derive(job)
+                except Exception:
+                    log.exception("the gang %s could not be derived", job.key)
+
+    def _regroup(self, job: Job) -> None:
+        names = self._cache.options.scheduler_names
+        for task in [task for task in job.tasks.values() if task.pod.spec.scheduler_name in names]:
+            pods.read_again(self._cache, (task,))
+            if task.job is job:
+                self._track(job)
+
+    def _derive(self, job: Job) -> None:
+        derived, cache = job.derived, self._cache
+        task = next(reversed(job.tasks.values()), None)
+        if derived is None or task is None:
+            return
+        member = self.member(task.pod)
+        if member is None or member.key != job.key:  # its owner was replaced
+            if job.obj is None:
+                self._regroup(job)
+            return
+        origin = member.origin
+        _describe(derived, member)
+        try:
+            is_kubernetes = origin is not None and origin.source in (kinds.POD_GROUP.name, kinds.COMPOSITE.name)
+            derived.groups = (origin,) if origin is not None and origin.source == kinds.POD_GROUP.name else ()
+            groups = leaves(self.workloads, origin) if origin is not None and is_kubernetes else []
+            derived.groups = tuple(groups)
+            group = derive(job, member, groups, cache.groups.default_queue(job.namespace))
+        except Obstacle as obstacle:
+            self._refuse(job, derived, obstacle)
+            return
+        finally:
+            self._track(job)
+        derived.obstacle, derived.is_missing = "", False
+        derived.is_evicted_whole = any(each.is_evicted_whole for each in (*groups, *member.chain))
+        derived.never_preempts = any(each.never_preempts for each in (*groups, *member.chain))
+        for each in job.tasks.values() if derived.never_preempts else ():
+            each.never_preempts = True
+        if job.obj is None or (group.metadata, group.spec) != (job.obj.metadata, job.obj.spec):
+            cache.groups.apply(group)
+        job.obj = group
+
+    def _refuse(self, job: Job, derived: Derived, obstacle: Obstacle) -> None:
+        """Hold a gang back. One that has pods on nodes keeps its last PodGroup, so that they still count for its queue,
+        unless its group was deleted."""
+        if derived.obstacle != str(obstacle) and not obstacle.is_missing:
+            log.warning("gang %s: %s", job.key, obstacle)
+        derived.obstacle, derived.is_missing = str(obstacle), obstacle.is_missing
+        if job.obj is not None and (obstacle.is_missing or job.is_all_pending()):
+            self._cache.groups.remove(job)
+        self._cache.cluster_state.touched[job.key] = job
+
+
+def _describe(derived: Derived, member: Member) -> None:
+    """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
+    origin = member.origin
+    source = kinds.BY_NAME.get(member.name[0])
+    derived.kind, derived.name = source.kind if source is not None else "Pods", member.name[2]
+    derived.names = (derived.name, *(each.metadata.name for each in member.chain))
+    if origin is None:
+        return
+    shown = next((each for each in member.chain if each.source in ("rayjob", "rayservice", "trainjob")), origin)
+    shown = origin if origin.source == kinds.JOB.name else shown
+    derived.kind, derived.name = kinds.BY_NAME[shown.source].kind, shown.metadata.name
+    derived.about, derived.note, derived.labels = _about(shown), origin.note, member.chain[-1].metadata.labels
+    derived.is_staged = any(role.is_deferred for role in origin.roles)
+
+
+def _about(workload: Workload) -> Reference:
+    meta = workload.metadata
+    return Reference(kinds.BY_NAME[workload.source].kind, meta.namespace, meta.name, meta.uid, workload.api_version)
+
+
+def _without_status(workload: Workload) -> Workload:
+    meta = replace(workload.metadata, resource_version="", generation=0)
+    return replace(workload, metadata=meta, succeeded=0, conditions=())

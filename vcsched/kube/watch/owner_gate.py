@@ -1,0 +1,95 @@
+"""Withholds a new pod from the scheduler until its owner has been passed on.
+
+Watches of different kinds are not ordered. A pod that arrived before its JobSet would be bound without its gang. A Job
+waits for its JobSet in the same way, so a pod that passes has its whole chain. An owner may never come, so the wait is
+bounded.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+
+from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
+from vcsched.kube.objects import Pod, Workload
+from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, labelled_owner
+
+WAIT_S = 5.0
+
+
+class OwnerGate:
+    """Stands between the reflectors of pods and workloads and the link. All methods belong to the I/O loop.
+
+    `expects(source)` tells whether objects of a source may still arrive; it is also asked for groups, which the cache
+    waits for itself.
+    """
+
+    def __init__(self, put: Callable[[Inbound], None], expects: Callable[[str], bool]) -> None:
+        self._put = put
+        self._expects = expects
+        self._passed: dict[Name, str] = {}  # the uid of each workload
+        self._names: dict[str, Name] = {}  # by that uid
+        self._held: dict[Name, dict[str, Upsert]] = {}  # by the owner that they wait for, then by uid
+        self._awaits: dict[str, Name] = {}  # by uid of what is held
+
+    def put(self, message: Inbound) -> None:
+        """Pass a message on, now or when the owner of its object has passed."""
+        if type(message) is Upsert:
+            uid = message.obj.metadata.uid
+            self._forget(uid)
+            if (owner := self._missing(message.obj)) is None:
+                self._pass(message)
+                return
+            if owner not in self._held:
+                held = self._held[owner] = {}
+                asyncio.get_running_loop().call_later(WAIT_S, self._expire, owner, held)
+            self._held[owner][uid], self._awaits[uid] = message, owner
+            return
+        if isinstance(message, Deleted | Unreadable):
+            self._forget(message.uid)
+            name = self._names.pop(message.uid, None)
+            if name is not None and self._passed.get(name) == message.uid:
+                del self._passed[name]
+        self._put(message)
+
+    def release_all(self) -> None:
+        """Pass on all that is held, since the first lists show that its owners do not exist."""
+        for owner in list(self._held):
+            self._release(owner)
+
+    def _missing(self, obj: Pod | Workload) -> Name | None:
+        meta = obj.metadata
+        owner: Ref | None
+        if isinstance(obj, Workload):
+            owner = controller_of(meta) if meta.uid not in self._names else None
+        elif obj.spec.node_name or obj.status.conditions or has_podgroup(meta):
+            return None
+        else:
+            if (group := group_of(obj)) is not None:
+                self._expects(group.name[0])
+            owner = labelled_owner(meta) or controller_of(meta)
+        if owner is None:
+            return None
+        uid = self._passed.get(owner.name)
+        is_there = uid is not None and owner.uid in ("", uid)
+        return None if is_there or not self._expects(owner.name[0]) else owner.name
+
+    def _pass(self, message: Upsert) -> None:
+        self._put(message)
+        if type(obj := message.obj) is Workload:
+            name = obj.source, obj.metadata.namespace, obj.metadata.name
+            self._passed[name], self._names[obj.metadata.uid] = obj.metadata.uid, name
+            self._release(name)
+
+    def _expire(self, owner: Name, held: dict[str, Upsert]) -> None:
+        if self._held.get(owner) is held:
+            self._release(owner)
+
+    def _release(self, owner: Name) -> None:
+        for uid, message in self._held.pop(owner, {}).items():
+            del self._awaits[uid]
+            self._pass(message)
+
+    def _forget(self, uid: str) -> None:
+        if (owner := self._awaits.pop(uid, None)) is not None:
+            del self._held[owner][uid]

@@ -1,0 +1,168 @@
+"""Watches the kinds that gangs are derived from, as far as the cluster serves them (spec 10 §3).
+
+Discovery is asked at the start, when an object names a kind that is not watched, and when a watch gets a 404. It is
+repeated only while such a kind is missing, so a kind that nothing names costs no request.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError, FencedError
+from vcsched.kube.link import Inbound, Link, Synced
+from vcsched.kube.objects import KINDS, Workload
+from vcsched.kube.settings import IOSettings, Pace
+from vcsched.kube.watch.owner_gate import OwnerGate
+from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.workloads.discovery import served
+from vcsched.kube.workloads.kinds import SOURCES, Source, read
+
+log = logging.getLogger(__name__)
+
+HEAD_START_S = 3.0
+_PAUSE_S = 1.0  # between two discoveries at least
+
+
+class _Watch(Reflector[Workload]):
+    """Follows one source. `on_gone` is called for each 404."""
+
+    def __init__(
+        self, client: Client, source: Source, put: Callable[[Inbound], None], pace: Pace, on_gone: Callable[[], object]
+    ) -> None:
+        super().__init__(client, Workload, put, pace=pace)
+        self.version = ""
+        self.task: asyncio.Task[None] | None = None
+        self._source = source
+        self._on_gone = on_gone
+
+    @property
+    def is_refused(self) -> bool:
+        """Whether the server has never let us list the kind."""
+        return self.synced and not self._listed
+
+    def use(self, version: str) -> None:
+        """Read the kind in this version from the next list on."""
+        self.version, self._resource = version, self._source.resource(version)
+        self._path = self._resource.path()
+        self.known.decode = partial(read, self._source, self._resource.api_version)
+        self.known.versions_restart()
+
+    def _absent(self, error: ApiError) -> None:
+        super()._absent(error)
+        if error.status != 403:
+            self._on_gone()
+
+
+class WorkloadWatches:
+    """The watches of all sources. To the session thread they are one kind, `Workload`. `reflect` runs a reflector."""
+
+    def __init__(
+        self,
+        client: Client,
+        link: Link,
+        settings: IOSettings,
+        reflect: Callable[[Reflector[Any]], Coroutine[Any, Any, None]],
+    ) -> None:
+        self.gate = OwnerGate(link.put, self._expects)
+        self._client = client
+        self._link = link
+        self._reflect = reflect
+        self._pace = settings.pace or Pace()
+        self._sources = {source.name: source for source in SOURCES if source.family in settings.gangs_from}
+        self._watches: dict[str, _Watch] = {}
+        self._wanted: set[str] = set()  # sources that were named or lost, and are not served
+        self._asked_at: dict[str, float] = {}  # when each last caused a discovery
+        self._wake = asyncio.Event()
+        self._listed = asyncio.Event()
+        self._lag = "discovery has not answered"
+
+    async def run(self) -> None:
+        """Never returns; ends by cancellation, or when the lease is lost."""
+        try:
+            while True:
+                self._wake.clear()
+                try:
+                    self._follow(await served(self._client.get, self._sources.values()))
+                except ApiError as error:
+                    if self._lag != (lag := f"discovery failed: {error}"):
+                        log.warning("%s; asked again", lag)
+                    self._lag = lag
+                    await asyncio.sleep(self._pace.missed_s)
+                    continue
+                await asyncio.sleep(_PAUSE_S)
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(self._wake.wait(), self._pace.absent_s if self._wanted else None)
+        except FencedError:
+            return
+        finally:
+            tasks = [watch.task for watch in self._watches.values() if watch.task is not None]
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def head_start(self) -> None:
+        """Wait a moment for the first lists, so that the cache need not read pods again when their owners come."""
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self._listed.wait(), HEAD_START_S)
+
+    def lagging(self) -> dict[str, str]:
+        """Why the first lists are not complete, as `IO.lagging` has it."""
+        if not self._sources or self._listed.is_set():
+            return {}
+        lags = [f"{self._sources[name].plural}: {each.lag}" for name, each in self._watches.items() if not each.synced]
+        return {KINDS[Workload].plural: "; ".join(lags) or self._lag}
+
+    def _follow(self, found: dict[Source, str]) -> None:
+        for name, source in self._sources.items():
+            watch, version = self._watches.get(name), found.get(source)
+            if version is None:
+                # A server that starts up hides custom resources, so the reflector decides when its objects are gone.
+                if watch is not None and watch.task is not None and not len(watch.known):
+                    watch.task.cancel()
+                    del self._watches[name]
+                continue
+            self._wanted.discard(name)
+            if watch is None:
+                watch = _Watch(self._client, source, self._put, self._pace, partial(self._want, name))
+                self._watches[name] = watch
+            if watch.version != version:
+                log.info("gangs are derived from %s %s", source.resource(version).full_name, version)
+                if watch.task is not None:
+                    watch.task.cancel()
+                watch.use(version)
+                watch.task = asyncio.create_task(self._reflect(watch))
+        self._lag = ""
+        self._note_lists()
+
+    def _put(self, message: Inbound) -> None:
+        if type(message) is Synced:
+            self._note_lists()
+        else:
+            self.gate.put(message)
+
+    def _note_lists(self) -> None:
+        if not self._listed.is_set() and all(watch.synced for watch in self._watches.values()):
+            self.gate.release_all()
+            self._listed.set()
+            self._link.put(Synced(Workload))
+
+    def _expects(self, name: str) -> bool:
+        """Whether objects of a source may arrive soon. If it is not watched, it may have been installed since."""
+        if (watch := self._watches.get(name)) is not None:
+            return not watch.is_refused
+        if name in self._sources:
+            self._want(name)
+        return name in self._sources
+
+    def _want(self, name: str) -> None:
+        self._wanted.add(name)
+        if time.monotonic() - self._asked_at.get(name, -self._pace.missed_s) >= self._pace.missed_s:
+            self._asked_at[name] = time.monotonic()
+            self._wake.set()

@@ -1,0 +1,59 @@
+"""The groups of `scheduling.k8s.io` in all released shapes, and the PodGroup of scheduler-plugins (spec 10 §2, §7)."""
+
+from __future__ import annotations
+
+from vcsched.kube import keys
+from vcsched.kube.objects.pod import PodCondition
+from vcsched.kube.workloads.outline import Obj, Outline, PodSet, at, count, items, mapping, text
+
+
+def scheduled_condition(api_version: str) -> str:
+    """Return the type of the condition that says whether a PodGroup of this version was scheduled."""
+    return keys.OLD_GROUP_SCHEDULED if api_version.endswith("/v1alpha2") else keys.GROUP_SCHEDULED
+
+
+def workload(obj: Obj) -> Outline:
+    """A Workload of Kubernetes 1.35. Each of its groups is kept as a role, and is a gang of its own."""
+    groups = items(obj, "spec.podGroups")
+    return Outline([PodSet(text(each, "name"), count(each, "policy.gang.minCount", 1), {}) for each in groups])
+
+
+def pod_group(obj: Obj) -> Outline:
+    """A PodGroup of Kubernetes 1.36 and later."""
+    outline = _group(obj, count(obj, "spec.schedulingPolicy.gang.minCount", 1))
+    if items(obj, "spec.resourceClaims"):
+        outline.fields["flaw"] = "spec.resourceClaims is not supported; name one ResourceClaim in the pods instead"
+    outline.fields["conditions"] = tuple(
+        PodCondition(**{name: text(each, name) for name in ("type", "status", "reason", "message")})  # type: ignore[arg-type]
+        for each in items(obj, "status.conditions")
+    )
+    return outline
+
+
+def composite(obj: Obj) -> Outline:
+    """A CompositePodGroup. Its minimum counts child groups, and is 0 if they are independent."""
+    return _group(obj, count(obj, "spec.schedulingPolicy.gang.minGroupCount", 0))
+
+
+def _group(obj: Obj, minimum: int) -> Outline:
+    spec = mapping(obj, "spec")
+    mode = spec.get("disruptionMode")
+    unknown = [name for name in mapping(spec, "schedulingPolicy") if name not in ("gang", "basic")]
+    topology = next(iter(items(spec, "schedulingConstraints.topology")), {})
+    return Outline(
+        minimum=minimum,
+        priority_class=text(spec, "priorityClassName"),
+        annotations={keys.TOPOLOGY_REQUIRED: text(topology, "key")},
+        fields={
+            "parent": text(spec, "parentCompositePodGroupName"),
+            "is_evicted_whole": mode == "PodGroup" or at(mode, "all") is not None,
+            "never_preempts": spec.get("preemptionPolicy") == "Never",
+            "note": f"policy {unknown[0]} is not known to this version; it counts as basic" if unknown else "",
+        },
+    )
+
+
+def plugins_group(obj: Obj) -> Outline:
+    """A PodGroup of scheduler-plugins. Its timeout is ignored, since a waiting gang holds no node."""
+    asked = {name: str(amount) for name, amount in mapping(obj, "spec.minResources").items()}
+    return Outline(minimum=max(1, count(obj, "spec.minMember", 0)), fields={"min_resources": asked or None})

@@ -1,0 +1,187 @@
+"""The kinds that gangs are derived from, and how an object of each becomes a `Workload`.
+
+A new kind is a line in `SOURCES`, a rule in `owners`, and a rule in `deploy/rbac.yaml`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from vcsched.kube import keys
+from vcsched.kube.objects import Object, ObjectMeta, Resource, Workload
+from vcsched.kube.objects.workload import Role
+from vcsched.kube.workloads import groups, owners
+from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline
+
+GROUPS, OWNERS = "groups", "owners"
+"""The values of `--gangs-from`."""
+
+MINIMUM_ANNOTATIONS = (keys.GROUP_MIN_MEMBER, keys.KAI_MIN_MEMBER, keys.KUEUE_MIN_PARALLELISM)
+INHERITED = frozenset(
+    (
+        *MINIMUM_ANNOTATIONS,
+        *keys.TOPOLOGY_ANNOTATIONS,
+        keys.QUEUE_NAME,
+        keys.RUNNING_ESTIMATE,
+        keys.PREEMPTABLE,
+        keys.SLA_WAITING_TIME,
+        keys.JDB_MIN_AVAILABLE,
+        keys.JDB_MAX_UNAVAILABLE,
+    )
+)
+"""The annotations that a gang takes from its owners."""
+
+
+class Source(NamedTuple):
+    """One kind. `name` is unique, and begins the keys of its gangs; `versions` are in order of preference.
+
+    A kind with the rule `plain` forms no gang itself. `label` is the pod label that names the object, for kinds that
+    controller references do not lead to. `role_label` names a pod's role. `suspend` is the field that stops its pods.
+    """
+
+    name: str
+    kind: str
+    group: str
+    versions: tuple[str, ...]
+    plural: str
+    rule: Callable[[Obj], Outline] = owners.plain
+    label: str = ""
+    role_label: str = ""
+    suspend: str = ""
+    family: str = OWNERS
+
+    def resource(self, version: str) -> Resource:
+        return Resource(self.group, version, self.plural, True, self.kind)
+
+
+def _owner(kind: str, group: str, versions: str, rule: Callable[[Obj], Outline] = owners.plain, **more: str) -> Source:
+    return Source(kind.lower(), kind, group, tuple(versions.split()), f"{kind.lower()}s", rule, **more)
+
+
+def _kubeflow(kind: str, versions: str = "v1", role_label: str = keys.KUBEFLOW_REPLICA_TYPE) -> Source:
+    rule = owners.kubeflow_job
+    return _owner(kind, "kubeflow.org", versions, rule, role_label=role_label, suspend="spec.runPolicy.suspend")
+
+
+_K8S, _SUSPEND = "scheduling.k8s.io", "spec.suspend"
+_VERSIONS = ("v1", "v1beta1", "v1alpha3", "v1alpha2")
+
+POD_GROUP = Source("wk", "PodGroup", _K8S, _VERSIONS, "podgroups", groups.pod_group, family=GROUPS)
+COMPOSITE = Source("wkc", "CompositePodGroup", _K8S, _VERSIONS, "compositepodgroups", groups.composite, family=GROUPS)
+WORKLOAD = Source("wkl", "Workload", _K8S, ("v1alpha1",), "workloads", groups.workload, family=GROUPS)
+PLUGINS_GROUP = Source(
+    "spl", "PodGroup", "scheduling.x-k8s.io", ("v1alpha1",), "podgroups", groups.plugins_group, family=GROUPS
+)
+JOB = _owner("Job", "batch", "v1", owners.job, suspend=_SUSPEND)
+LEADER_WORKER_SET = _owner(
+    "LeaderWorkerSet", "leaderworkerset.x-k8s.io", "v1", owners.leader_worker_set, label=keys.LWS_NAME
+)
+SPARK = _owner(
+    "SparkApplication",
+    "sparkoperator.k8s.io",
+    "v1beta2",
+    owners.spark_application,
+    label=keys.SPARK_APPLICATION,
+    role_label=keys.SPARK_ROLE,
+    suspend=_SUSPEND,
+)
+STEPS = (
+    _owner("Workflow", "argoproj.io", "v1alpha1", suspend=_SUSPEND),
+    _owner("TaskRun", "tekton.dev", "v1 v1beta1"),
+    _owner("PipelineRun", "tekton.dev", "v1 v1beta1"),
+)
+"""Kinds of which each pod is a job of its own."""
+
+SOURCES: tuple[Source, ...] = (
+    POD_GROUP,
+    COMPOSITE,
+    WORKLOAD,
+    PLUGINS_GROUP,
+    JOB,
+    _owner("CronJob", "batch", "v1", suspend=_SUSPEND),
+    _owner("JobSet", "jobset.x-k8s.io", "v1alpha2", owners.job_set, role_label=keys.JOBSET_ROLE, suspend=_SUSPEND),
+    *(_kubeflow(kind) for kind in ("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob")),
+    _kubeflow("MPIJob", "v2beta1 v1", keys.KUBEFLOW_JOB_ROLE),
+    _owner("TrainJob", "trainer.kubeflow.org", "v1alpha1", suspend=_SUSPEND),
+    _owner("RayCluster", "ray.io", "v1 v1alpha1", owners.ray_cluster, role_label=keys.RAY_GROUP, suspend=_SUSPEND),
+    _owner("RayJob", "ray.io", "v1 v1alpha1", suspend=_SUSPEND),
+    _owner("RayService", "ray.io", "v1 v1alpha1"),
+    # A PodGang may span LeaderWorkerSets, so its label is looked for first.
+    _owner("PodGang", "scheduler.grove.io", "v1alpha1", owners.pod_gang, label=keys.GROVE_GANG,
+           role_label=keys.GROVE_CLIQUE),
+    LEADER_WORKER_SET,
+    SPARK,
+    _owner("Revision", "serving.knative.dev", "v1", owners.revision, label=keys.KNATIVE_REVISION),
+    _owner("Notebook", "kubeflow.org", "v1 v1beta1", label=keys.NOTEBOOK_NAME),
+    _owner("DevWorkspace", "workspace.devfile.io", "v1alpha2", label=keys.DEV_WORKSPACE_NAME),
+    *STEPS,
+)  # fmt: skip
+
+REPLICATED = (_owner("ReplicaSet", "apps", "v1"), _owner("StatefulSet", "apps", "v1"))
+"""Owners that the scheduler watches anyway, for their selectors."""
+
+BY_NAME = {source.name: source for source in (*SOURCES, *REPLICATED)}
+BY_KIND = {(f"{each.group}/{version}", each.kind): each for each in BY_NAME.values() for version in each.versions}
+"""By API version and kind, as an owner reference has them."""
+
+
+class _Parts(msgspec.Struct):
+    metadata: ObjectMeta
+    spec: dict[str, Any] | None = None
+    status: dict[str, Any] | None = None
+
+
+_PARTS = msgspec.json.Decoder(_Parts)
+_METADATA = msgspec.json.Decoder(Object)
+
+
+def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
+    """Return the normal form of an object. Raises `msgspec.DecodeError` if its metadata cannot be read."""
+    if source.rule is owners.plain:  # the status of a Workflow may be a megabyte
+        return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
+    parts = _PARTS.decode(raw)
+    meta = parts.metadata
+    obj = {"metadata": {"labels": meta.labels, "annotations": meta.annotations}, "spec": parts.spec}
+    try:
+        outline = source.rule(obj | {"status": parts.status})
+    except FieldError as error:
+        outline = Outline(minimum=1, fields={"flaw": str(error)})
+    pod_sets = outline.pod_sets
+    minimum = sum(pods.least for pods in pod_sets) if outline.minimum is None else outline.minimum
+    return Workload(
+        metadata=_trimmed(meta, outline.annotations),
+        source=source.name,
+        api_version=api_version,
+        minimum=min(MOST, minimum),
+        size=min(MOST, sum(pods.count for pods in pod_sets)),
+        roles=tuple(
+            Role(name=pods.name, minimum=min(MOST, pods.least), is_deferred=pods.is_deferred, later=pods.later)
+            for pods in pod_sets
+            if pods.name
+        ),
+        priority_class=outline.priority_class,
+        **outline.fields,
+    )
+
+
+def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workload:
+    """Return the normal form of an owner that forms no gang itself."""
+    return Workload(metadata=_trimmed(meta, {}), source=source.name, api_version=api_version)
+
+
+def _trimmed(meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
+    """Return metadata with the annotations that are inherited. Written ones win over those translated from fields."""
+    found = {keys.QUEUE_NAME: meta.labels.get(keys.QUEUE_NAME, "")}
+    found |= {name: value for name, value in translated.items() if value}
+    found |= {name: value for name, value in meta.annotations.items() if name in INHERITED}
+    controllers = tuple(owner for owner in meta.owner_references if owner.controller)
+    return replace(
+        meta,
+        annotations={name: value for name, value in found.items() if value},
+        labels={} if any((each.api_version, each.kind) in BY_KIND for each in controllers) else meta.labels,
+        owner_references=controllers,
+    )

@@ -1,0 +1,89 @@
+"""What the rule of a kind returns, and checked access to the plain JSON that it reads."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any
+
+Obj = dict[str, Any]
+
+MOST = 2**31 - 1
+
+
+class FieldError(ValueError):
+    """A field of a workload has a value that its rule cannot use."""
+
+
+@dataclass(slots=True)
+class PodSet:
+    """The pods of one template. `minimum` defaults to all of them; for the other fields see `Role`."""
+
+    name: str
+    count: int
+    template: Obj
+    minimum: int | None = None
+    is_deferred: bool = False
+    later: int | None = None
+
+    @property
+    def least(self) -> int:
+        return self.count if self.minimum is None else min(self.minimum, self.count)
+
+
+@dataclass(slots=True)
+class Outline:
+    """The gang of an object and its pods.
+
+    `minimum` defaults to the sum over the pod sets. `gangs` is the number of such gangs that the object has.
+    `annotations` translates fields into the annotations that mean the same. `fields` are further ones of `Workload`.
+    """
+
+    pod_sets: list[PodSet] = field(default_factory=list)
+    minimum: int | None = None
+    gangs: int = 1
+    priority_class: str = ""
+    annotations: dict[str, str] = field(default_factory=dict)
+    fields: Obj = field(default_factory=dict)
+
+
+def at(value: Any, path: str) -> Any:
+    """Return the value at a dotted path, or None."""
+    for name in path.split("."):
+        if not isinstance(value, dict):
+            return None
+        value = value.get(name)
+    return value
+
+
+def count(obj: Any, path: str, default: int) -> int:
+    """Return a whole number, or the default where there is none. Raises `FieldError`."""
+    value = at(obj, path)
+    if value is None:
+        return default
+    if type(value) is not int or not 0 <= value <= MOST:
+        raise FieldError(f"{path} is {value!r:.60}; it must be a whole number, 0 or more")
+    return value
+
+
+def text(obj: Any, path: str) -> str:
+    """Return a string, or "" for anything else."""
+    value = at(obj, path)
+    return value if isinstance(value, str) else ""
+
+
+def mapping(obj: Any, path: str) -> Obj:
+    """Return a map, or an empty one for anything else."""
+    value = at(obj, path)
+    return value if isinstance(value, dict) else {}
+
+
+def items(obj: Any, path: str) -> list[Obj]:
+    """Return the maps in a list."""
+    value = at(obj, path)
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
+
+
+def number_in(value: Any) -> int | None:
+    """Return the whole number that an annotation or label spells, or None."""
+    is_number = isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) <= 10
+    return int(value) if is_number and int(value) <= MOST else None

@@ -1,0 +1,169 @@
+"""The gang and the pods of each kind of owner (spec 10 §8).
+
+A gang must never wait for pods that its operator creates only after others run. Such roles are deferred.
+"""
+
+from __future__ import annotations
+
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import (
+    FieldError,
+    Obj,
+    Outline,
+    PodSet,
+    at,
+    count,
+    items,
+    mapping,
+    number_in,
+    text,
+)
+
+LEADER, WORKER = "leader", "worker"
+_HEADS = ("master", "chief", "launcher")
+
+
+def plain(_: Obj) -> Outline:
+    """An owner that only passes its annotations on."""
+    return Outline(minimum=1)
+
+
+def _at_once(spec: Obj) -> int:
+    parallelism = count(spec, "parallelism", 1)
+    return min(parallelism, count(spec, "completions", parallelism))
+
+
+def job(obj: Obj) -> Outline:
+    """A Job is a gang if it is Indexed and runs all indexes at once, unless its indexes may fail one by one."""
+    spec = mapping(obj, "spec")
+    size = _at_once(spec)
+    is_gang = (
+        spec.get("completionMode") == "Indexed"
+        and size == spec.get("completions")
+        and spec.get("backoffLimitPerIndex") is None
+    )
+    pods = PodSet("", size, mapping(spec, "template"), None if is_gang else 1)
+    return Outline([pods], fields={"succeeded": count(obj, "status.succeeded", 0)} if is_gang else {})
+
+
+def job_set(obj: Obj) -> Outline:
+    """All Jobs of a JobSet are one gang. With exclusive placement, a Job gets more pods once its first has a node."""
+    in_order = text(obj, "spec.startupPolicy.startupPolicyOrder") == "InOrder"
+    pod_sets = []
+    for number, part in enumerate(items(obj, "spec.replicatedJobs")):
+        jobs, template = count(part, "replicas", 1), mapping(part, "template")
+        is_exclusive = any(keys.JOBSET_EXCLUSIVE in mapping(each, "metadata.annotations") for each in (obj, template))
+        pod_sets.append(
+            PodSet(
+                text(part, "name"),
+                jobs * _at_once(mapping(template, "spec")),
+                mapping(template, "spec.template"),
+                jobs if is_exclusive else None,
+                is_deferred=(in_order and number > 0) or bool(part.get("dependsOn")),
+            )
+        )
+    return Outline(pod_sets)
+
+
+def leader_worker_set(obj: Obj) -> Outline:
+    """Each replica of a LeaderWorkerSet is a gang."""
+    group, annotations = mapping(obj, "spec.leaderWorkerTemplate"), mapping(obj, "metadata.annotations")
+    size, workers = max(1, count(group, "size", 1)), mapping(group, "workerTemplate")
+    is_deferred = text(obj, "spec.startupPolicy") == "LeaderReady" or keys.LWS_EXCLUSIVE in annotations
+    outline = Outline(
+        [
+            PodSet(LEADER, 1, mapping(group, "leaderTemplate") or workers),
+            PodSet(WORKER, size - 1, workers, is_deferred=is_deferred),
+        ],
+        gangs=count(obj, "spec.replicas", 1),
+    )
+    # Where the leader is one pod more than the subgroups hold, they are not the pods of equal index // size.
+    if (segment := count(group, "subGroupPolicy.subGroupSize", 0)) and size % segment == 0:
+        outline.annotations[keys.SEGMENT_SIZE] = str(segment)
+        outline.annotations[keys.SEGMENT_TOPOLOGY_REQUIRED] = annotations.get(keys.LWS_SUBGROUP_EXCLUSIVE, "")
+    return outline
+
+
+def kubeflow_job(obj: Obj) -> Outline:
+    """A PyTorchJob, TFJob, XGBoostJob, JAXJob or MPIJob is one gang with a role for each replica type."""
+    spec = mapping(obj, "spec")
+    replicas = next((mapping(spec, name) for name in spec if name.endswith("ReplicaSpecs")), {})
+    is_late = spec.get("launcherCreationPolicy") == "WaitForWorkersReady"
+    pod_sets = [
+        PodSet(
+            name.lower(),
+            count(part, "replicas", 1),
+            mapping(part, "template"),
+            is_deferred=is_late and name == "Launcher",
+        )
+        for name, part in replicas.items()
+    ]
+    policy = mapping(spec, "runPolicy.schedulingPolicy")
+    least = count(policy, "minAvailable", 0) or count(spec, "elasticPolicy.minReplicas", 0)
+    is_elastic = 0 < least < sum(pods.count for pods in pod_sets)
+    for pods in pod_sets if is_elastic else ():
+        pods.minimum = int(pods.name in _HEADS)
+    return Outline(
+        pod_sets,
+        least if is_elastic else None,
+        priority_class=text(policy, "priorityClass"),
+        annotations={keys.QUEUE_NAME: text(policy, "queue")},
+    )
+
+
+def ray_cluster(obj: Obj) -> Outline:
+    """A RayCluster is its head and the least workers of each group. What its autoscaler adds is surplus."""
+    pod_sets = [PodSet("headgroup", 1, mapping(obj, "spec.headGroupSpec.template"))]
+    is_scaled = bool(at(obj, "spec.enableInTreeAutoscaling"))
+    for group in items(obj, "spec.workerGroupSpecs"):
+        least, hosts = count(group, "minReplicas", 0), count(group, "numOfHosts", 1)
+        wanted = max(least, count(group, "replicas", 0))
+        replicas = 0 if group.get("suspend") else min(wanted, count(group, "maxReplicas", wanted))
+        minimum = least * hosts if least or is_scaled else None
+        pod_sets.append(PodSet(text(group, "groupName"), replicas * hosts, mapping(group, "template"), minimum))
+    labels = mapping(obj, "metadata.labels")
+    return Outline(
+        pod_sets,
+        priority_class=labels.get(keys.RAY_PRIORITY_CLASS, ""),
+        annotations={keys.QUEUE_NAME: labels.get(keys.JOB_QUEUE_NAME, "")},
+    )
+
+
+def spark_application(obj: Obj) -> Outline:
+    """The driver of a SparkApplication starts alone, since it creates the executors. The first of these are a gang."""
+    spec = mapping(obj, "spec")
+    conf = mapping(spec, "sparkConf")
+
+    def setting(path: str, name: str) -> int:
+        return count(spec, path, 0) or number_in(conf.get(f"spark.{name}")) or 0
+
+    executors, later = setting("executor.instances", "executor.instances"), None
+    if at(spec, "dynamicAllocation.enabled") or conf.get("spark.dynamicAllocation.enabled") == "true":
+        later = setting("dynamicAllocation.minExecutors", "dynamicAllocation.minExecutors")
+        initial = setting("dynamicAllocation.initialExecutors", "dynamicAllocation.initialExecutors")
+        executors = max(executors, initial, later)
+    return Outline(
+        [
+            PodSet("driver", 1, mapping(spec, "driver")),
+            PodSet("executor", max(1, executors), mapping(spec, "executor"), is_deferred=True, later=later),
+        ],
+        priority_class=text(spec, "batchSchedulerOptions.priorityClassName"),
+        annotations={keys.QUEUE_NAME: text(spec, "batchSchedulerOptions.queue")},
+    )
+
+
+def revision(obj: Obj) -> Outline:
+    """A Revision of a Knative Service is a gang of its minimum scale."""
+    annotations = mapping(obj, "metadata.annotations")
+    said = annotations.get(keys.KNATIVE_MIN_SCALE, annotations.get(keys.KNATIVE_OLD_MIN_SCALE, "1"))
+    if (least := number_in(said)) is None:
+        raise FieldError(f"annotation {keys.KNATIVE_MIN_SCALE} is {said!r}; it must be a whole number, 0 or more")
+    return Outline(minimum=max(1, least))
+
+
+def pod_gang(obj: Obj) -> Outline:
+    """A PodGang of Grove has a role for each clique."""
+    return Outline(
+        [PodSet(text(each, "name"), count(each, "minReplicas", 1), {}) for each in items(obj, "spec.podgroups")],
+        priority_class=text(obj, "spec.priorityClassName"),
+    )

@@ -1,0 +1,61 @@
+"""The objects that a pod or workload names: its group of another API, and its owner (spec 10 §3)."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from vcsched.kube import keys
+from vcsched.kube.objects import ObjectMeta, Pod
+from vcsched.kube.workloads.kinds import BY_KIND, PLUGINS_GROUP, POD_GROUP, SOURCES, WORKLOAD
+
+_LABELS = {source.label: source.name for source in SOURCES if source.label}
+_ANY_LABEL = frozenset(_LABELS)
+
+Name = tuple[str, str, str]
+"""Of an object: the name of its source, its namespace and its name."""
+
+
+class Ref(NamedTuple):
+    """A reference to an object; `uid` is "" where a label names it."""
+
+    name: Name
+    uid: str = ""
+
+
+def is_generated(group: str, meta: ObjectMeta) -> bool:
+    """Whether a PodGroup has the name that a PodGroup controller makes from the uid of the pod or of its owner."""
+    uid = group.removeprefix("podgroup-")
+    return uid != group and (uid == meta.uid or any(owner.uid == uid for owner in meta.owner_references))
+
+
+def has_podgroup(meta: ObjectMeta) -> bool:
+    """Whether a pod names a Volcano PodGroup that was made on purpose, which wins over every other source."""
+    group = meta.annotations.get(keys.GROUP_NAME)
+    return bool(group and not is_generated(group, meta))
+
+
+def group_of(pod: Pod) -> Ref | None:
+    """Return the group of another API that a pod names."""
+    spec, meta = pod.spec, pod.metadata
+    if spec.scheduling_group is not None and spec.scheduling_group.pod_group_name:
+        return Ref((POD_GROUP.name, meta.namespace, spec.scheduling_group.pod_group_name))
+    if spec.workload_ref is not None and spec.workload_ref.name:
+        return Ref((WORKLOAD.name, meta.namespace, spec.workload_ref.name))
+    name = meta.labels.get(keys.PLUGINS_GROUP) or meta.labels.get(keys.OLD_PLUGINS_GROUP)
+    return Ref((PLUGINS_GROUP.name, meta.namespace, name)) if name else None
+
+
+def controller_of(meta: ObjectMeta) -> Ref | None:
+    """Return an object's controller, if that is of a known kind."""
+    for owner in meta.owner_references:
+        if owner.controller and (source := BY_KIND.get((owner.api_version, owner.kind))) is not None:
+            return Ref((source.name, meta.namespace, owner.name), owner.uid)
+    return None
+
+
+def labelled_owner(meta: ObjectMeta) -> Ref | None:
+    """Return the owner that a pod's labels name."""
+    if _ANY_LABEL.isdisjoint(meta.labels):
+        return None
+    label = next(label for label in _LABELS if label in meta.labels)
+    return Ref((_LABELS[label], meta.namespace, meta.labels[label]))

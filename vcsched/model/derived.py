@@ -1,0 +1,33 @@
+"""What a job knows about the objects that its PodGroup is derived from (spec 10). `cache.derived` maintains it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from vcsched.kube.link import Condition, Reference
+    from vcsched.kube.objects import Workload
+
+
+class Derived:
+    """The origin of a job whose PodGroup exists in the cache only."""
+
+    __slots__ = (
+        "about", "groups", "is_evicted_whole", "is_missing", "is_staged", "kind", "labels", "name", "names",
+        "never_preempts", "note", "obstacle", "sent",
+    )  # fmt: skip
+
+    def __init__(self) -> None:
+        self.kind = ""  # this and `name`: the object that the user made
+        self.name = ""
+        self.names: tuple[str, ...] = ()  # of all objects that it is derived from
+        self.labels: dict[str, str] = {}
+        self.about: Reference | None = None  # the subject of its events
+        self.obstacle = ""  # why it has no PodGroup
+        self.is_missing = False  # whether that is an object that does not exist
+        self.note = ""
+        self.is_staged = False  # its minimum depends on the pods that exist
+        self.is_evicted_whole = False
+        self.never_preempts = False
+        self.groups: tuple[Workload, ...] = ()  # PodGroups of Kubernetes, which get conditions
+        self.sent: dict[tuple[str, str], Condition] = {}  # by uid of the group and type

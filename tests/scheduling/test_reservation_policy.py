@@ -106,6 +106,20 @@ def test_the_next_gang_reserves_in_the_session_in_which_the_first_starts():
     assert (world.placed("first"), len(reserved(world))) == (2, 2)
 
 
+def test_a_reservation_without_progress_pauses_and_then_waits_twice_as_long():
+    world = full(2, "stalled-after: 2h")
+    world.gang("large", pods=2, cpu=4, phase="Inqueue")
+    held = ""
+    for hour in range(14):
+        if hour == 2:
+            finish(world, "a-0")
+        world.play(2)
+        held += "x" if reserved(world) else "."
+        world.now += HOUR
+
+    assert held == "xxxx..xxxxx..."
+
+
 # ---------------------------------------------------------------- order
 
 

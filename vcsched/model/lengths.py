@@ -31,7 +31,6 @@ FORMS = 4096
 AT_LEAST_S = 60.0
 NO_CREDIT_S = 3600.0  # counted from the last time that an overrun was seen
 TOLERATED, TOLERATED_S = 0.1, 60.0  # a pod may exceed its estimate by this fraction plus these seconds
-TERMINATING_S = 600.0  # a terminating pod this long past its deletion time is stuck
 SERVICE_OWNERS = frozenset({"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node"})
 """The kinds of controllers whose pods run until they are deleted. A Node owns the mirror pods of its static pods."""
 
@@ -119,7 +118,7 @@ class Lengths:
         The quantile is chosen so that all pods of the node end in time with a probability of one half. A node with one
         pod is therefore expected to be free sooner than one with eight.
         """
-        endless = [never_ends(task, now) for task in tasks]
+        endless = [never_ends(task) for task in tasks]
         chance, ends = 0.5 ** (1 / max(1, endless.count(False))), []
         for task, is_endless in zip(tasks, endless, strict=True):
             if is_endless or task.status == RELEASING:
@@ -162,14 +161,12 @@ class Lengths:
         return estimate if estimate is not None and estimate > 0 else None
 
 
-def never_ends(task: Task, now: float) -> bool:
-    """Return whether waiting for a pod to end is pointless: it belongs to a DaemonSet or a service, or it is stuck
-    terminating."""
-    meta = task.pod.metadata
+def never_ends(task: Task) -> bool:
+    """Return whether waiting for a pod to end is pointless: it belongs to a DaemonSet or a service, or
+    `cache.lingering` has given up on its termination."""
     if task.status == RELEASING:
-        deleted = meta.deletion_timestamp
-        return deleted is not None and now - deleted.timestamp() > TERMINATING_S
-    return any(owner.kind in SERVICE_OWNERS for owner in meta.owner_references)
+        return task.lingers
+    return any(owner.kind in SERVICE_OWNERS for owner in task.pod.metadata.owner_references)
 
 
 def _started(task: Task) -> float | None:

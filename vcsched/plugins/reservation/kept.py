@@ -74,7 +74,7 @@ class Kept:
                 spare[column] -= amount
             basis.append(node.obj)
             for task in node.tasks.values():
-                if never_ends(task, ssn.now):
+                if never_ends(task):
                     basis.append(task.uid)
                     continue
                 if task.uid not in part.leaving and not self.sees_end_of(task, ssn.now):

@@ -61,7 +61,7 @@ class Guests:
             and job.key not in self._evicted
             and task.preemptable
             and not is_critical(task)
-            and not never_ends(task, self._ssn.now)
+            and not never_ends(task)
             and any(owner.controller for owner in task.pod.metadata.owner_references)
         )
 

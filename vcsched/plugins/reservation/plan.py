@@ -286,7 +286,7 @@ def _could_hold(ssn: Session, node: Node, request: Request) -> bool:
     alloc = ssn.node_table.cells.alloc
     left = {column: alloc[column][node.row] - amount for column, amount in request.items}
     for task in node.tasks.values():
-        if never_ends(task, ssn.now):
+        if never_ends(task):
             for column, amount in task.request.items:
                 if column in left:
                     left[column] -= amount

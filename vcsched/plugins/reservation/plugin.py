@@ -11,7 +11,7 @@ This module connects the parts to the session:
     order      small jobs first, with ageing
     selection  which jobs get a reservation, and when
     budget     how many nodes may be reserved, and which reservation yields to which
-    upkeep     making, moving and ending reservations, with `plan` and `trial`
+    upkeep     making, moving and ending reservations, with `plan`, `trial` and `stalls`
     rules      the filter and the queue limit that enforce them, with `together` and `kept`
     lending    guests on reserved nodes
 """
@@ -26,6 +26,7 @@ from vcsched.plugins.reservation.lending import Guests
 from vcsched.plugins.reservation.order import SizeOrder
 from vcsched.plugins.reservation.rules import Rules
 from vcsched.plugins.reservation.selection import Selection
+from vcsched.plugins.reservation.stalls import Stalls
 from vcsched.plugins.reservation.together import Together
 from vcsched.plugins.reservation.upkeep import Upkeep
 
@@ -61,13 +62,18 @@ class Reservation(Plugin):
             about="How long any job waits before it reserves, and the longest that smaller jobs overtake it. "
             "The default is 144 times `after`.",
         )
+        stalled_s = args.duration_s(
+            "stalled-after",
+            "24h",
+            about="How long a reservation waits for pods of unknown run time if none of them ends.",
+        )
         learns = args.bool("learn", False, about="Estimate run times from similar pods that have ended.")
         self._order = SizeOrder(starving_s)
         self._guests = Guests(
             args.bool("lend", False, about="Let single evictable pods run on reserved nodes until the gang can start.")
         )
         self._table = Together()
-        self._upkeep = Upkeep(self._table, self._guests, learns)
+        self._upkeep = Upkeep(self._table, self._guests, Stalls(stalled_s), learns)
         self._selection = Selection(self._table, self._upkeep, after_s, starving_s)
         self._rules = Rules(self._table, self._upkeep, self._guests, learns)
         self._is_new = True  # no session has run since the restart or reload

@@ -49,7 +49,7 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
                     if _allows(ssn, queue, probe, request):
                         return True
                     for task in job.tasks.values():
-                        if task.status in _CHARGED and not never_ends(task, ssn.now):
+                        if task.status in _CHARGED and not never_ends(task):
                             trial.remove(task)
             sources = [other for other in _limiting_queues(ssn, queue, probe, request) if other not in drained]
         return _allows(ssn, queue, probe, request)

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from functools import partial
 from itertools import count
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.framework.faults import FAULTS
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.lending import Guests
+    from vcsched.plugins.reservation.stalls import Stalls
     from vcsched.plugins.reservation.together import Together
 
 AGAIN_S: Final = 600.0
@@ -52,7 +54,8 @@ class Upkeep:
 
     _ssn: Session
 
-    def __init__(self, table: Together, guests: Guests, learns: bool) -> None:
+    def __init__(self, table: Together, guests: Guests, stalls: Stalls, learns: bool) -> None:
+        self._stalls = stalls
         self._table = table
         self._guests = guests
         self._learns = learns
@@ -75,6 +78,8 @@ class Upkeep:
         self.restored = []
         self._no_nodes.clear()
         self._end_needless()
+        for key in ssn.cluster.departed:
+            self._stalls.forget(key)
         log = ssn.cluster.freed_log
         freed, self._freed_at = log.all_since(self._freed_at) if self._table.all else None, log.position
         self._freed = [] if freed is None else [row for row in freed.tolist() if row < ssn.node_table.n]
@@ -131,6 +136,7 @@ class Upkeep:
         for kept in needless:
             self._end(kept)
             self._guests.keep_for_good(kept.uid)
+            self._stalls.forget(kept.job.key)
         return bool(needless)
 
     # ------------------------------------------------------------------ making and ending
@@ -231,11 +237,19 @@ class Upkeep:
             and not budget.allows(ssn, self._table, job, len(plan.parts))
         ):
             plan = self._plan(job, (), kept.rows) if kept.rows else None
+        if plan is not None and self._is_stalled(job, plan):
+            plan = None
         if plan is not None and not renew and plan.parts.keys() == kept.plan.parts.keys() and not plan.is_free():
             return
         self._end(kept)
         if plan is not None:
             self.reserve(job, plan, None if ssn.compat.fixed_reservations else kept.number)
+
+    def _is_stalled(self, job: Job, plan: Plan) -> bool:
+        """Return whether a job has waited for pods of unknown run time for too long."""
+        if self._ssn.compat.fixed_reservations or self.has_known_end(plan):
+            return False
+        return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 
     def _recall(self, job: Job, plan: Plan) -> bool:
         """Call `Guests.recall` without the limits that reservations add."""
@@ -299,6 +313,9 @@ class Upkeep:
         ssn, guests = self._ssn, self._guests
         others = [task for task in tasks if not guests.is_guest_of(job, task)]
         ends = ssn.cluster.lengths.expected_ends(others, ssn.now, learned=self._learns)
+        for place, task in enumerate(others) if job.key not in self._table.all else ():
+            if self._stalls.has_outlasted(task, ssn.steady) and (self._known_end(job, task, ssn.now) or 0.0) <= ssn.now:
+                ends[place] = inf
         if len(others) == len(tasks):
             return ends
         of_others = dict(zip(others, ends, strict=True))

@@ -200,9 +200,10 @@ class PreemptionContext:
         if not self.between_queues or queue is None:
             return True
         table, index = self.ssn.queue_table, self.ssn.space.index
+        self.ssn.usable.refresh()
         for name, amount in _sum(gang).items():
             column = index[name]
-            due = table.cells.guarantee[column][queue.row]
+            due = table.cells.guarantee[column][queue.row] * float(self.ssn.usable.guarantee_scale[column])
             if due > 0 and table.cells.charged[column][queue.row] - amount < due - EPSILON:
                 return False
         return True

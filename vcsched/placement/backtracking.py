@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from vcsched.model import readiness
-from vcsched.search.summary import EPSILON
+from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
@@ -72,12 +72,7 @@ class Backtracking:
 
     def _slots(self, task: Task) -> float:
         """Return an upper bound on how many such pods fit the idle resources."""
-        rows = self._rows(task)
-        slots = np.full(len(rows), np.inf)
-        for column, amount in task.request.items:
-            if amount > 0:
-                slots = np.minimum(slots, (self._ssn.node_table.idle[column, rows] + EPSILON) // amount)
-        return float(slots.sum())
+        return float(slots_in(self._ssn.node_table.idle[:, self._rows(task)], task.request.items).sum())
 
     def _rows(self, task: Task, allowed: BoolArray | None = None) -> IntArray:
         """Return the rows on which the task could be bound now."""

@@ -1,1 +1,2 @@
-"""What is told about queues when a session closes: their status and their gauges."""
+"""What the plugins that divide the cluster among queues share: usable capacity, admitted minima, statuses and
+gauges."""

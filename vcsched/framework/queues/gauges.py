@@ -1,7 +1,7 @@
-"""The gauges of queues: a session leaves its numbers, and a scrape writes what has changed (spec 05 §18).
+"""The Prometheus gauges of queues (spec 05 §18).
 
-For the plugins that share the cluster between queues; each keeps one `QueueGauges`. What follows from sums and limits
-is reckoned when somebody scrapes, in the thread that serves it, so a plugin hands over copies.
+Each plugin that divides the cluster among queues keeps one `QueueGauges`. A session only hands over copies of its sums
+and limits. The gauges are computed from them at the next scrape, in the HTTP thread, and only changed series are set.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 
 class QueueNumbers(NamedTuple):
-    """`families` are float64[C, n], `share` and `weight` float64[n], by row; `overused` holds, by name, the queues
-    about which something is known."""
+    """The values of all queue gauges. `families` are float64[C, n], and `share` and `weight` float64[n], by queue row.
+    `overused` has, by name, the queues that a session has checked."""
 
     families: Mapping[QueueFamily, FloatArray]
     share: FloatArray
@@ -32,7 +32,7 @@ class QueueNumbers(NamedTuple):
 
 
 class QueueGauges:
-    """What the series of each queue show, by row of the queue table."""
+    """Sets the gauges of queues. It remembers the values last set, by queue row, to skip those that are unchanged."""
 
     def __init__(self) -> None:
         self._names: dict[int, tuple[str, str]] = {}  # row -> name and uid
@@ -42,7 +42,8 @@ class QueueGauges:
         self._overused: dict[str, bool] = {}
 
     def leave(self, ssn: Session, numbers: Callable[[], QueueNumbers]) -> None:
-        """At the close of a session; `numbers` must read nothing that another session changes."""
+        """Have the next scrape call `numbers` and set the gauges. `numbers` runs in another thread, so it must read
+        nothing that a later session changes."""
         if self._named_at != ssn.cluster_state.global_version:
             self._named_at = ssn.cluster_state.global_version
             self._names = {queue.row: (queue.name, queue.uid) for queue in ssn.queues.values()}
@@ -75,7 +76,7 @@ class QueueGauges:
                 self._overused[name] = is_overused
 
     def _changed(self, what: str, now: FloatArray, fresh: set[int]) -> list[int]:
-        """The rows whose numbers are not the ones shown; `now` is float64[any, rows]."""
+        """Return the rows in `fresh` and those in which `now` (float64[any, rows]) differs from the last values."""
         before = self._shown.get(what)
         self._shown[what] = now
         if before is None or before.shape != now.shape:
@@ -84,7 +85,7 @@ class QueueGauges:
 
 
 def _parts(resources: list[str], amounts: FloatArray) -> tuple[float, float, Amounts]:
-    """cpu, memory, and the other resources of which there is some and not any amount, in the metrics' units."""
+    """Split amounts into cpu, memory, and the other resources that are neither 0 nor unlimited, in metric units."""
     listed = amounts.tolist()
     scalars = {
         name: amount * scale(name)

@@ -1,4 +1,4 @@
-"""What there is to divide among the queues: the usable part of the cluster, less the pods of other schedulers."""
+"""The amount to divide among the queues: the usable part of the cluster, less the pods of other schedulers."""
 
 from __future__ import annotations
 

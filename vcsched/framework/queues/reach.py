@@ -17,6 +17,7 @@ from vcsched.kube.keys import TAINT_CONTROL_PLANE, TAINTS_OF_NODE_STATE
 from vcsched.kube.objects import Taint, Toleration
 from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
 from vcsched.model.rules.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE, untolerated
+from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -92,11 +93,8 @@ class NodePools:
 
     def slots(self, form: Form, capacity: FloatArray) -> FloatArray:
         """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
-        slots: FloatArray = np.where(self._allowed_for(form), _MANY, 0.0)
-        for column, amount in form.request.items:
-            if amount > 0 and column != PODS:
-                np.minimum(slots, np.floor(np.maximum(capacity[column], 0.0) / amount), out=slots)
-        return slots
+        slots = slots_in(capacity, [item for item in form.request.items if item[0] != PODS])
+        return np.where(self._allowed_for(form), np.minimum(slots, _MANY), 0.0)
 
     def _allowed_for(self, form: Form) -> BoolArray:
         tolerations, rule = form.spec.tolerations, rule_of(form)

@@ -1,4 +1,5 @@
-"""What queues have requested lately: while pods are made again, a queue requests nothing for a moment."""
+"""The recent peak of each queue's requests. While its pods are being recreated a queue briefly requests less, and
+other queues must not evict for a share that they would lose again."""
 
 from __future__ import annotations
 
@@ -21,7 +22,7 @@ class Requests:
         self._lately: FloatArray = np.zeros((0, 0))
 
     def highest(self, now: float, requested: FloatArray) -> FloatArray:
-        """With what they request now."""
+        """Record the current requests, and return the peak including them. `now` is a steady time."""
         if now - self._since >= REMEMBERED_S or self._lately.shape != requested.shape:
             is_next = now - self._since < 2 * REMEMBERED_S and self._lately.shape == requested.shape
             self._earlier = self._lately if is_next else requested

@@ -1,13 +1,10 @@
-"""What queues hold, as their status says it: each with everything in the queues below it (spec 03 §16.5).
+"""Writes `status.allocated` of queues: what each queue and its descendants hold (spec 03 §16.5).
 
-The sums are kept from session to session. A queue whose jobs changed adds the difference to itself and to the queues on
-its way up; all others are left alone, however many there are.
+The sums last across sessions. A queue whose jobs changed adds the difference to itself and its ancestors, so the cost
+does not depend on the number of queues. With short jobs the sums change in every session, so a queue's status is
+written at most every `REST_S` seconds.
 
-Where short jobs come and go some queues hold something else in each session, and those above them always: after a write
-the status of a queue is left alone for some seconds, and then says what the queue holds by then.
-
-Where several schedulers divide the cluster nobody knows what a queue holds, and a part would be read as the whole: its
-status is left as it is.
+A scheduler that sees only a part of the cluster writes no status, because its sums would be read as the whole.
 """
 
 from __future__ import annotations
@@ -34,22 +31,22 @@ if TYPE_CHECKING:
 
 
 REST_S = 5.0
-"""So long the status of a queue is left alone after a write."""
+"""The least time between two writes of a queue's status."""
 
 
 @dataclass(slots=True)
 class _Status:
-    """That of one queue."""
+    """The write state of one queue's status."""
 
     queue: Queue
     written: Mapping[str, object] | None = None  # what was written last
-    rests_until: float = 0.0  # after that; 0: no longer
-    is_due: bool = False  # the queue may hold something else than its status says
-    has_moved: bool = True  # or than was written
+    rests_until: float = 0.0  # steady time of the earliest next write; 0: now
+    is_due: bool = False  # the sums may differ from the queue's status
+    has_moved: bool = True  # the sums may differ from `written`
 
 
 class QueueStatuses:
-    """Kept by the scheduler, over its sessions."""
+    """The sums and write states of all queues. The scheduler keeps one across its sessions."""
 
     def __init__(self) -> None:
         self._made_for: tuple[int, ...] = ()
@@ -60,8 +57,7 @@ class QueueStatuses:
         self._resting: deque[_Status] = deque()
 
     def write(self, ssn: Session) -> None:
-        """Write `status.allocated` of queues that hold more or less than before, with those below them, and of those
-        that were touched, where it says something new."""
+        """Write `status.allocated` of the queues whose sums or objects have changed, unless it is already right."""
         if ssn.cache.options.is_silent:
             return
         moved = [status for row in self._changed(ssn) if (status := self._at[row]) is not None]
@@ -83,7 +79,7 @@ class QueueStatuses:
                 self._write(ssn, status)
 
     def _changed(self, ssn: Session) -> list[int]:
-        """Bring the sums up to date; returns the rows where they may be others."""
+        """Bring the sums up to date, and return the rows in which they may have changed."""
         table, cluster_state = ssn.queue_table, ssn.cluster_state
         changed = self._cursor.take(cluster_state.queue_log)
         made_for = (cluster_state.global_version, table.n, ssn.space.width)
@@ -99,7 +95,7 @@ class QueueStatuses:
         return list(statuses)
 
     def held(self, queue: Queue) -> list[float]:
-        """What the queue and those below it held when the last session ended, by column; [] if it came since."""
+        """Return by column what a queue and its descendants held after the last session; [] for a newer queue."""
         status = self._at[queue.row] if queue.row < len(self._at) else None
         return self._sums.total[queue.row].tolist() if status is not None and status.queue is queue else []
 
@@ -131,14 +127,14 @@ class QueueStatuses:
             news[name] = device_amounts.text(int(held) + more)
         if news == said or (not (is_ours or charged) and _same(said, ssn.space.names, self.held(queue))):
             status.has_moved = not is_ours
-            return  # others may write the same amounts in other words
+            return  # another writer may format the same amounts differently
         status.written, status.has_moved, status.rests_until = news, False, ssn.steady + REST_S
         self._resting.append(status)
         ssn.cache.status_writer.queue_status(queue, news)
 
 
 def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:
-    """The rows of a queue and of those above it. Without a root every queue stands alone."""
+    """Return the rows of a queue and its ancestors. Without a root queue there are no ancestors."""
     way = {queue.name: queue}
     while ROOT in queues and queue.name != ROOT:
         above = queues.get(queue.obj.spec.parent or ROOT)
@@ -149,7 +145,7 @@ def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:
 
 
 def _same(shown: Any, names: list[str], held: list[float]) -> bool:
-    """Quantity by quantity; a missing list is an empty one, and a 0 is no difference."""
+    """Return whether a status shows these amounts. A missing entry equals 0."""
     try:
         known = resources.amounts(shown or {})
     except ValueError:

@@ -1,4 +1,5 @@
-"""What a queue may take back: room up to what it deserves, from those that hold more than they do (spec 05 §7)."""
+"""The reclaim rules of fair shares: a queue reclaims up to what it deserves, from queues that hold more than they
+deserve (spec 05 §7)."""
 
 from __future__ import annotations
 
@@ -16,9 +17,12 @@ if TYPE_CHECKING:
 
 
 class Surplus:
-    """Judges tasks in one session. `terms` has (charged, deserved, tolerance) of each resource, `lasting` what queues
-    may reclaim up to, `most` what they may hold, now and later; with `asked_for` only what a task requests counts
-    against its queue."""
+    """Decides in one session which queues may reclaim and which pods they may evict.
+
+    `terms` has the charged and deserved amounts by queue row and the tolerance, for each resource. `lasting` is the
+    amount up to which a queue may reclaim. `most` has the limits on what it may hold, now and once restarting pods are
+    back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
+    """
 
     def __init__(
         self,
@@ -38,8 +42,7 @@ class Surplus:
         self._asked_for = asked_for
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Whether the queue is open and deserves all these tasks on top of what it holds, and will when there is room
-        for them."""
+        """Return whether the queue is open and would stay within `lasting` with all these tasks."""
         if not self.is_open(queue):
             return False
         wanted: dict[int, float] = {}
@@ -53,8 +56,7 @@ class Surplus:
         )
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        """Tasks of queues that hold more than they deserve of some resource, as long as they do. By default the task
-        must request that resource, since evicting others would take what the queue deserves."""
+        """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
         left: dict[int, list[float]] = {}
         victims = []
         for task in candidates:
@@ -73,14 +75,14 @@ class Surplus:
         return victims, PERMIT
 
     def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
-        """Whether anybody may take such a task from the queue as things stand, or if it held so many more of them."""
+        """Return whether a pod with this request could be reclaimed from the queue if it held `more` further ones."""
         held = [charged[queue.row] for charged in self._charged]
         for column, amount in request.items if more else ():
             held[column] += more * amount
         return self._relieves(request, held, queue.row)
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
-        """What the queue may hold. Only its own pods count in that."""
+        """Return the queue's own limit if the task would exceed it, otherwise None."""
         row, short = queue.row, set()
         for column, amount in task.request.items:
             if amount > 0 and column != PODS:
@@ -91,11 +93,12 @@ class Surplus:
 
     @property
     def takes_back(self) -> TakesBack:
-        """What is foretold of two queues."""
+        """The functions that predict whether a victim's queue would reclaim its resources back."""
         return TakesBack(self.claims, self.owes, self.lacks)
 
     def claims(self, home: Queue, victim: Request) -> bool:
-        """Whether a queue deserves what it holds now, in what such a pod asks: it could reclaim the room of one."""
+        """Return whether a queue could reclaim for such a pod after losing one: it is open, and within `lasting` in the
+        resources that the pod requests."""
         if not self.is_open(home):
             return False
         for column, amount in victim.items:
@@ -116,8 +119,8 @@ class Surplus:
         return False
 
     def _relieves(self, request: Request, held: list[float], row: int) -> bool:
-        """Whether a queue that holds this much has more than it deserves of what such a task asks for, or of anything
-        where that is not looked at."""
+        """Return whether `held` exceeds what the queue in this row deserves of a requested resource, or without
+        `asked_for` of any resource."""
         if self._asked_for:
             columns = [column for column, amount in request.items if amount > 0 and column != PODS]
         else:

@@ -20,6 +20,7 @@ from vcsched.columns.table import FloatArray
 from vcsched.framework.queues.reach import NodePools, filters_of
 from vcsched.model import readiness
 from vcsched.model.form import Form
+from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 _DAEMONS_S: Final = 60.0  # how long the requests of DaemonSet pods are cached
+_TOP: Final = ("", ROOT)  # the parents of queues whose guarantees are not part of another one
 
 
 class Demand(NamedTuple):
@@ -45,6 +47,8 @@ class Usable:
 
     `unusable` (float64[C]) is what is idle on tainted nodes and of no use to pending pods, and `out_of_service` the
     part of it on cordoned, unhealthy and control-plane nodes. `in_service` is the size of the cluster without those.
+    `guarantee_scale` is the fraction of their guarantees that queues can have; it is below 1 for a resource of which
+    the nodes that are out of service leave less than is guaranteed.
     """
 
     def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
@@ -67,6 +71,7 @@ class Usable:
         self.unusable: FloatArray = np.zeros(0)
         self.out_of_service: FloatArray = np.zeros(0)
         self.in_service: FloatArray = np.zeros(0)
+        self.guarantee_scale: FloatArray = np.zeros(0)
 
     def refresh(self) -> None:
         """Take in the changes since the last call. Further calls in the same session do nothing."""
@@ -75,6 +80,7 @@ class Usable:
             return
         is_next, self._touched = self._touched is state.earlier[0], state.touched
         self.unusable = self.out_of_service = np.zeros(state.space.width)
+        self.guarantee_scale = np.ones(state.space.width)
         if not self._is_on:
             self.in_service = state.total("alloc")
             return
@@ -94,6 +100,7 @@ class Usable:
             self._sum_up(pools)
         if len(pools.tainted):
             self._find_unusable(pools)
+            self._scale_guarantees()
 
     # ------------------------------------------------------------------ answers
 
@@ -104,6 +111,12 @@ class Usable:
         if self._unmet_rows:
             requested -= self._unmet
         return requested
+
+    def guarantees(self) -> FloatArray:
+        """Return, by resource and queue row, the guarantees that the nodes in service can honour. It is a new array."""
+        table = self._cluster_state.queue_table
+        scaled: FloatArray = table.guarantee[:, : table.n] * self.guarantee_scale[:, None]
+        return scaled
 
     def has_unmet(self, queue: Queue) -> bool:
         """Return whether a queue has pending pods that `requested` leaves out."""
@@ -213,6 +226,18 @@ class Usable:
         unusable = idle.sum(axis=1) - np.minimum(wanted.sum(axis=1), self._for_any_pool)
         pending = (self.requested() - state.queue_table.alloc[:, : state.queue_table.n]).sum(axis=1)
         self.unusable = np.where(pending > 0, unusable, 0.0)
+
+    def _scale_guarantees(self) -> None:
+        """Set `guarantee_scale`, so that all queues bear the loss of nodes in proportion. What is guaranteed beyond the
+        size of the whole cluster could never be had, and is not counted as lost."""
+        state = self._cluster_state
+        table, total = state.queue_table, state.total("alloc")
+        left = total - self.out_of_service
+        if not (table.guarantee[:, : table.n].sum(axis=1) > left).any():
+            return
+        top = [queue.row for queue in state.queues.values() if queue.name != ROOT and queue.obj.spec.parent in _TOP]
+        claimed = np.minimum(table.guarantee[:, top].sum(axis=1), total)
+        np.divide(left, claimed, out=self.guarantee_scale, where=claimed > left)
 
 
 def _by_form(job: Job) -> tuple[dict[Form, int], dict[Form, int]]:

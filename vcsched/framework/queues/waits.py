@@ -1,4 +1,4 @@
-"""What metrics and log hear of a gang that waits in its queue, by the word with which its users were told."""
+"""Reports waiting jobs to the metrics and the log, with the stage of the reason that their users were given."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ _V5 = logging.INFO - 5
 
 
 def note(ssn: Session, job: Job) -> None:
-    """Note whether a job that changed waits now. A gang that ran before waits since it lost its pods; what somebody
-    holds back with a gate does not wait for us."""
+    """Record whether a changed job waits. A gang that has run counts as waiting from the loss of its pods, and a job
+    behind scheduling gates does not count."""
     said, waiting = job.verdict, ssn.metrics.waiting
     stage = said.obstacle.partition(":")[0] if said is not None else ""
     if job.is_ready() or job.phase == "Completed" or stage in ("", "gated"):

@@ -52,9 +52,11 @@ class Limits(NamedTuple):
 def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
     """Limits without a hierarchy, where only guarantees affect other queues."""
     table, n = ssn.queue_table, ssn.queue_table.n
-    guarantee = table.guarantee[:, :n]
+    guarantee = ssn.usable.guarantees()
     capability = _without_empty(table.capability[:, :n])
-    left = np.maximum(ssn.total - guarantee[:, table.alive[:n]].sum(axis=1), 0.0)
+    guaranteed = guarantee[:, table.alive[:n]].sum(axis=1)
+    # guarantees must be left on nodes that are in service
+    left = np.maximum(ssn.total - guaranteed - np.where(guaranteed > 0, ssn.usable.out_of_service, 0.0), 0.0)
     most = np.minimum(left[:, None] + guarantee, capability)
     # deserved amounts are not cut to 0 for resources of which the cluster has nothing left
     absent = (left == 0)[:, None] & (guarantee == 0)
@@ -67,7 +69,7 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
 def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
     """Limits of a tree, from the root down. Faulty queues keep the values of their spec, which are not used."""
     table, n = ssn.queue_table, ssn.queue_table.n
-    guarantee = table.guarantee[:, :n].copy()
+    guarantee = ssn.usable.guarantees()
     deserved = np.maximum(table.deserved[:, :n], guarantee)
     capability = _without_empty(table.capability[:, :n])
     named = _named(ssn.space, queues, n)

@@ -17,6 +17,7 @@ import numpy as np
 
 from vcsched.columns.live import LiveQueue
 from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.framework.queues.others import usable_total
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.lacking import Lacking
@@ -65,8 +66,9 @@ class ShareTree(Ledger):
         self._of_queues: Cells = ssn.queue_table.cells.charged
         self._used: list[float] = ssn.queue_table.charged[:, : ssn.queue_table.n].sum(axis=1).tolist()
         said = [(queue, queue.obj.metadata.annotations) for queue in ssn.queues.values()]
-        if said != self._said or not np.array_equal(ssn.total, self._total):
-            self._said, self._total = said, ssn.total
+        self._usable: list[float] = usable_total(ssn).tolist()
+        if said != self._said or not np.array_equal(ssn.usable.in_service, self._total):
+            self._said, self._total = said, ssn.usable.in_service
             self._measure(ssn)
             self._build(ssn)
         else:
@@ -78,7 +80,7 @@ class ShareTree(Ledger):
 
     def _measure(self, ssn: Session) -> None:
         self._least = [tolerance(name) for name in ssn.space.names]
-        amounts: list[float] = ssn.total.tolist()
+        amounts: list[float] = self._total.tolist()
         self._columns = [column for column, least in enumerate(self._least) if amounts[column] >= least]
         self._totals = [amounts[column] for column in self._columns]
 
@@ -158,8 +160,8 @@ class ShareTree(Ledger):
             self._look_at(key, job)
         self._changed = {}
         scarce = [True] * len(self._least)
-        for column, total in zip(self._columns, self._totals, strict=True):
-            scarce[column] = self._used[column] >= total
+        for column in self._columns:
+            scarce[column] = self._used[column] >= self._usable[column]
         if scarce != self._scarce:
             self._scarce = scarce
             self._stale.update([node for node, jobs in enumerate(self._lacking.partial) if jobs])

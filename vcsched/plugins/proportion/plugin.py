@@ -117,7 +117,7 @@ class Proportion(Plugin):
         alive = table.alive[:n]
         inputs = (
             np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), table.weight[:n],
-            ssn.usable.requested(), table.capability[:, :n], table.guarantee[:, :n],
+            ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(),
         )  # fmt: skip
         is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))
         if is_same and np.array_equal(self._total, ssn.total) and np.array_equal(self._asked, table.requested[:, :n]):

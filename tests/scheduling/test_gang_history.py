@@ -117,3 +117,24 @@ def test_resources_are_held_until_the_job_controller_creates_the_replacements(fa
     world.now += 5
     world.play(2)
     assert world.placed("other") == 1
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_collected_pods_count_for_the_minima_of_sub_groups(restarts):
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=4)
+    gang = world.gang("work", pods=4, cpu=1)
+    policy = {"name": "pair", "subGroupSize": 2, "minSubGroups": 2, "matchLabelKeys": ["pair"]}
+    gang.group["spec"]["subGroupPolicy"] = [policy]
+    for number, pod in enumerate(gang.pods):
+        pod["metadata"]["labels"] = {"pair": str(number // 2)}
+    succeed_and_collect(world, "work-0", "work-1", "work-2")
+    world.finish("work-3", failed=True)
+    if restarts:
+        world.restart()
+    world.play()
+
+    world.pod("work-again", gang="work", cpu=1, labels={"pair": "1"})
+    world.play(2)
+
+    assert "default/work-again" in world.binds()

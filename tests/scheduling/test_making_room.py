@@ -8,6 +8,8 @@ from tests.actions.playing import LiveWorld
 from tests.actions.situations import CAPACITY, SHIPPED
 from tests.scheduling.loading import load
 from vcsched.cache.lingering import AT_LEAST_S, AT_MOST_S, OVERDUE_S
+from vcsched.cache.volumes.attachments import DETACH_S
+from vcsched.cache.writes.overtaken import FIRST_PAUSE_S
 from vcsched.plugins.predicates.nominated import HELD_S
 
 
@@ -125,3 +127,83 @@ def test_it_is_not_admitted_where_it_cannot_preempt(conf):
     world.play(2)
 
     assert world.job("urgent").phase == "Pending"
+
+
+def test_a_volume_that_is_never_detached_is_not_waited_for():
+    world = load("preempt-at-the-volume-limit", come_back=False)
+    world.play(6)
+    world.node("other", cpu=64)
+    world.running("filler", on="other", cpu=64)
+    world.now += DETACH_S - 10
+    world.play(2)
+    assert world.victims() == ["low-0"]
+
+    world.now += 10
+    world.play(4)
+
+    assert (world.victims(), world.placed("urgent")) == (["low-0", "filler-0"], 1)
+
+
+def overtaken(conf=SHIPPED):
+    """A victim of `urgent` has left, and kube-scheduler has bound a pod in its place."""
+    world = full(conf)
+    world.come_back = False
+    world.gang("urgent", cpu=2, priority_class="high", min_resources=None)
+    return world, take_freed_node(world)
+
+
+def take_freed_node(world):
+    world.play(2)
+    node = world.nominated("urgent-0")
+    world.pod(f"foreign-{node}", node=node, cpu=2, scheduler="default-scheduler")
+    return node
+
+
+def test_a_job_that_another_scheduler_overtakes_says_so_and_pauses_twice_as_long_each_time():
+    world, node = overtaken()
+    for victims, pause_s in ((1, FIRST_PAUSE_S), (2, 2 * FIRST_PAUSE_S)):
+        world.play()
+        world.now += pause_s - 4
+        world.play(2)
+        assert len(world.victims()) == victims
+        assert f"another scheduler took what was freed for it on node {node}" in world.why("urgent")
+        world.now += 2
+        node = take_freed_node(world)
+    assert len(world.victims()) == 3
+
+
+def test_an_overtaken_job_starts_on_a_node_that_becomes_free():
+    world, _ = overtaken()
+    world.play()
+
+    world.node("new", cpu=2)
+    world.play()
+
+    assert world.binds() == {"default/urgent-0": "new"}
+
+
+def test_with_the_switch_an_overtaken_job_evicts_again_at_once():
+    world, _ = overtaken(SHIPPED + "compatibility: {ignoresForeignNominations: true}")
+
+    world.play(2)
+
+    assert len(world.victims()) == 2
+
+
+@pytest.mark.parametrize(
+    ("namespace", "whom"), [("default", "default/urgent"), ("sales", "a job of another namespace")]
+)
+def test_a_job_is_told_for_whom_idle_resources_are_held(namespace, whom):
+    world = LiveWorld(SHIPPED, leave_after=None)
+    world.priority_class("high", 1)
+    world.node("n", cpu=4)
+    world.node("tainted", cpu=4, taints=["pool:NoSchedule"])
+    world.running("low", on="n", cpu=2)
+    world.gang("urgent", cpu=4, priority_class="high", min_resources=None)
+    world.play(2)
+
+    world.gang("small", cpu=1, namespace=namespace, min_resources=None)
+    world.play()
+
+    held = f"idle resources of node n are held for {whom}, which waits for pods to terminate; "
+    assert world.why("small", namespace).startswith(held)

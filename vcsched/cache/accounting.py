@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Contribution, Job
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
+    from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
 
 
@@ -49,7 +50,7 @@ class Accounting:
 
     def place(self, task: Task, status: int, node: Node | None, *, hidden: bool = False) -> None:
         """Give a task another status and node. `hidden`: evicted in this session, so filters no longer see it there."""
-        old, old_node, job = task.status, task.node, task.job
+        old, old_node, job, was_hidden = task.status, task.node, task.job, task.hidden
         same_room = old_node is node and hidden == task.hidden and ON_NODE[old] == ON_NODE[status]
         if old_node is not None and not same_room:
             self._leave(task, old_node)
@@ -69,6 +70,8 @@ class Accounting:
             self.cluster_state.numa.moved(task, old_node, node, self.tentative)
         if task.devices is not None:
             self.cluster_state.devices.moved(task)
+        if hidden != was_hidden and old_node is not None:
+            self.cluster_state.numa.visibility_changed(old_node)
 
     def set_lingering(self, task: Task) -> None:
         """Count a terminating task as occupying its node from now on."""
@@ -169,9 +172,12 @@ class Accounting:
             self.touch(job)
         task.node = None
 
-    def count_collected(self, job: Job, name: str, role: str) -> None:
-        """Count a pod without a task as succeeded, for its job and its role."""
+    def count_collected(self, job: Job, name: str, role: str, sub: SubJob | None = None) -> None:
+        """Count a pod without a task as succeeded, for its job, its role and its sub-group."""
         if name not in job.collected:
+            if sub is not None and sub.policy:
+                sub.collected += 1
+                sub.counts[SUCCEEDED] += 1
             job.collected[name] = role
             job.counts[SUCCEEDED] += 1
             job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
@@ -182,7 +188,10 @@ class Accounting:
         for role in job.collected.values():
             job.counts[SUCCEEDED] -= 1
             job.role_counts[role][SUCCEEDED] -= 1
-        job.collected = {}
+        for sub in job.subjobs.values():
+            sub.counts[SUCCEEDED] -= sub.collected
+            sub.collected = 0
+        job.collected, job.restored = {}, 0
         self.touch(job)
 
     def _job_sums(self, job: Job, task: Task, sign: int) -> None:

@@ -25,6 +25,7 @@ from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, devices, loads, pods
 from vcsched.cache.holdings import Holdings
+from vcsched.cache.holds import Holds
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.successors import Successors
@@ -83,6 +84,7 @@ class SchedulerCache:
         )
         self.shapes = Shapes(self.cluster_state)
         self.holdings = Holdings(self.cluster_state)
+        self.holds = Holds(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)

@@ -55,6 +55,9 @@ class PinnedCpus(Protocol):
     def given(self, number: float, wanted: Wanted) -> Given:
         """The CPUs that a pod would get on nodes with this number."""
 
+    def could_give(self, number: float, wanted: Wanted) -> bool:
+        """Whether evictions could free CPUs for a pod on nodes with this number."""
+
 
 class PassedOverJobs(Protocol):
     """Admitted jobs that cannot start as things are."""

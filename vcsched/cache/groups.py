@@ -213,8 +213,12 @@ class Groups:
 
     def rebuild_subjobs(self, job: Job) -> None:
         """Derive all sub-jobs again after the minimum or the policies changed. The sums of the job do not change."""
-        job.subjobs = {}
+        earlier, job.subjobs = job.subjobs, {}
         job.role_counts = {}
+        for old in earlier.values():
+            if old.collected and any(policy.name == old.policy for policy in job.policies):
+                sub = job.subjobs[old.key] = self._new_subjob(job, old.policy, old.key, old.match_index)
+                sub.collected = sub.counts[SUCCEEDED] = old.collected
         for role in job.collected.values():
             job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
         for task in job.tasks.values():

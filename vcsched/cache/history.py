@@ -40,9 +40,13 @@ class History:
         if job.collected and owner != job.collected_owner:
             return
         enough = job.min_available
-        if len(job.collected) < enough or sum(role == task.role for role in job.collected.values()) < enough:
+        sub = task.subjob
+        is_needed = len(job.collected) < enough or (
+            sub is not None and sub.policy != "" and sub.collected < sub.min_available
+        )
+        if is_needed or sum(role == task.role for role in job.collected.values()) < enough:
             job.collected_owner = owner
-            self._accounting.count_collected(job, task.name, task.role)
+            self._accounting.count_collected(job, task.name, task.role, sub)
 
     def arrived(self, task: Task) -> None:
         """Take in a new pod: continue the history of its job, or drop it if the pod begins a new run."""
@@ -66,14 +70,16 @@ class History:
                 del self._parked[next(iter(self._parked))]
 
     def restore(self, job: Job) -> None:
-        """Count the succeeded pods that an earlier scheduler reported and that are gone. Their roles are unknown."""
+        """Count the succeeded pods that an earlier scheduler reported and that are gone. Their roles and sub-groups are
+        unknown."""
         if not self.is_kept or job.obj is None or job.min_available <= 1:
             return
-        gone = min(job.obj.status.succeeded - job.counts[SUCCEEDED], job.min_available, _MOST_RESTORED)
+        gone = min(job.obj.status.succeeded - job.counts[SUCCEEDED], _most_needed(job), _MOST_RESTORED)
         if gone <= 0 or len(job.pending) >= job.min_available:
             return
         task = next(iter(job.tasks.values()), None)
         job.collected_owner = _owner(job.obj.metadata) if task is None else _run_of(job, task)
+        job.restored = max(job.restored, gone)
         for number in range(gone):
             self._accounting.count_collected(job, f" {number}", "" if task is None else task.role)
 
@@ -81,6 +87,11 @@ class History:
 def _run_of(job: Job, task: Task) -> str:
     """What the pods of one run have in common. Those of a derived gang may have several owners."""
     return job.key if job.derived is not None else _owner(task.pod.metadata)
+
+
+def _most_needed(job: Job) -> int:
+    """Return how many succeeded pods the minima of a job can need."""
+    return max(job.min_available, sum([(p.min_sub_groups or 0) * (p.sub_group_size or 1) for p in job.policies]))
 
 
 def _owner(meta: ObjectMeta) -> str:

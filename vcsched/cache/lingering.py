@@ -38,8 +38,13 @@ class LingeringPods:
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:
-        """Stop counting on the pods whose time is up."""
+        """Stop counting on the pods whose time is up, and on the volumes and CPUs that pods have left behind."""
         state = self._accounting.cluster_state
+        if not self.are_awaited:
+            for name in state.storage.attachments.leftovers.expire(steady) + state.numa.leftovers.expire(steady):
+                if (node := state.nodes_by_name.get(name)) is not None:
+                    state.freed_log.rows.append(node.row)
+                    state.changes += 1
         while self._deadlines and self._deadlines[0][0] <= steady:
             task = state.tasks.get(heappop(self._deadlines)[1])
             if task is not None and task.status == RELEASING and not task.lingers and not self.are_awaited:

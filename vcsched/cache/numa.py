@@ -1,7 +1,8 @@
 """Which CPUs of which node are free, where kubelets pin them (spec 07 §1.3).
 
 An agent on each node reports what the kubelet has given out, some seconds late. Until then the CPUs that were chosen
-for a pod are kept from others. They stand on the pod, so that they are known again after a restart.
+for a pod are kept from others. They stand on the pod, so that they are known again after a restart. The CPUs of
+a pod that a session has evicted count as free, so that the victim search sees what an eviction gains.
 
 All that filters need to know of a node is one number, a column of the node table: nodes with equal machines and the
 same free CPUs have the same. So a search asks about such nodes once, as it does about their room; and which CPUs a pod
@@ -14,6 +15,8 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, Literal
 from weakref import WeakValueDictionary
 
+from vcsched.cache.lingering import OVERDUE_S
+from vcsched.cache.overdue import Leftovers
 from vcsched.kube.keys import NUMA_CPUS
 from vcsched.model.rules.numa import NONE, STATIC, Cpus, Given, Layout, Place, give, read_set
 from vcsched.model.rules.pinned_cpus import Chosen, annotations_of
@@ -39,7 +42,9 @@ class NumaNodes:
         self._cluster_state = cluster_state
         self._table = cluster_state.nodes
         self._reports: dict[str, Cpus] = {}  # by node: its agent may know it before we do
-        self._pods: dict[str, frozenset[str]] = {}  # that a report knows, by uid and by key, if any
+        self._pods: dict[
+            str, Mapping[str, int]
+        ] = {}  # by node, the CPUs of the pods that its report knows, by uid or key
         self._nameless: set[str] = set()  # nodes whose last report names no pod
         self._numbers: dict[Cpus, int] = {}
         self._cpus: dict[int, Cpus] = {}
@@ -50,6 +55,8 @@ class NumaNodes:
         self._chosen: dict[tuple[Layout, int], Chosen] = {}
         self._layouts: WeakValueDictionary[frozenset[tuple[int, Place]], Layout] = WeakValueDictionary()
         self.is_loose = False
+        self.leftovers = Leftovers(OVERDUE_S, self._departed)
+        self._hiding: set[str] = set()  # nodes on which the CPUs of departed pods count as free
 
     def __bool__(self) -> bool:
         return bool(self._reports)
@@ -90,12 +97,12 @@ class NumaNodes:
             found = self._layouts[key] = Layout(places)
         return found
 
-    def report(self, name: str, cpus: Cpus | None, pods: frozenset[str] = frozenset()) -> None:
+    def report(self, name: str, cpus: Cpus | None, pods: Mapping[str, int] | None = None) -> None:
         """The agent of a node says something new, or nothing any more. Where CPUs have become free, jobs that wait for
         room are tried again."""
         is_first = name not in self._reports
         self._reports.pop(name, None)
-        counted = self._pods.pop(name, frozenset()) if name in self._nameless else frozenset()
+        counted = self._pods.get(name, {}) if name in self._nameless else {}
         self._pods.pop(name, None)
         self._nameless.discard(name)
         if cpus is not None:
@@ -122,10 +129,10 @@ class NumaNodes:
     def node_came(self, node: Node) -> None:
         """A node is new, or back."""
         self._find_pods(node)
-        self._count_pods(node, frozenset())
+        self._count_pods(node, {})
         self._settle(node)
 
-    def _count_pods(self, node: Node, counted: frozenset[str]) -> None:
+    def _count_pods(self, node: Node, counted: Mapping[str, int]) -> None:
         """Decide which pods a report that names none knows: all that are bound to the node by now, if it has as many
         CPUs in use as they were given together. Otherwise those `counted` for an earlier report, on the same
         condition."""
@@ -134,8 +141,8 @@ class NumaNodes:
             return
         bound = {task.uid: cpus for task, cpus in _chosen_on(node).items() if task.pod.spec.node_name}
         in_use = (report.layout.every & ~report.free & ~report.reserved).bit_count()
-        for pods in (frozenset(bound), counted.intersection(bound)):
-            if pods and sum([bound[uid].bit_count() for uid in pods]) <= in_use:
+        for pods in ({**counted, **bound}, bound, {uid: bound[uid] for uid in counted if uid in bound}):
+            if pods and sum([cpus.bit_count() for cpus in pods.values()]) <= in_use:
                 self._pods[node.name] = pods
                 return
 
@@ -158,8 +165,17 @@ class NumaNodes:
     def _give(self, cpus: Cpus | None, wanted: Wanted) -> Given:
         if cpus is None or cpus.free is None or cpus.cpu_manager != STATIC or cpus.policy in ("", NONE):
             return Given(0)  # the kubelet pins no CPUs, or does not care where they are
-        containers = wanted.containers if self.is_loose else (*wanted.sidecars, *wanted.containers)
-        return give(cpus.layout, cpus.free & ~cpus.reserved, cpus.policy, containers, spare=self.is_loose)
+        free = cpus.free & ~cpus.reserved
+        if self.is_loose:
+            return give(cpus.layout, free, cpus.policy, wanted.containers, spare=True)
+        return give(cpus.layout, free, cpus.policy, (*wanted.inits, *wanted.containers), ending=wanted.ending)
+
+    def could_give(self, number: float, wanted: Wanted) -> bool:
+        """Return whether evictions could free CPUs for a pod on nodes with this number."""
+        cpus = self.known(number)
+        if cpus is None or self.is_loose:
+            return False
+        return not self.given(self._number(cpus._replace(free=cpus.layout.every)), wanted).refused
 
     def moved(self, task: Task, old: Node | None, new: Node | None, is_tried: bool) -> None:
         """A pod is on another node. If a session tries that, it gets the next CPUs there, which no other gets."""
@@ -202,7 +218,7 @@ class NumaNodes:
         self._read(task)
         if task.cpus is not None:
             if is_new:  # placed before this process began, so before the report was read
-                self._count_pods(task.node, self._pods.get(task.node.name, frozenset()))
+                self._count_pods(task.node, self._pods.get(task.node.name, {}))
             self._settle(task.node)
 
     def _read(self, task: Task) -> None:
@@ -215,14 +231,55 @@ class NumaNodes:
         if cpus:
             task.cpus = Chosen(cpus, {})
 
+    # ------------------------------------------------------------------ evictions
+
+    def visibility_changed(self, node: Node) -> None:
+        """A session has hidden a pod of this node from the filters, or shows it again."""
+        if node.name in self._reports and not self.is_loose:
+            self._settle(node)
+
+    def has_departed(self, node: Node) -> bool:
+        """Return whether a node's report still has the CPUs of a pod that is gone."""
+        return not self.is_loose and bool(self._departed(node.name))
+
+    def hide_departed(self, node: Node) -> None:
+        """Count the CPUs of pods that are gone as free until `unhide_departed`, unless the report is overdue."""
+        self._hiding.add(node.name)
+        self.leftovers.follow(node.name)
+        self._settle(node)
+
+    def unhide_departed(self, node: Node) -> None:
+        """Count only what the node's report says again."""
+        self._hiding.discard(node.name)
+        self._settle(node)
+
+    def _departed(self, name: str) -> list[str]:
+        """Return the uids or keys of the pods that a node's report knows and that are no longer there."""
+        pods, node = self._pods.get(name), self._cluster_state.nodes_by_name.get(name)
+        if not pods or node is None:
+            return []
+        keys = {task.key for task in node.tasks.values() if task.pod.spec.node_name}
+        return [pod for pod in pods if pod not in node.tasks and pod not in keys]
+
     # ------------------------------------------------------------------ the column
 
     def _left(self, report: Cpus, node: Node) -> Cpus:
-        """What filters may know: the CPUs of pods that the report does not know yet are not free."""
-        taken = 0
-        for task, cpus in _chosen_on(node).items():
-            if self.is_loose or not self._knows(node.name, task):
-                taken |= cpus
+        """What filters may know: the CPUs of pods that the report does not know yet are not free, and those of
+        hidden pods are."""
+        name, pods = node.name, self._pods.get(node.name, {})
+        taken = freed = 0
+        for task in node.tasks.values():
+            if task.hidden and not self.is_loose:
+                freed |= pods.get(task.uid, 0) | pods.get(task.key, 0)
+            elif task.cpus is not None and (
+                self.is_loose or not task.pod.spec.node_name or not self._knows(name, task)
+            ):
+                taken |= task.cpus.cpus
+        for pod in self._departed(name) if name in self._hiding else ():
+            if not self.leftovers.is_overdue(name, pod):
+                freed |= pods[pod]
+        if freed and report.free is not None:
+            report = report._replace(free=report.free | freed & report.layout.every)
         return report.without(taken)
 
     def _settle(self, node: Node) -> None:

@@ -201,7 +201,8 @@ class Compatibility:
         False,
         True,
         "What another scheduler's nominated pod needs is kept from pods that are no more important, for ten minutes "
-        "at most; true: only bound pods of other schedulers count.",
+        "at most, and a job pauses its evictions when such a pod takes what was freed for it; true: only bound pods of "
+        "other schedulers count, and the job evicts again at once.",
     )
     admission_ignores_evictions: bool = _switch(
         "admissionIgnoresEvictions",
@@ -235,9 +236,10 @@ class Compatibility:
         "numaLoose",
         False,
         True,
-        "A pod goes only where the kubelet will find CPUs for each of its containers, and CPUs are free once the node "
-        "says so; true: best-effort pods go where there are too few, sidecars get none, and while one pod of a node is "
-        "not reported the CPUs chosen for all others are kept, too.",
+        "A pod goes only where the kubelet will find CPUs for each of its containers, CPUs are free once the node "
+        "says so, and pods are evicted for them; true: best-effort pods go where there are too few, init containers "
+        "get none, no pod is evicted, and while one pod of a node is not reported the CPUs chosen for all others are "
+        "kept, too.",
     )
     ended_waits_again: bool = _switch(
         "endedWaitsAgain",

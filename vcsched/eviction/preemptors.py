@@ -31,10 +31,15 @@ EquivalenceClass = list["Job"]
 def is_starving(ssn: Session, job: Job) -> bool:
     """Return whether a job has pending pods, may be placed, and is below what the plugins let it evict for.
 
-    Nothing is evicted for a gang whose replacement pods have not been created yet.
+    Nothing is evicted for a gang whose replacement pods have not been created yet, or for a job that has just lost
+    its freed resources to another scheduler.
     """
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or job in ssn.cache.successors.expected:
+        return False
+    pause = ssn.cache.evictor.overtaken.pause_of(job, ssn.steady)
+    if pause is not None and not ssn.compat.ignores_foreign_nominations:
+        ssn.wake_in(pause.until - ssn.steady)
         return False
     return may_be_placed(ssn, job) and ssn.job_starving(job)
 

@@ -33,7 +33,8 @@ FLAW = " pre-predicates failed "
 
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job that is not ready, or None; between sessions, as of the last session."""
-    return in_shard(cache, with_devices(cache, job, _obstacle(cache, compat, job)))
+    found = _with_hold(cache, job, with_devices(cache, job, _obstacle(cache, compat, job)))
+    return _with_pause(cache, compat, job, in_shard(cache, found))
 
 
 def with_devices(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
@@ -43,6 +44,30 @@ def with_devices(cache: SchedulerCache, job: Job, found: Why | None) -> Why | No
     first = first_unfit(job) or next(iter(job.pending.values()), None)
     told = about_devices(cache.cluster_state.devices, first) if first is not None else ""
     return Why(found.stage, f"{found.sentence}; {told}", found.cause, found.text) if told else found
+
+
+def _with_pause(cache: SchedulerCache, compat: Compatibility, job: Job, found: Why | None) -> Why | None:
+    """Add to a reason that the job evicts nothing for a while, because another scheduler has overtaken it."""
+    pause = cache.evictor.overtaken.pause_of(job, cache.steady())
+    if found is None or pause is None or compat.ignores_foreign_nominations:
+        return found
+    taken = f"a pod of another scheduler took what was freed for it on node {pause.node_name}"
+    sentence = f"{taken}, so it evicts nothing for {pause.length_s:.0f} s; {found.sentence}"
+    return Why(found.stage, sentence, "overtaken", found.text)
+
+
+def _with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+    """Add to a reason about nodes or shares that idle resources are held for another job. Jobs of other namespaces are
+    not named."""
+    if found is None or found.stage not in (UNFIT, NO_ROOM, SHARE):
+        return found
+    task = next(iter(job.pending.values()), None)
+    hold = None if task is None else cache.holds.against(task)
+    if hold is None:
+        return found
+    whom = hold.job_key if hold.job_key.startswith(f"{job.namespace}/") else "a job of another namespace"
+    held = f"idle resources of node {hold.node_name} are held for {whom}, which waits for {hold.waits_for}"
+    return Why(found.stage, f"{held}; {found.sentence}", found.obstacle.partition(": ")[2], found.text)
 
 
 def in_shard(cache: SchedulerCache, found: Why | None) -> Why | None:

@@ -160,6 +160,8 @@ class Session(SessionAliases):
 
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
+        cache = self.cache
+        cache.holds.record(self.journal, cache.successors.expected, cache.binder.volume_binds.tasks())
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()

@@ -71,6 +71,7 @@ class Job:
         "refusal",
         "releasing_placed",
         "reserved",
+        "restored",
         "retry_at",
         "role_counts",
         "role_minimum",
@@ -113,6 +114,7 @@ class Job:
         self.counts: Counts = [0] * (STATUSES + 1)
         self.role_counts: dict[str, Counts] = {}
         self.collected: dict[str, str] = {}  # name -> role of deleted pods that still count as succeeded
+        self.restored = 0  # how many of them are known only from `status.succeeded`
         self.collected_owner = ""  # uid of their controller
         self.failures: tuple[str, ...] = ()  # uids of the first pods of a batch/v1 Job that failed since one succeeded
         self.placeable = 0  # pending tasks without gates that ask for something
@@ -270,8 +272,11 @@ class Job:
         if not minimums:
             return True
         have = dict.fromkeys(minimums, 0)
+        for policy in self.policies if self.restored else ():  # whole sub-groups may have succeeded before a restart
+            if policy.name in have:
+                have[policy.name] = self.restored // (policy.sub_group_size or 1)
         for sub in self.subjobs.values():  # one whose last pod is gone is kept, but does not exist
-            if sub.policy in have and sub.tasks and (test == "exists" or getattr(sub, test)()):
+            if sub.policy in have and (sub.tasks or sub.collected) and (test == "exists" or getattr(sub, test)()):
                 have[sub.policy] += 1
         return all(have[policy] >= minimum for policy, minimum in minimums.items())
 

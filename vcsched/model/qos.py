@@ -19,10 +19,12 @@ class Qos(IntEnum):
 
 def qos(pod: Pod) -> Qos:
     """Guaranteed: every container has limits of cpu and memory and asks for just that; best effort: none asks
-    for anything. Raises `QuantityError`."""
+    for anything. Pod-level resources, if present, count in place of the containers'. Raises `QuantityError`."""
     asked = guaranteed = False
-    for index, container in enumerate((*pod.spec.init_containers, *pod.spec.containers)):
-        requests, limits = _both(amounts(container.resources.requests)), _both(amounts(container.resources.limits))
+    spec = pod.spec
+    of_containers = [container.resources for container in (*spec.init_containers, *spec.containers)]
+    for index, resources in enumerate(of_containers if spec.resources is None else [spec.resources]):
+        requests, limits = _both(amounts(resources.requests)), _both(amounts(resources.limits))
         asked = asked or bool(requests or limits)
         whole = len(limits) == 2 and {**limits, **requests} == limits
         guaranteed = whole and (guaranteed or index == 0)

@@ -18,10 +18,11 @@ if TYPE_CHECKING:
 
 
 class SubJob:
-    """Tasks by uid, counts per status; `policy` is "" for the default sub-job."""
+    """Tasks by uid, counts per status; `policy` is "" for the default sub-job. `collected` of the succeeded pods in
+    `counts` have been deleted."""
 
     __slots__ = (
-        "allocated_hypernode", "counts", "job", "key", "match_index",
+        "allocated_hypernode", "collected", "counts", "job", "key", "match_index",
         "min_available", "nominated_hypernode", "policy", "tasks", "topology",
     )  # fmt: skip
 
@@ -42,6 +43,7 @@ class SubJob:
         self.topology = topology
         self.tasks: dict[str, Task] = {}
         self.counts = [0] * (STATUSES + 1)
+        self.collected = 0
         self.allocated_hypernode = ""
         self.nominated_hypernode = ""
 
@@ -51,7 +53,15 @@ class SubJob:
         return max(0, max((t.priority for t in self.tasks.values()), default=0))
 
     def is_ready(self) -> bool:
-        return readiness.counted(self.counts) >= self.min_available
+        return self._counted() >= self.min_available
 
     def is_pipelined(self) -> bool:
-        return readiness.counted(self.counts) + readiness.waiting(self.counts) >= self.min_available
+        return self._counted() + readiness.waiting(self.counts) >= self.min_available
+
+    def _counted(self) -> int:
+        """Return how many pods count for the minimum. Pods that it lacks altogether may be among those that succeeded
+        before a restart, whose sub-groups are not known."""
+        counted, restored = readiness.counted(self.counts), self.job.restored
+        if restored and self.policy:
+            counted += min(restored, max(0, self.min_available - readiness.valid(self.counts)))
+        return counted

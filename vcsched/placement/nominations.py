@@ -62,17 +62,19 @@ def show_leaving(ssn: Session) -> None:
 
 
 class WithoutLeaving:
-    """A context in which filters see a node without its terminating pods, and without the volumes and devices
-    that are still held although no pod uses them."""
+    """A context in which filters see a node without its terminating pods, and without the volumes, devices and pinned
+    CPUs that are still held although no pod uses them."""
 
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
         self._attachments = ssn.cluster_state.storage.attachments
-        self._hides_volumes = False
         self._allocations = ssn.cluster_state.devices.allocations
+        self._numa = ssn.cluster_state.numa
+        self._hides_volumes = self._hides_cpus = False
         if ssn.eviction_policy.keeps_nominations:
             self._hides_volumes = self._attachments.has_attachments(node)
+            self._hides_cpus = self._numa.has_departed(node)
             if ssn.node_table.cells.releasing[PODS][node.row] > 0:
                 self._leaving = [
                     t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)
@@ -84,8 +86,12 @@ class WithoutLeaving:
         if self._hides_volumes:
             self._attachments.hide(self._node)
         self._allocations.hide_vacated(self._node, True)
+        if self._hides_cpus:
+            self._numa.hide_departed(self._node)
 
     def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
+        if self._hides_cpus:
+            self._numa.unhide_departed(self._node)
         self._allocations.hide_vacated(self._node, False)
         if self._hides_volumes:
             self._attachments.unhide(self._node)

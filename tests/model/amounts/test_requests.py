@@ -234,3 +234,26 @@ def test_the_request_is_the_peak_of_the_pods_life(
         assert found.get(name, 0) == (max(moments) + overhead.get(name, 0)) * factor.get(name, 1)
         named = any(name in asked for asked in [*containers, *(asked for _, asked in init), overhead])
         assert (name in found) is named
+
+
+@pytest.mark.parametrize(
+    ("asked", "reason", "counted"), [(1, "", 2000), (4, "Deferred", 4000), (4, "Infeasible", 2000)]
+)
+def test_a_pod_level_resize_counts_the_larger_side_unless_it_is_infeasible(
+    asked: int, reason: str, counted: int
+) -> None:
+    status = PodStatus(
+        conditions=(PodCondition(type="PodResizePending", reason=reason),) if reason else (),
+        resources=Resources(requests={"cpu": 2}),
+        allocated_resources={"cpu": 1},
+    )
+    spec = PodSpec(containers=(Container(),), resources=Resources(requests={"cpu": asked}))
+
+    assert pod_request(Pod(spec=spec, status=status))["cpu"] == counted
+
+
+def test_scorers_assume_no_minimum_for_what_a_pod_with_pod_level_requests_asks_for() -> None:
+    containers = Container(resources=Resources(requests={"memory": 1024})), Container()
+    spec = PodSpec(containers=containers, resources=Resources(requests={"cpu": 1}))
+
+    assert nonzero_request(Pod(spec=spec)) == (1000, 1024)

@@ -25,20 +25,20 @@ def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
     try:
         layout = numa.layout(_places(spec))
         free = _free(spec, layout.every)
-        given, twice = _given(spec)
+        held, given, twice = _given(spec)
         reserved = _reserved(spec)
     except Senseless as flaw:
         return f"{flaw}; the report is left out"
     if free is not None:
         twice |= free & given
         free &= ~given
-    pods = spec.pod_allocations
-    pinned = {f"{pod.namespace}/{pod.name}" for pod in pods if not pod.uid or numa.is_loose}
-    pinned.update(pod.uid for pod in pods if pod.uid)
+    pods = list(zip(spec.pod_allocations, held, strict=True))
+    pinned = {f"{pod.namespace}/{pod.name}": own for pod, own in pods if not pod.uid or numa.is_loose}
+    pinned.update({pod.uid: own for pod, own in pods if pod.uid})
     policies = spec.policies
     count = min(reserved, layout.every.bit_count())
     cpus = Cpus(layout, policies.cpu_manager, policies.topology_manager, free, layout.take(layout.every, count))
-    numa.report(obj.metadata.name, cpus, frozenset(pinned))
+    numa.report(obj.metadata.name, cpus, pinned)
     return f"spec.podAllocations: CPU {write_set(twice)} is free or another pod's, too; it is not used" if twice else ""
 
 
@@ -69,8 +69,9 @@ def _free(spec: NumatopologySpec, every: int) -> int | None:
     return free
 
 
-def _given(spec: NumatopologySpec) -> tuple[int, int]:
-    """The CPUs that pods have, and those that several have."""
+def _given(spec: NumatopologySpec) -> tuple[list[int], int, int]:
+    """The CPUs of each pod, those of all pods, and those that several have."""
+    held = []
     given = twice = 0
     for pod in spec.pod_allocations:
         own = 0  # containers of a pod may have the same one after the other
@@ -81,7 +82,8 @@ def _given(spec: NumatopologySpec) -> tuple[int, int]:
                 raise Senseless(f"spec.podAllocations: pod {pod.namespace}/{pod.name}: {error}") from None
         twice |= given & own
         given |= own
-    return given, twice
+        held.append(own)
+    return held, given, twice
 
 
 def _reserved(spec: NumatopologySpec) -> int:

@@ -49,6 +49,8 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
         status = _status(cache, pod)
         insert(cache, known, status)
         cache.groups.history.arrived(known)
+        if not ours:
+            cache.evictor.overtaken.arrived(known, cache.steady())
         if status == PENDING:
             arrived = cache.cluster_state.arrived
             arrived[known.created] = arrived.get(known.created, 0) + 1
@@ -190,6 +192,7 @@ def _same_reports(old: Pod, new: Pod) -> bool:
         a.container_statuses == b.container_statuses
         and a.init_container_statuses == b.init_container_statuses
         and a.resource_claim_statuses == b.resource_claim_statuses
+        and (a.resources, a.allocated_resources) == (b.resources, b.allocated_resources)
         and (a.conditions == b.conditions or resize_is_infeasible(old) == resize_is_infeasible(new))
     )
 

@@ -95,7 +95,7 @@ def _verify_counts(job: Job) -> None:
     for key, sub in job.subjobs.items():
         there = expected.get(key, {})
         same_objects(f"sub-job {key}", "tasks", sub.tasks, there)
-        same(f"sub-job {key}", "counts", sub.counts, _tally(there.values()))
+        same(f"sub-job {key}", "counts", sub.counts, _tally(there.values(), sub.collected))
         if not sub.policy:
             minimum = 1 if job.policies else job.min_available
             same(f"sub-job {key}", "min_available", sub.min_available, minimum)

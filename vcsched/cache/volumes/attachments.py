@@ -11,6 +11,8 @@ from collections import Counter
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
+from vcsched.cache.overdue import Leftovers
+
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
@@ -28,6 +30,9 @@ Volumes = dict[str, dict[Handle, int]]
 
 _PREFIX = "volumes of "
 
+DETACH_S = 420.0
+"""How long a volume without a pod is expected to be detached. Kubernetes forces a detach after six minutes."""
+
 
 @lru_cache(maxsize=1_000)
 def resource_of(driver: str) -> str:
@@ -44,6 +49,7 @@ class Attachments:
         self._used: Volumes = {}  # node -> volume -> pods there that have it
         self._attached: Volumes = {}  # the same by VolumeAttachments
         self._hidden: Volumes = {}  # taken out of `_attached` during a dry run
+        self.leftovers = Leftovers(DETACH_S, self._unused)
         self.limited = 0  # how many drivers have a limit somewhere
         self._by_name: dict[str, tuple[str, Handle]] = {}  # attachment -> node, volume
         self._without_volume: dict[str, dict[str, VolumeAttachment]] = {}  # volume that has not come -> attachments
@@ -148,8 +154,11 @@ class Attachments:
         return node.name in self._attached and node.name in self._limits
 
     def hide(self, node: Node) -> None:
-        """Count only the volumes of a node's pods until `unhide`. The others are detached once their pods are gone."""
-        self._hidden[node.name] = self._attached.pop(node.name)
+        """Count only the volumes of a node's pods until `unhide`. The others are detached once their pods are gone,
+        unless that is overdue."""
+        attached = self._hidden[node.name] = self._attached[node.name]
+        self.leftovers.follow(node.name)
+        self._attached[node.name] = {each: 1 for each in attached if self.leftovers.is_overdue(node.name, each)}
         self.show(node)
         self._cluster_state.room_log.rows.append(node.row)
 
@@ -158,6 +167,11 @@ class Attachments:
         self._attached[node.name] = self._hidden.pop(node.name)
         self.show(node)
         self._cluster_state.room_log.rows.append(node.row)
+
+    def _unused(self, name: str) -> list[Handle]:
+        """Return the volumes that are attached to a node although none of its pods uses them."""
+        used = self._used.get(name, ())
+        return [handle for handle in self._attached.get(name, ()) if handle not in used]
 
     def has_limit(self, resource: str) -> bool:
         """Whether some node has one."""

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
 from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.cache.writes.overtaken import OvertakenJobs
 from vcsched.cache.writes.partings import Partings
 from vcsched.cache.writes.status_writer import DASH, reference_of
 from vcsched.kube.keys import DISRUPTION_TARGET, POD_READY, REASON_EVICT, REASON_EVICTION_REFUSED, REASON_PREEMPTION
@@ -59,6 +60,7 @@ class Evictor:
         self.sent = 0
         self.failed = 0
         self.ledger = EvictionLedger()
+        self.overtaken = OvertakenJobs(cluster_state)
         self.partings = Partings(outbox, cluster_state, steady)
 
     def evict(self, task: Task, reason: str, beneficiary: str = "") -> None:
@@ -76,6 +78,8 @@ class Evictor:
             to_queue=winner.queue_name if winner is not None else "",
         )
         self.ledger.latest.append(entry)
+        if winner is not None and task.node is not None:
+            self.overtaken.freed(task.node, winner)
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, (task, task.job, entry, whom, self._readiness(task)))
         conditions = (

@@ -87,6 +87,10 @@ class VolumeBinds:
         """Keys of the jobs whose binds are held."""
         return self._held
 
+    def tasks(self) -> list[Task]:
+        """Return the pods whose binds are held."""
+        return [each.task for held in self._held.values() for each in held.values()]
+
     def told(self, job: str) -> str:
         """What a job waits for that has its nodes; "" if it does not."""
         held = list(self._held.get(job, {}).values())

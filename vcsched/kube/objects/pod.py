@@ -160,6 +160,8 @@ class PodStatus(Wire, frozen=True, kw_only=True):
     init_container_statuses: tuple[ContainerStatus, ...] = ()
     start_time: datetime | None = None
     resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
+    resources: Resources | None = None  # what the kubelet has applied at the pod level
+    allocated_resources: Quantities = {}
 
 
 class Pod(Object, frozen=True, kw_only=True):

@@ -19,6 +19,7 @@ from vcsched.kube.keys import (
     REASON_RESIZE_INFEASIBLE,
 )
 from vcsched.kube.objects import Container, ContainerStatus, Pod, Quantity
+from vcsched.kube.objects.pod import PodStatus
 from vcsched.model.amounts.algebra import add, add_into, set_max
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.resources import Amounts, amounts, in_order
@@ -45,20 +46,27 @@ def nonzero_request(pod: Pod) -> tuple[float, float]:
     """Cpu (milli) and memory (bytes) for the scorers, which assume a minimum for every container.
 
     A container without a request for cpu counts 100m, one without a request for memory 200 MiB; an explicit 0 stays
-    0. Raises `QuantityError`.
+    0. With pod-level requests, that holds only for a resource which the pod does not request at all. Raises
+    `QuantityError`.
     """
-    total = _total(pod, _SCORER_DEFAULTS)
+    defaults = _SCORER_DEFAULTS
+    if pod.spec.resources is not None and any(map(_is_pod_level, pod.spec.resources.requests)):
+        requested = _total(pod, _NO_DEFAULTS)
+        defaults = {name: amount for name, amount in defaults.items() if name not in requested}
+    total = _total(pod, defaults)
     return total.get(CPU, 0.0), total.get(MEMORY, 0.0)
 
 
 def asked_by(pod: Pod) -> Hashable:
     """Everything that the functions above read, equal for pods of one template. None if the kubelet reports other
-    resources for a container than it requests."""
+    resources for a container than it requests, or any for the pod level."""
     spec, status = pod.spec, pod.status
     if not (
         _is_as_asked(spec.containers, status.container_statuses)
         and _is_as_asked(spec.init_containers, status.init_container_statuses)
     ):
+        return None
+    if spec.resources is not None and status.resources is not None:
         return None
     return (
         tuple([tuple(container.resources.requests.items()) for container in spec.containers]),
@@ -114,7 +122,7 @@ def _total(pod: Pod, defaults: Amounts) -> Amounts:
                 peak = set_max(peak, add(_asked(container, defaults), sidecars))
         total = set_max(total, peak)
     if spec.resources is not None and spec.resources.requests:
-        total.update(_pod_level(spec.resources.requests))
+        total.update(_pod_level(spec.resources.requests, status, with_spec))
     if spec.overhead:
         add_into(total, _read(spec.overhead, "spec.overhead"))
     return total
@@ -143,11 +151,26 @@ def _asked(container: Container, defaults: Amounts) -> Amounts:
     return {**defaults, **asked} if defaults else asked
 
 
-def _pod_level(requests: Mapping[str, Quantity]) -> Amounts:
-    supported = {
-        name: value for name, value in requests.items() if name in (CPU, MEMORY) or name.startswith(HUGEPAGES_PREFIX)
-    }
-    return _read(supported, "spec.resources.requests")
+def has_pod_level_resources(pod: Pod) -> bool:
+    """Return whether `spec.resources` requests or limits a resource that Kubernetes supports at the pod level."""
+    resources = pod.spec.resources
+    return resources is not None and any(map(_is_pod_level, (*resources.requests, *resources.limits)))
+
+
+def _is_pod_level(name: str) -> bool:
+    return name in (CPU, MEMORY) or name.startswith(HUGEPAGES_PREFIX)
+
+
+def _pod_level(requests: Mapping[str, Quantity], status: PodStatus, with_spec: bool) -> Amounts:
+    """The pod-level requests: for each, the larger of the spec and what the kubelet reports."""
+    asked = _read({name: value for name, value in requests.items() if _is_pod_level(name)}, "spec.resources.requests")
+    if status.resources is None:
+        return asked
+    held = set_max(
+        _read(status.resources.requests, "status.resources.requests"),
+        _read(status.allocated_resources, "status.allocatedResources"),
+    )
+    return {name: max(held.get(name, 0.0), amount if with_spec else 0.0) for name, amount in asked.items()}
 
 
 def resize_is_infeasible(pod: Pod) -> bool:

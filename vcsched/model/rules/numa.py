@@ -9,7 +9,7 @@ A set of CPUs is a number with one bit a CPU.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 NONE, BEST_EFFORT, RESTRICTED, SINGLE = "none", "best-effort", "restricted", "single-numa-node"
@@ -118,21 +118,43 @@ class Given(NamedTuple):
 
 
 def give(
-    layout: Layout, free: int, policy: str, containers: Iterable[tuple[str, int]], *, spare: bool = False
+    layout: Layout,
+    free: int,
+    policy: str,
+    containers: Iterable[tuple[str, int]],
+    *,
+    spare: bool = False,
+    ending: Container[str] = (),
 ) -> Given:
     """CPUs for containers, each with its name and a number of CPUs, under the policy of a kubelet. `spare`: under
-    best-effort a container for which there are too few gets none, and the pod is not refused."""
-    given = 0
+    best-effort a container for which there are too few gets none, and the pod is not refused.
+
+    The CPUs of the init containers named in `ending` can be used again by later containers, which must then span their
+    NUMA nodes. The pod keeps those that are not used again, too.
+    """
+    given = reusable = 0
     for name, count in containers:
-        left = free & ~given
-        nodes = layout.narrowest(left, count)
+        left = free & ~given | reusable
+        nodes = _spanning(layout, left, count, reusable)
         if nodes is None and spare and policy == BEST_EFFORT:
             continue
         if nodes is None or len(nodes) > _most(layout, policy, count):
             return Given(0, name)
         within = left if policy not in (BEST_EFFORT, RESTRICTED, SINGLE) else left & _union(nodes)
-        given |= layout.take(within, count)
+        taken = layout.take(within, count)
+        given |= taken
+        reusable = reusable | taken if name in ending else reusable & ~taken
     return Given(given)
+
+
+def _spanning(layout: Layout, free: int, count: int, reusable: int) -> Sequence[int] | None:
+    """Return the fewest NUMA nodes that have so many free CPUs and contain all of `reusable`, or None."""
+    nodes = [numa for numa in layout.numa if numa & reusable]
+    count -= (free & _union(nodes)).bit_count()
+    if count <= 0:
+        return nodes
+    further = layout.narrowest(free & ~_union(nodes), count)
+    return None if further is None else [*nodes, *further]
 
 
 def _most(layout: Layout, policy: str, count: int) -> int:

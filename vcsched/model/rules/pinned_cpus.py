@@ -2,7 +2,8 @@
 
 It wants a policy, which it may name, and CPUs for the containers whose CPUs the kubelet will pin.
 
-Only Guaranteed pods get CPUs of their own, and of their containers only those that ask for whole ones.
+Only Guaranteed pods get CPUs of their own, and of their containers only those that ask for whole ones. A pod with
+pod-level resources gets none.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from weakref import WeakValueDictionary
 
 from vcsched.kube.keys import CPU, NUMA_CPUS, NUMA_TOPOLOGY_POLICY, TOPOLOGY_DECISION
 from vcsched.model.amounts.quantity import QuantityError
-from vcsched.model.amounts.requests import is_restartable
+from vcsched.model.amounts.requests import has_pod_level_resources, is_restartable
 from vcsched.model.amounts.resources import amounts
 from vcsched.model.qos import Qos, qos
 from vcsched.model.rules.numa import NONE, Layout, write_set
@@ -27,15 +28,16 @@ Containers = tuple[tuple[str, int], ...]
 
 class Wanted:
     """`policy` is "" where the pod names none, and that of its node holds. Containers have their names and numbers of
-    CPUs, sidecars apart, which the kubelet starts first. There is one object for all pods that want the same, so that
-    it is found quickly in a dictionary."""
+    CPUs. `inits` are the init containers, which the kubelet serves first, and `ending` names those that are no
+    sidecars. There is one object for all pods that want the same, so that it is found quickly in a dictionary."""
 
-    __slots__ = ("__weakref__", "containers", "policy", "sidecars")
+    __slots__ = ("__weakref__", "containers", "ending", "inits", "policy")
 
-    def __init__(self, policy: str, containers: Containers, sidecars: Containers) -> None:
+    def __init__(self, policy: str, containers: Containers, inits: Containers, ending: frozenset[str]) -> None:
         self.policy = policy
         self.containers = containers
-        self.sidecars = sidecars
+        self.inits = inits
+        self.ending = ending
 
 
 class Chosen(NamedTuple):
@@ -45,7 +47,7 @@ class Chosen(NamedTuple):
     annotations: dict[str, str]
 
 
-_interned: WeakValueDictionary[tuple[str, Containers, Containers], Wanted] = WeakValueDictionary()
+_interned: WeakValueDictionary[tuple[str, Containers, Containers, frozenset[str]], Wanted] = WeakValueDictionary()
 
 
 def wanted_by(pod: Pod) -> Wanted | None:
@@ -54,6 +56,8 @@ def wanted_by(pod: Pod) -> Wanted | None:
     for container in spec.containers:
         if not container.resources.limits:
             return None  # most pods, so this is found out quickly
+    if has_pod_level_resources(pod):
+        return None
     try:
         if qos(pod) is not Qos.GUARANTEED:
             return None
@@ -61,11 +65,12 @@ def wanted_by(pod: Pod) -> Wanted | None:
         return None  # such a pod waits, with this reason
     policy = pod.metadata.annotations.get(NUMA_TOPOLOGY_POLICY, "")
     containers = _pinned(spec.containers)
-    sidecars = _pinned(container for container in spec.init_containers if is_restartable(container))
+    inits = _pinned(spec.init_containers)
+    ending = frozenset([container.name for container in spec.init_containers if not is_restartable(container)])
     policy = "" if policy == NONE else policy
-    if not (policy or containers or sidecars):
+    if not (policy or containers or inits):
         return None
-    key = policy, containers, sidecars
+    key = policy, containers, inits, ending
     found = _interned.get(key)
     if found is None:
         found = _interned[key] = Wanted(*key)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.framework.plugin import ERROR, UNRESOLVABLE, Ask, Fit, Nodes, OneNode, Plugin
+from vcsched.framework.plugin import ERROR, UNRESOLVABLE, UNSCHEDULABLE, Ask, Fit, Nodes, OneNode, Plugin
 from vcsched.kube.objects import Numatopology
 from vcsched.model.rules.numa import SINGLE, STATIC, Cpus
 from vcsched.model.rules.pinned_cpus import Wanted, wanted_by
@@ -22,6 +22,8 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Pod
     from vcsched.model.task import Task
+
+_FULL = "cpu allocatable map is empty"
 
 
 class NumaAware(Plugin):
@@ -67,9 +69,12 @@ class NumaAware(Plugin):
     def _fit(self, number: float, asked: Wanted) -> Fit | None:
         """Why nodes with this number do not take a pod."""
         if obstacle := _obstacle(self._numa.known(number), asked.policy):
-            return Fit(ERROR, obstacle)
+            return Fit(UNSCHEDULABLE if obstacle == _FULL and self._numa.could_give(number, asked) else ERROR, obstacle)
         refused = self._numa.given(number, asked).refused
-        return Fit(UNRESOLVABLE, f"container {refused} cannot be assigned by numa") if refused else None
+        if not refused:
+            return None
+        code = UNSCHEDULABLE if self._numa.could_give(number, asked) else UNRESOLVABLE
+        return Fit(code, f"container {refused} cannot be assigned by numa")
 
     # ------------------------------------------------------------------ which is best
 
@@ -78,7 +83,7 @@ class NumaAware(Plugin):
         asked = ask.form.pinned
         if asked is None or not asked.policy:
             return False
-        return asked.policy != SINGLE or len(asked.containers) + len(asked.sidecars) != 1
+        return asked.policy != SINGLE or len(asked.containers) + len(asked.inits) != 1
 
     def touched(self, ask: Ask, nodes: Nodes) -> Any:
         """How many NUMA nodes the CPUs of the pod would be in."""
@@ -133,4 +138,4 @@ def _obstacle(cpus: Cpus | None, policy: str) -> str:
         return f"task topology policy[{policy}] is different with node[{cpus.policy}]"
     if cpus.free is None:
         return "no topo information"
-    return "" if cpus.free else "cpu allocatable map is empty"
+    return "" if cpus.free else _FULL

@@ -34,10 +34,11 @@ class Shortage(NamedTuple):
 
 def shortage(cpus: Cpus, asked: Wanted, refused: str) -> Shortage:
     """What the node lacks for the container that is refused, when those before it have theirs."""
-    containers = (*asked.sidecars, *asked.containers)
+    containers = (*asked.inits, *asked.containers)
     place = [name for name, _ in containers].index(refused)
     free = (cpus.free or 0) & ~cpus.reserved
-    left = free & ~give(cpus.layout, free, cpus.policy, containers[:place]).cpus
+    lasting = [container for container in containers[:place] if container[0] not in asked.ending]
+    left = free & ~give(cpus.layout, free, cpus.policy, lasting).cpus
     count = containers[place][1]
     together = 1 if cpus.policy == SINGLE else min(cpus.layout.least(count), len(cpus.layout.numa))
     return Shortage([(numa & left).bit_count() for numa in cpus.layout.numa], count, together)

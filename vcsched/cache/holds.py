@@ -1,0 +1,75 @@
+"""Idle resources that the last session held for pods that do not run yet, so that the jobs they block can be told.
+
+To a filter such a node is simply full. Its resources are held for a pipelined pod, for the replacement of a lost pod,
+or for a bind that waits for volumes.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.columns.journal import PIPELINE, UNDONE
+
+if TYPE_CHECKING:
+    from collections.abc import Container, Iterable
+
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.journal import Op
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Request, Task
+
+
+class Hold(NamedTuple):
+    """A node with resources that are held for a job, and what that job waits for."""
+
+    node_name: str
+    job_key: str
+    waits_for: str
+
+
+class Holds:
+    """The holds of the last session, by node. Answers are cached by request until the next `record`."""
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self._nodes: list[tuple[Hold, list[float], list[float]]] = []  # with what is unused and what is available
+        self._found: dict[Request, list[Hold]] = {}
+
+    def record(self, journal: Iterable[Op], replacing: Container[Job], held_binds: Iterable[Task]) -> None:
+        """Note the holds of a session that is about to close. `replacing` are the jobs that expect replacement pods."""
+        self._found = {}
+        holds: dict[Node, Hold] = {}
+        unbound: dict[Node, list[Request]] = {}
+        for op in journal:
+            if op.kind == PIPELINE and op.state != UNDONE and op.node is not None and op.node not in holds:
+                waits_for = "replacement pods" if op.task.job in replacing else "pods to terminate"
+                holds[op.node] = Hold(op.node.name, op.task.job_key, waits_for)
+        for task in held_binds:
+            if task.node is not None:
+                holds.setdefault(task.node, Hold(task.node.name, task.job_key, "volumes"))
+                unbound.setdefault(task.node, []).append(task.request)
+        table = self._cluster_state.nodes
+        self._nodes = []
+        for node, hold in holds.items():
+            unused: list[float] = table.idle[:, node.row].tolist()
+            for request in unbound.get(node, ()):
+                for column, amount in request.items:
+                    unused[column] += amount
+            self._nodes.append((hold, unused, table.future[:, node.row].tolist()))
+
+    def against(self, task: Task) -> Hold | None:
+        """Return a hold of another job without which a node would have the resources for a pending task, or None."""
+        request = task.request
+        if self._nodes and request not in self._found:
+            self._found[request] = [
+                hold for hold, unused, left in self._nodes if _covers(unused, request) and not _covers(left, request)
+            ]
+        for hold in self._found.get(request, ()):
+            if hold.job_key != task.job_key:
+                return hold
+        return None
+
+
+def _covers(amounts: list[float], request: Request) -> bool:
+    return all(amount <= 0 or (column < len(amounts) and amounts[column] >= amount) for column, amount in request.items)

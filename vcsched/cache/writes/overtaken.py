@@ -1,0 +1,84 @@
+"""Jobs whose freed resources were taken by a pod of another scheduler.
+
+Other schedulers need not honour our nominations. Evicting again at once would clear node after node for them, so the
+job pauses its evictions, twice as long each time. It still starts wherever resources are free.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from vcsched.cache.writes.nominations import nominated_node_name
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+FIRST_PAUSE_S: Final = 60.0
+LONGEST_PAUSE_S: Final = 900.0
+_KNOWN: Final = 10_000  # entries of each table; the oldest is dropped first
+
+
+class Pause(NamedTuple):
+    """The steady time before which a job evicts nothing, the length of that pause, and the node that it lost."""
+
+    until: float
+    length_s: float
+    node_name: str
+
+
+class OvertakenJobs:
+    """The pauses of jobs, and for which jobs pods were evicted on each node."""
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self._freed_for: dict[str, set[str]] = {}  # node name -> job keys
+        self._pauses: dict[tuple[str, str], Pause] = {}  # by job key and uid
+
+    def freed(self, node: Node, job: Job) -> None:
+        """Note that a pod on this node is evicted for a job."""
+        jobs = self._cluster_state.jobs
+        earlier = self._freed_for.pop(node.name, ())
+        self._freed_for[node.name] = {job.key, *[key for key in earlier if key in jobs]}
+        if len(self._freed_for) > _KNOWN:
+            del self._freed_for[next(iter(self._freed_for))]
+
+    def arrived(self, task: Task, steady: float) -> None:
+        """Take in a pod that another scheduler has bound, and pause the jobs that it leaves too little on its node."""
+        node = task.node
+        if node is None or node.name not in self._freed_for:
+            return
+        nominated = {
+            job: tasks
+            for key in self._freed_for[node.name]
+            if (job := self._cluster_state.jobs.get(key)) is not None
+            and (tasks := [each for each in job.pending.values() if nominated_node_name(each) == node.name])
+        }
+        if not nominated:
+            del self._freed_for[node.name]
+        for job, tasks in nominated.items():
+            if self.pause_of(job, steady) is None and self._is_short(node, task, tasks):
+                self._pause(job, node, steady)
+
+    def pause_of(self, job: Job, steady: float) -> Pause | None:
+        """Return a job's pause while it lasts."""
+        pause = self._pauses.get((job.key, job.uid)) if self._pauses else None
+        return pause if pause is not None and pause.until > steady else None
+
+    def _is_short(self, node: Node, foreign: Task, nominated: list[Task]) -> bool:
+        """Return whether the nominated pods lack a resource on the node that the foreign pod takes."""
+        state = self._cluster_state
+        for column, amount in foreign.request.items:
+            needed = sum([task.request.get(state.space.names[column]) for task in nominated])
+            if amount > 0 and needed > max(0.0, state.nodes.cells.future[column][node.row]):
+                return True
+        return False
+
+    def _pause(self, job: Job, node: Node, steady: float) -> None:
+        last = self._pauses.pop((job.key, job.uid), None)
+        length_s = FIRST_PAUSE_S if last is None else min(LONGEST_PAUSE_S, 2 * last.length_s)
+        self._pauses[job.key, job.uid] = Pause(steady + length_s, length_s, node.name)
+        if len(self._pauses) > _KNOWN:
+            del self._pauses[next(iter(self._pauses))]

@@ -16,6 +16,7 @@ from benchmarks.measures import (
     hopeless,
     idle,
     numa,
+    owners,
     packing,
     queues,
     quiet,
@@ -80,6 +81,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "quiet": quiet.quiet,
         "divided": divided.divided,
         "start": start.start,
+        "owners": owners.owners,
     },
     "packing": {
         "packing": packing.one_seed,

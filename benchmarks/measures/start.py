@@ -101,13 +101,13 @@ def _wait_for_bind(url: str, daemon: MeasuredDaemon) -> None:
     wait(bound, daemon)
 
 
-def wait(until: Callable[[], object], daemon: MeasuredDaemon) -> None:
+def wait(until: Callable[[], object], daemon: MeasuredDaemon, every_s: float = 0.05) -> None:
     """Longer than a test would; RuntimeError with the end of the log if the daemon ends or is too slow."""
     give_up = time.monotonic() + PATIENCE_S
     while not until():
         if daemon.ended or time.monotonic() > give_up:
             raise RuntimeError(f"the daemon ended, or was not there in {PATIENCE_S:.0f} s\n{daemon.log[-3000:]}")
-        time.sleep(0.05)
+        time.sleep(every_s)
 
 
 def _uniform() -> list[Obj]:

@@ -92,6 +92,11 @@ custom:
   scheduler_podLabels: ~
   controller_podLabels: ~
 
+# Who may submit and ask about jobs in one namespace (docs/tasks/kubectl.md#users-of-one-namespace), such as
+#   - { namespace: vision, subjects: [{ kind: Group, name: vision-team }] }
+user_access:
+  grants: []
+
 service:
   ipFamilyPolicy: ""
   ipFamilies: []

@@ -14,6 +14,7 @@ from tests.e2e.cluster import Cluster
 from tests.e2e.daemon import CONFIGURATION, Daemon
 from tests.e2e.kubelet import Kubelet
 from tests.workloads.operators import QUEUE, group, members
+from vcsched.cli.asking import ask
 from vcsched.kube import keys
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
@@ -86,11 +87,12 @@ def test_u1_pods_wait_for_their_group(cluster):
     cluster.wait(lambda: cluster.bound() == 3)
 
 
-def test_u2_and_u5_a_gang_waits_for_its_pods_and_stays_scheduled(cluster):
+def test_u2_and_u5_a_gang_waits_for_its_pods_and_stays_scheduled(cluster, scheduler):
     cluster.nodes(1, cpu=3)
     cluster.make_group("g", 3)
     cluster.make_pods("g", 2)
-    cluster.waits("g-0", "2 of 3 pods")
+    listing = {"namespace": cluster.default_namespace}  # the pods are told only after a minute
+    cluster.wait(lambda: "2 of 3 pods" in str(ask(scheduler.healthz, "", "/jobs", listing)))
     cluster.make_pods("g", 1, 2)
     cluster.wait(lambda: cluster.bound() == 3 and cluster.said("g").get("status") == "True")
 

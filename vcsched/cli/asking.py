@@ -4,7 +4,9 @@ printed."""
 from __future__ import annotations
 
 import base64
+import http.client
 import json
+import socket
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -14,18 +16,25 @@ from typing import Any
 import click
 import yaml
 
+from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, given
+from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable, printable_lines
 from vcsched.kube.proxy import proxy_for
 
 TIMEOUT_S = 90.0
 WRONG_USE = 400
-_FORWARD = "kubectl port-forward -n volcano-system deploy/vcsched-scheduler 11251"
+LOCAL = "http://127.0.0.1:11251"
+_NO_ROUTE = ("404: Not Found", "404 page not found")
 
 
 class WrongUseError(click.ClickException):
     """What was asked makes no sense to the scheduler."""
 
     exit_code = 2
+
+
+class NotFoundError(click.ClickException):
+    """The scheduler does not know the object."""
 
 
 OUTPUT = click.option(
@@ -37,12 +46,13 @@ OUTPUT = click.option(
     help="How it is shown; a wide table leaves nothing out.",
 )
 _OPTIONS = (
+    CLUSTER,
+    SCHEDULER_NAMESPACE,
     click.option(
         "--daemon",
-        default="http://127.0.0.1:11251",
+        default="",
         envvar="VCSCHED_DAEMON",
-        show_default=True,
-        help="URL of the scheduler's --healthz-address; http:// may be left out.",
+        help="URL of a scheduler's --healthz-address. By default 127.0.0.1:11251, or the leader in the cluster.",
     ),
     click.option(
         "--token",
@@ -55,7 +65,7 @@ _OPTIONS = (
 
 
 def asks(command: Callable[..., None]) -> Callable[..., None]:
-    """Gives a command the options `--daemon`, `--token` and `--output`."""
+    """Gives a command the options that find the scheduler, and `--output`."""
     for option in reversed(_OPTIONS):
         command = option(command)
     return command
@@ -68,30 +78,86 @@ def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) 
     elif output == "yaml":
         click.echo(yaml.safe_dump(answer, sort_keys=False, allow_unicode=True).rstrip())
     else:
-        click.echo("\n".join(map(printable, lines(answer, output == "wide"))))
+        try:
+            click.echo("\n".join(map(printable, lines(answer, output == "wide"))))
+        except KeyError as error:
+            text = f"the scheduler is of another version, and its answer lacks {error}; use -o yaml, or upgrade it"
+            raise click.ClickException(text) from None
+
+
+def namespace_or_default(namespace: str, daemon: str) -> str:
+    """Return the namespace that is given, or that of the kubeconfig. With --daemon alone no kubeconfig is read."""
+    is_direct = bool(daemon) and not (given("kubeconfig") or given("context"))
+    return namespace or ("default" if is_direct else default_namespace())
 
 
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
-    """What the daemon answers at `path`. ClickException with the next step if there is no answer; it ends with
-    status 2 for what cannot be asked."""
+    """What the scheduler answers at `path`: the one at `daemon`, or without that the leader in the cluster.
+    ClickException with the next step if there is no answer; it ends with status 2 for what cannot be asked."""
+    target, data = f"{path}?{urllib.parse.urlencode(query)}", body.encode() if body else None
+    method = method or ("POST" if data else "GET")
+    status, raw = _direct(daemon, token, method, target, data) if daemon else _found(token, method, target, data)
+    if status == 200:
+        try:
+            return json.loads(raw)
+        except ValueError:
+            raise click.ClickException("the answer is not that of a vcsched scheduler; check --daemon") from None
+    said = printable(raw.decode(errors="replace").strip())
+    if status == 404 and said in _NO_ROUTE:
+        raise click.ClickException(
+            f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
+        )
+    raise {WRONG_USE: WrongUseError, 404: NotFoundError}.get(status, click.ClickException)(said)
+
+
+def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
+    """Ask the leader in the cluster of the kubeconfig. Unless a cluster is named, or kubectl calls, a scheduler on this
+    machine comes first; it is also that of a simulator."""
+    ctx = click.get_current_context(silent=True)
+    is_plugin = ctx is not None and ctx.command_path.startswith("kubectl ")
+    is_named = bool(is_plugin or given("kubeconfig") or given("context"))
+    if not is_named and _listens(LOCAL):
+        return _direct(LOCAL, token, method, target, data)
+    from vcsched.cli import cluster, leader  # slow to import
+
+    try:
+        login = cluster.log_in()
+    except LoginError as error:
+        local = "" if is_named else f"no scheduler answers at {LOCAL}, and "
+        raise click.ClickException(printable(f"{local}{error}; give --kubeconfig or --daemon")) from None
+    try:
+        return leader.send(login, token, leader.Request(method, target, data, TIMEOUT_S))
+    except leader.NoSchedulerError:
+        if urllib.parse.urlsplit(login.server).hostname in ("127.0.0.1", "localhost") and _listens(LOCAL):
+            return _direct(LOCAL, token, method, target, data)
+        raise
+
+
+def _listens(url: str) -> bool:
+    address = urllib.parse.urlsplit(url)
+    try:
+        socket.create_connection((address.hostname, address.port or 80), timeout=1.0).close()
+    except OSError:
+        return False
+    return True
+
+
+def _direct(daemon: str, token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:
     url = _url(daemon)
     try:
-        data = body.encode() if body else None
-        request = urllib.request.Request(f"{url}{path}?{urllib.parse.urlencode(query)}", data, method=method)
+        request = urllib.request.Request(f"{url}{target}", data, method=method)
         if token:
             request.add_unredirected_header("Authorization", f"Bearer {token}")
         with urllib.request.build_opener(_GoProxy()).open(request, timeout=TIMEOUT_S) as reply:
-            return json.load(reply)
+            return 200, reply.read()
     except urllib.error.HTTPError as error:
-        said = printable(error.read().decode(errors="replace").strip())
-        raise (WrongUseError if error.code == WRONG_USE else click.ClickException)(said) from None
-    except (OSError, ValueError) as error:
+        return error.code, error.read()
+    except (OSError, ValueError, http.client.HTTPException) as error:
         reason = getattr(error, "reason", error)
         reason = getattr(reason, "strerror", None) or reason
         raise click.ClickException(
-            f"no scheduler answers at {url}: {reason}; it must run with --enable-healthz, "
-            "and takes a few seconds to start; "
-            f"in a cluster try {_FORWARD}, or give --daemon"
+            printable(f"no scheduler answers at {url}: {reason}; it must run with --enable-healthz, ")
+            + "and takes a few seconds to start; without --daemon the one in the cluster of your kubeconfig is asked"
         ) from None
 
 

@@ -13,6 +13,7 @@ import click
 import yaml
 
 from vcsched.cli.asking import OUTPUT
+from vcsched.cli.shipped import ConfigurationFile
 from vcsched.cli.user_files import configuration_in, decoded
 from vcsched.conf import compat
 from vcsched.conf.findings import Finding
@@ -27,13 +28,13 @@ _COLOURS = {"error": "red", "warning": "yellow"}
 
 
 @click.command("check-conf")
-@click.argument("file", type=click.File("rb"))
+@click.argument("file", type=ConfigurationFile())
 @OUTPUT
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as the daemon is given it.")
 def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
     """Check a scheduler configuration and say what is wrong, and where.
 
-    FILE is a scheduler.conf, or a manifest with the ConfigMap that holds one.
+    FILE is a scheduler.conf, a manifest with the ConfigMap that holds one, or `shipped`.
 
     Ends with status 0 if the daemon would run it as it is meant, 1 if there is an error. With -o wide it also lists
     the arguments of the plugins in the file, with type, default and meaning.

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+from difflib import get_close_matches
 from importlib import import_module
+from typing import Any
 
 import click
 
@@ -16,6 +18,13 @@ _COMMANDS = {
     "controllers": "Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows.",
     "demo": "Show the scheduler at work on an embedded cluster, in under a minute.",
     "simulate": "Serve a Kubernetes API from memory, with nodes and pods that run.",
+    "submit": "Start a gang of pods in one line.",
+    "jobs": "List running and pending jobs with queue, position, expected start and reason.",
+    "cancel": "Delete jobs of any kind, with their pods.",
+    "suspend": "Stop the pods of jobs, and keep the jobs.",
+    "resume": "Let suspended jobs start again.",
+    "nodes": "Show free and used resources by GPU type and domain.",
+    "queue": "Create, open and close queues.",
     "explain": "Say why something waits: a PodGroup, a pod, or everything.",
     "ui": "Show the page of the scheduler in a cluster.",
     "when": "Estimate when a waiting job starts.",
@@ -26,8 +35,16 @@ _COMMANDS = {
     "replay": "Let a history run again under one or more configurations.",
     "migrate": "Say what changes when you come from Volcano, Kueue, KAI or YuniKorn, and write the queues.",
     "check-conf": "Check a scheduler configuration and say what is wrong, and where.",
+    "examples": "List the example manifests, or print one.",
+    "completion": "Print the completion script for a shell.",
 }
 """Name -> the line in `vcsched --help`. The command is the function of that name in the module of that name."""
+
+_ANYWHERE = ("--kubeconfig", "--context", "-n", "--namespace", "-A", "--all-namespaces")
+
+
+class _WrongUse(click.ClickException):
+    exit_code = 2
 
 
 class Commands(click.Group):
@@ -43,6 +60,32 @@ class Commands(click.Group):
         command: click.Command = getattr(import_module(f"vcsched.cli.{stem}"), stem)
         return command
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Move the options that kubectl takes in any place behind the name of the command."""
+        at = 0
+        while at < len(args) and args[at].partition("=")[0] in _ANYWHERE:
+            at += 1 if "=" in args[at] or args[at] in ("-A", "--all-namespaces") else 2
+        after = at + (2 if args[at : at + 1] == ["queue"] else 1)
+        return super().parse_args(ctx, args[at:after] + args[:at] + args[after:] if at < len(args) else args)
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        if args[0] not in _COMMANDS and not ctx.resilient_parsing:
+            close = "".join(f" Did you mean {each}?" for each in get_close_matches(args[0], _COMMANDS, 1))
+            ctx.fail(f"No such command {args[0]!r}.{close}")
+        return super().resolve_command(ctx, args)
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Run a command. Wrong use is one line, without the usage text before it."""
+        try:
+            return super().invoke(ctx)
+        except click.UsageError as error:
+            if isinstance(error, click.exceptions.NoArgsIsHelpError):
+                raise
+            said = " ".join(error.format_message().split())
+            raise _WrongUse(f"{said} (see `{(error.ctx or ctx).command_path} -h`)") from None
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         with formatter.section("Commands"):
             formatter.write_dl(list(_COMMANDS.items()))
@@ -54,9 +97,14 @@ def _say_version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
         ctx.exit()
 
 
-@click.group(cls=Commands)
+@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
 @click.option(
     "--version", is_flag=True, is_eager=True, expose_value=False, callback=_say_version, help="Say what this is."
 )
 def main() -> None:
     """vcsched: a batch scheduler for Kubernetes that starts whole jobs or nothing."""
+
+
+def kubectl_plugin() -> None:
+    """The program `kubectl-vcsched`, which kubectl runs for `kubectl vcsched`."""
+    main(prog_name="kubectl vcsched")

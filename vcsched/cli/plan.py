@@ -12,8 +12,9 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.explain.words import counted, listed
+from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.user_files import manifests, read_configuration
 
 SHOWN = 10  # nodes, queues or jobs that are named
@@ -28,11 +29,11 @@ SHOWN = 10  # nodes, queues or jobs that are named
     help="A manifest, a directory of them, or -: where its jobs would go now, or why not. May be repeated.",
 )
 @click.option("-R", "--recursive", is_flag=True, help="Also read the subdirectories of a directory given with -f.")
-@click.option("-n", "--namespace", default="default", help="Namespace of objects that name none.")
+@click.option("-n", "--namespace", default="", help="Of objects that name none; by default that of the kubeconfig.")
 @click.option(
     "--conf",
-    type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="A scheduler.conf: what the next sessions would do otherwise.",
+    type=ConfigurationPath(),
+    help="A scheduler.conf, or `shipped`: what the next sessions would do otherwise.",
 )
 @click.option("--queue", metavar="NAME.FIELD.RESOURCE=AMOUNT", help="The same with another share of a queue.")
 @asks
@@ -53,8 +54,9 @@ def plan(
     if sum(given is not None for given in (filename or None, conf, queue)) != 1:
         raise click.UsageError("give one of -f, --conf and --queue")
     if filename:
+        namespace = namespace_or_default(namespace, daemon)
         jobs = ask(daemon, token, "/plan", {"namespace": namespace}, manifests(filename, recursive=recursive))
-        show(jobs, output, _jobs)
+        show(jobs, output, job_lines)
         if not all(job["starts"] for job in jobs):
             raise SystemExit(1)
         return
@@ -75,7 +77,8 @@ def _share(text: str) -> dict[str, str]:
     return {"queue": name, "field": field, "resource": resource, "value": value}
 
 
-def _jobs(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
+def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
+    """Yield where each planned job would start, or why it would wait."""
     most = sys.maxsize if wide else SHOWN
     for job in jobs:
         name = f"{job['job']}" + (f"  queue {job['queue']}" if job["queue"] else "")

@@ -9,19 +9,35 @@ import click
 
 from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.explain.words import age, number, row
+from vcsched.cli.jobs import show_jobs
+from vcsched.cli.targets import TARGET, target
 
 
-@click.command(epilog="Example: vcsched when research/llama")
-@click.argument("name", metavar="[NAMESPACE/]NAME")
-@click.option("-n", "--namespace", default="default", show_default=True, help="Namespace of NAME.")
+@click.command(epilog="Example: vcsched when job/llama -n research")
+@TARGET
 @asks
-def when(name: str, namespace: str, daemon: str, token: str, output: str) -> None:
-    """Estimate when a waiting PodGroup or job starts.
+def when(
+    words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, daemon: str, token: str, output: str
+) -> None:
+    """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
+    pending jobs with their expected starts.
 
     The scheduler lets the cluster live on in a copy of itself until the job has started. Ends with status 1 where that
     cannot be told.
     """
-    answer = ask(daemon, token, "/when", {"key": name if "/" in name else f"{namespace}/{name}"})
+    about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
+    if about is None or about.kind == "queue":
+        query = {"namespace": "" if all_namespaces else namespace, "selector": selector, "state": "Pending"}
+        show_jobs(daemon, token, output, query | {"queue": about.key if about else "", "start": "yes"})
+        return
+    if about.kind == "node":
+        raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
+    key = about.key
+    if about.kind == "pod":
+        if (group := ask(daemon, token, "/explain", {"kind": "pod", "key": key}).get("group")) is None:
+            raise click.ClickException(f"pod {key} is in no job of this scheduler; see its spec.schedulerName")
+        key = group["podGroup"]
+    answer = ask(daemon, token, "/when", {"key": key})
     show(answer, output, _lines)
     if not (answer["started"] or (answer["reliable"] and answer["seconds"] is not None)):
         raise SystemExit(1)

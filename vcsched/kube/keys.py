@@ -193,6 +193,7 @@ REASON_PREEMPTION = "PreemptionByScheduler"
 REASON_CONFIGURATION_REFUSED = "ConfigurationRefused"
 REASON_LEADER_ELECTION = "LeaderElection"
 
+TOKEN_HEADER = "X-Vcsched-Token"  # the bearer token of a question that comes through the API server's proxy
 EXEC_EXTENSION = "client.authentication.k8s.io/exec"  # of a cluster in a kubeconfig: data for exec plugins
 
 # Topology by node label. The value of a "required" or "preferred" annotation is the key of a node label.

@@ -83,5 +83,9 @@ data:
 {{- with .Values.network_policy.questions_from }}
 {{- $ingress = list (dict "from" . "ports" (list (dict "port" 11251))) }}
 {{- end }}
+{{- if .Values.user_access.grants }}
+{{- /* No selector names the API server. A question over the network needs a token that may list PodGroups. */}}
+{{- $ingress = list (dict "ports" (list (dict "port" 11251))) }}
+{{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
 {{- end }}

@@ -19,6 +19,7 @@ from vcsched.cli.replay.report import page
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.workload import Workload
+from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.user_files import read_configuration
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.loader import BUILT_IN
@@ -34,7 +35,13 @@ LONGEST_PERIOD_S = 7 * 86400.0
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
 @click.argument("source", type=FILE)
 @click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it does not lie beside it.")
-@click.option("--conf", "files", type=FILE, multiple=True, help="A scheduler.conf; may be repeated, to compare them.")
+@click.option(
+    "--conf",
+    "files",
+    type=ConfigurationPath(),
+    multiple=True,
+    help="A scheduler.conf, or `shipped`; may be repeated, to compare them.",
+)
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as the daemon is given it.")
 @click.option("--seed", type=int, default=0, show_default=True, help="For what is left to chance.")
 @click.option("--period", type=click.FloatRange(min=0.1), help="Seconds from session to session; else by the length.")

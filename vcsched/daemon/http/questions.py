@@ -21,6 +21,8 @@ from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Ahead, Help
 from vcsched.daemon.trials.branch import ForbiddenError, UnusableError
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
+from vcsched.kube.selector_text import parse_selector
+from vcsched.model.rules.selectors import problem
 
 Ask = Callable[[str, Mapping[str, Any]], Awaitable[Any]]
 """Asks the session thread something; TimeoutError if no answer comes, None for what is unknown."""
@@ -53,6 +55,9 @@ def in_json(work: Callable[[Asked], Awaitable[Any]]) -> Route:
         try:
             return Reply(msgspec.json.encode(await work(asked)), content_type="application/json")
         except Refused as refused:
+            if asked.is_proxied:  # its client reads errors as the API server writes them
+                body = msgspec.json.encode({"message": str(refused).strip()})
+                return refused.reply._replace(body=body, content_type="application/json")
             return refused.reply
 
     return route
@@ -78,7 +83,8 @@ async def told(ask: Ask, question: str, args: Mapping[str, Any], unknown: str = 
 
 
 def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
-    """`/explain?kind=…&key=…`, `/plan`, `/queues?resource=…`, `/when?key=…` and `/record?seconds=…`."""
+    """`/explain?kind=…&key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`, `/nodes?by=…` and
+    `/record?seconds=…`."""
 
     async def explain(asked: Asked) -> Any:
         kind, key = asked.query.get("kind", ""), asked.query.get("key", "")
@@ -119,6 +125,15 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         await told(ask, "estimated", answer)
         return answer
 
+    async def jobs(asked: Asked) -> Any:
+        args = {name: asked.query.get(name, "") for name in ("namespace", "queue", "state", "start")}
+        sight = await sight_of(asked, args["namespace"], see)
+        return await told(ask, "listing", {**args, "selector": _selector(asked), "hidden": sight.hidden})
+
+    async def nodes(asked: Asked) -> Any:
+        await sight_of(asked, "", see)
+        return await told(ask, "capacity", {"by": asked.query.get("by", ""), "selector": _selector(asked)})
+
     async def record(asked: Asked) -> Any:
         if (await sight_of(asked, "", see)).hidden:
             raise Refused("this token may not list the PodGroups of all namespaces, which a recording has", 403)
@@ -129,7 +144,19 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             raise Refused("give seconds=NUMBER", 400)
         return {"file": await told(ask, "record", {"seconds": seconds})}
 
-    return {f"/{work.__name__}": in_json(work) for work in (explain, plan, queues, when, record)}
+    return {f"/{work.__name__}": in_json(work) for work in (explain, plan, queues, when, jobs, nodes, record)}
+
+
+def _selector(asked: Asked) -> str:
+    """The label selector of a question, which is refused if it is none."""
+    text = asked.query.get("selector", "")
+    try:
+        flaw = problem(parse_selector(text))
+    except ValueError as error:
+        flaw = str(error)
+    if flaw:
+        raise Refused(flaw, 400)
+    return text
 
 
 async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, helps: bool) -> AboutPodGroup:

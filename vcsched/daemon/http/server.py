@@ -19,6 +19,7 @@ from typing import NamedTuple
 from aiohttp import web
 
 from vcsched.daemon.http.connections import HEAD_S, Connections, Seldom
+from vcsched.kube.keys import TOKEN_HEADER
 
 KEEP_ALIVE_S = 180.0
 GRACE_S = 3.0
@@ -57,6 +58,7 @@ class Asked(NamedTuple):
     accept: str = ""
     is_cross_origin: bool = False
     is_browser_get: bool = False
+    is_proxied: bool = False  # by the API server
 
 
 Route = Callable[[Asked], Awaitable[Reply]]
@@ -186,16 +188,18 @@ def _asked(request: web.Request, transport: asyncio.Transport, body: str) -> Ask
     peer = transport.get_extra_info("peername")
     kind, _, token = request.headers.get("Authorization", "").partition(" ")
     is_near = not isinstance(peer, tuple) or ip_address(peer[0].partition("%")[0]).is_loopback
-    is_local = is_near and not _is_from_a_website(request)
+    proxied = request.headers.get(TOKEN_HEADER, "").strip()
+    is_local = is_near and not proxied and not _is_from_a_website(request)
     is_browser = any(name in request.headers for name in ("Origin", "Referer", "Sec-Fetch-Site"))
     return Asked(
         request.query,
         is_local,
-        token.strip() if kind.lower() == "bearer" else "",
+        proxied or (token.strip() if kind.lower() == "bearer" else ""),
         body,
         request.headers.get("Accept", ""),
         _is_cross_origin(request),
         is_browser and request.method in ("GET", "HEAD", "OPTIONS"),
+        bool(proxied),
     )
 
 

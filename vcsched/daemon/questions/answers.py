@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from vcsched.daemon.questions import board
+from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.questions.questions import Answer, tried
 from vcsched.daemon.questions.queues import queues
@@ -12,13 +13,14 @@ from vcsched.daemon.questions.waiting import namespaces, waiting
 from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.ahead import ahead
 from vcsched.daemon.trials.estimates import Estimates
+from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.outcome import what_helps
 from vcsched.daemon.trials.plan import plan
 
-SHOWN = frozenset(("overview", "nodes", "jobs", "namespaces", "queues", "waiting", "ahead"))
+SHOWN = frozenset(("overview", "nodes", "jobs", "namespaces", "queues", "waiting", "ahead", "capacity"))
 """These look at the whole cluster, and are asked again and again."""
 
-TRIED = frozenset(("helps", "plan", "when"))
+TRIED = frozenset(("helps", "plan", "when", "listing"))
 """These let sessions run in a copy of the process, and take a while."""
 
 
@@ -33,6 +35,8 @@ def answers(directory: str) -> Mapping[str, Answer]:
         "overview": tried(board.overview),
         "nodes": tried(board.nodes),
         "jobs": tried(board.jobs),
+        "capacity": tried(capacity),
+        "listing": tried(listing),
         "ahead": tried(ahead),
         "helps": tried(what_helps),
         "plan": tried(plan),

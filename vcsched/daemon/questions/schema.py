@@ -276,7 +276,62 @@ class Estimate(Answer):
     reliable: bool = False
 
 
+# ------------------------------------------------------------------ lists
+
+
+class ListedJob(Answer):
+    """A job that is `Running` or `Pending`. `requests`: of all its pods, in the list's resource. `position`: its place
+    among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated."""
+
+    pod_group: str
+    namespace: str
+    kind: str
+    name: str
+    queue: str
+    state: str
+    priority: int
+    placed: int
+    pods: int
+    requests: str
+    age_seconds: int | None
+    position: int | None
+    why: Reason | None
+    starts_in_seconds: int | None = None
+
+
+class JobList(Answer):
+    """`jobs`: how many match, and the first of them."""
+
+    resource: str
+    count: int
+    jobs: list[ListedJob]
+
+
+class NodeGroup(Answer):
+    """The nodes of one GPU type in one domain. `down`: cordoned or not ready; nothing on them is free. `idle`: none of
+    the first resource is used."""
+
+    gpu_type: str
+    domain: str
+    nodes: int
+    down: int
+    idle: int
+    total: dict[str, str]
+    used: dict[str, str]
+    free: dict[str, str]
+
+
+class Capacity(Answer):
+    """`nodes`: the domains are the values of the label `by`."""
+
+    by: str
+    resources: list[str]
+    groups: list[NodeGroup]
+
+
 ANSWERS = {
+    "jobs": JobList,
+    "nodes": Capacity,
     "explain podgroup": AboutPodGroup,
     "explain job": AboutPodGroup,
     "explain pod": AboutPod,

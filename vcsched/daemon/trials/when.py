@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import heapq
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -22,6 +22,7 @@ from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.framework import reasons
 from vcsched.kube.objects import PodStatus
+from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, RELEASING, RUNNING
 
 if TYPE_CHECKING:
@@ -72,13 +73,28 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
 
 def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
     """Let pods end and sessions run until the job has started."""
+    job = life.cache.cluster_state.jobs[key]
+    before = [each for each in (job.queue.jobs.values() if job.queue is not None else ()) if not each.has_started()]
+    until = time.monotonic() + COURSE_S
+    ended = known = 0
+    for passed, ended, known in live_on(life, chance):
+        if job.has_started():
+            ahead = max(0, sum(each.has_started() for each in before) - 1)
+            return {"seconds": round(passed), "why": None, "ended": ended, "known": known, "ahead": ahead}
+        if time.monotonic() > until:
+            break
+    why = reason(reasons.why(life.cache, life.scheduler.compat, job))
+    return {"seconds": None, "why": why, "ended": ended, "known": known, "ahead": 0}
+
+
+def live_on(life: Life, chance: float) -> Iterator[tuple[float, int, int]]:
+    """Let pods end and sessions run, until no pod is left to end. After each session, yield the seconds that have
+    passed, how many pods have ended, and of how many of these the end was known."""
     cache = life.cache
     cluster_state, lengths, began = cache.cluster_state, cache.cluster_state.lengths, cache.clock()
     steady = cache.steady()
     passed = 0.0
     cache.clock, cache.steady = lambda: began + passed, lambda: steady + passed
-    queue = cluster_state.jobs[key].queue
-    before = [job for job in (queue.jobs.values() if queue is not None else ()) if not job.has_started()]
     known = ended = 0
     ends: list[tuple[float, str, bool]] = []
 
@@ -87,6 +103,8 @@ def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
             heapq.heappush(ends, (passed + GRACE_S, task.uid, True))
             return
         end = lengths.known_end(task, began + passed, learned=True)
+        if end is None and never_ends(task, began + passed):  # every node has pods of DaemonSets
+            return
         is_known = end is not None and end > began + passed
         left_s = end - began if end is not None and is_known else passed + lengths.left_s(task, began + passed, chance)
         heapq.heappush(ends, (left_s, task.uid, is_known))
@@ -94,17 +112,14 @@ def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
     for task in cluster_state.tasks.values():
         if task.status in ON_NODES:
             runs(task)
-    until = time.monotonic() + COURSE_S
     life.session()
     while True:
         for uid in life.placed:
             runs(cluster_state.tasks[uid])
         life.placed.clear()
-        if cluster_state.jobs[key].has_started():
-            break
-        if not ends or passed > HORIZON_S or time.monotonic() > until:
-            why = reason(reasons.why(cache, life.scheduler.compat, cluster_state.jobs[key]))
-            return {"seconds": None, "why": why, "ended": ended, "known": known, "ahead": 0}
+        yield passed, ended, known
+        if not ends or passed > HORIZON_S:
+            return
         passed = max(passed, ends[0][0])
         over = []
         while ends and ends[0][0] <= passed * (1 + GRAIN):
@@ -116,5 +131,3 @@ def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
                 known += is_known
         life.happen(upserts(over))
         life.session()
-    ahead = sum(job.has_started() for job in before) - 1
-    return {"seconds": round(passed), "why": None, "ended": ended, "known": known, "ahead": max(0, ahead)}

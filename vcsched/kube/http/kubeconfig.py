@@ -72,6 +72,7 @@ class User(msgspec.Struct, frozen=True, rename="kebab"):
 class _Context(msgspec.Struct, frozen=True):
     cluster: str = ""
     user: str = ""
+    namespace: str = ""
 
 
 class Selection(NamedTuple):
@@ -80,6 +81,7 @@ class Selection(NamedTuple):
     context: str
     cluster: Cluster
     user: User
+    namespace: str = ""
 
 
 S = TypeVar("S", Cluster, User, _Context)
@@ -113,7 +115,7 @@ def select(paths: str, context: str = "") -> Selection:
         user = _with_absolute_paths(folder, user)
     if conflict := _conflict(cluster, user):
         raise LoginError(f'context "{context}": {conflict}')
-    return Selection(context, cluster, user)
+    return Selection(context, cluster, user, chosen.namespace)
 
 
 def read_bytes(path: str | Path) -> bytes:

@@ -62,8 +62,13 @@ class Controllers:
     def _bring_up_to_date(self, table: Table, key: str) -> None:
         owner = table.objects[key].obj
         uid = owner["metadata"]["uid"]
+        kind = "ReplicaSet" if owner["kind"] == "Deployment" else "Pod"
+
+        def owned() -> list[Obj]:  # a Job may own a Service, too
+            return [obj for obj in self._owners.of(uid) if obj["kind"] == kind]
+
         try:
-            status = self._settle[table.name](self._registry, owner, lambda: self._owners.of(uid))
+            status = self._settle[table.name](self._registry, owner, owned)
         except ApiError:
             self._dirty[table.name, key] = None  # for example the namespace goes away: look again
             return

@@ -1,0 +1,57 @@
+{{- /* For users of `kubectl vcsched` with rights in one namespace. They reach the scheduler through the API server's
+proxy of one Service, and not by port-forward, which would show them every namespace. */}}
+{{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
+{{- $user := dict "root" . "component" "user" }}
+{{- $name := print .Release.Name "-user" }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: vcsched-questions
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "vcsched.labels" $user | nindent 4 }}
+spec:
+  selector:
+    {{- include "vcsched.selector" (dict "root" . "component" "scheduler") | nindent 4 }}
+  ports:
+    - { port: 11251, targetPort: healthz }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+{{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
+rules:
+  - { apiGroups: [""], resources: [services/proxy], resourceNames: [vcsched-questions], verbs: [get, create] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+{{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ print $name "-questions" | quote }} }
+subjects:
+  {{- range .Values.user_access.grants }}
+  {{- toYaml .subjects | nindent 2 }}
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "vcsched.metadata" (merge (dict "cluster" true) $user) }}
+rules:
+  # The scheduler tells a user about the namespaces in which they may list PodGroups.
+  - { apiGroups: [scheduling.volcano.sh], resources: [podgroups], verbs: [get, list, watch] }
+  # submit, cancel, suspend and resume. Rights for the kinds of operators come with those.
+  - { apiGroups: [batch, batch.volcano.sh], resources: [jobs], verbs: [get, list, watch, create, patch, delete] }
+  - { apiGroups: [""], resources: [services], verbs: [create] }
+  - { apiGroups: [""], resources: [pods, pods/log, events], verbs: [get, list, watch] }
+{{- range .Values.user_access.grants }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ quote $name }}
+  namespace: {{ quote .namespace }}
+  labels:
+    {{- include "vcsched.labels" $user | nindent 4 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $name }} }
+subjects:
+  {{- toYaml .subjects | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,321 @@
+"""The commands as a user of kubectl runs them, against the embedded API server and a daemon beside it."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import threading
+import time
+import urllib.error
+import urllib.request
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import urlsplit
+
+import pytest
+import yaml
+from click.testing import CliRunner
+from kubernetes import stream
+
+from tests.cli.test_ui import forwarded
+from tests.e2e.daemon import Daemon
+from tests.workloads.operators import definition, made, pod, samples, template
+from vcsched.cli import asking
+from vcsched.cli.main import _COMMANDS, main
+from vcsched.kube import keys
+from vcsched.kube.selector_text import parse_selector
+from vcsched.model.rules.selectors import compile_label_selector
+from vcsched.simulator.cluster import ApiServer, Settings, kubeconfig
+from vcsched.simulator.workers.kubelet import Pace
+from vcsched.simulator.world import World
+
+BIN = Path(sys.executable).parent
+
+
+class Stage:
+    """Three nodes of 4 GPUs, and a scheduler with a standby, whose pods are reached by port-forward."""
+
+    def __init__(self, server, folder):
+        self.server = server
+        self.kubeconfig = server.write_kubeconfig(folder / "kubeconfig")
+        config = yaml.safe_load(self.kubeconfig.read_text())
+        config["contexts"].append({"name": "team", "context": config["contexts"][0]["context"] | {"namespace": "team"}})
+        self.kubeconfig.write_text(yaml.safe_dump(config))
+        self.daemon = Daemon(self.kubeconfig)
+        self.forwards = []
+
+    def forward(self, _, name, namespace, ports):
+        self.forwards.append(f"{namespace}/{name}:{ports}")
+        return SimpleNamespace(socket=lambda _: forwarded(("127.0.0.1", urlsplit(self.daemon.healthz).port)))
+
+    def run(self, line, *more):
+        return CliRunner().invoke(main, [f"--kubeconfig={self.kubeconfig}", *line.split(), *more])
+
+    def until(self, line, text):
+        give_up = time.monotonic() + 10
+        while text not in " ".join((done := self.run(line)).output.split()):
+            assert time.monotonic() < give_up, done.output
+            time.sleep(0.05)
+        return done
+
+    def names(self, kind, api_version):
+        return sorted(each["metadata"]["name"] for each in self.server.objects(kind, api_version))
+
+
+@pytest.fixture(scope="module")
+def stage(tmp_path_factory):
+    world = World()
+    world.namespace("team")
+    world.namespace("volcano-system")
+    world.nodes(3, cpu=8, resources={keys.NVIDIA_GPU: 4}, labels={keys.GPU_PRODUCT: "H100", "rack": ["a", "a", "b"]})
+    objects, replica_set = world.objects(), made("apps/v1", "ReplicaSet", "scheduler", {})
+    for name in ("scheduler-a", "scheduler-b"):
+        objects.append(
+            pod(name, template(0, schedulerName="other", nodeName="elsewhere"), replica_set, labels={"app": "volcano-scheduler"})
+        )
+        objects[-1]["metadata"]["namespace"], objects[-1]["status"] = "volcano-system", {"phase": "Running"}
+    lease = made(
+        "coordination.k8s.io/v1", "Lease", "volcano", {"holderIdentity": "scheduler-b_1"}, namespace="volcano-system"
+    )
+    with ApiServer([*objects, lease], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
+        stage = Stage(server, tmp_path_factory.mktemp("kubectl"))
+        try:
+            stage.daemon.wait_until()
+            yield stage
+        finally:
+            stage.daemon.close()
+
+
+@pytest.fixture(autouse=True)
+def _nothing_else(monkeypatch, tmp_path, request):
+    """No default leads to a scheduler or cluster of the machine."""
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        monkeypatch.setattr(asking, "LOCAL", f"http://127.0.0.1:{closed.getsockname()[1]}")
+        monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
+        monkeypatch.delenv("VCSCHED_DAEMON", raising=False)
+        if "stage" in request.fixturenames:
+            monkeypatch.setattr(stream, "portforward", request.getfixturevalue("stage").forward)
+        yield
+
+
+def test_a_job_from_its_submission_to_its_end(stage):
+    assert stage.run("queue create research --capability nvidia.com/gpu=12").output == "queue/research created\n"
+    submit = "--context team submit --image torch --gpus 4 -q research --time 2h"
+    assert (
+        stage.run(f"{submit} --name first --pods 2 --label sweep=1 -- torchrun a.py").output
+        == "job.batch/first created\n"
+    )
+    stage.until("jobs -n team", "job/first research Running 2/2 8")
+    tried = stage.run(f"{submit} --pods 2 --dry-run")
+    assert (tried.exit_code, [each["kind"] for each in yaml.safe_load_all(tried.stdout)]) == (1, ["Job", "Service"])
+    assert "would wait" in tried.stderr
+    assert stage.run(f"{submit} --dry-run").exit_code == 0
+    for name in ("second", "third"):
+        stage.run(f"{submit} --name {name} --pods 2")
+        stage.until("jobs -A --no-start", f"team job/{name} research Pending 0/2 8")
+
+    listed = json.loads(stage.run("--context team jobs --state pending -o json").output)["jobs"]
+    found = sorted((each["position"], round(each["startsInSeconds"] / 3600)) for each in listed)
+    assert found == [(1, 2), (2, 4)]
+    assert stage.run("jobs").output == "No jobs found in namespace default.\n"
+    assert stage.run("jobs -A -q default").output == "No jobs found.\n"
+    assert stage.run("jobs -A -l sweep=1").output.count("job/") == 1
+    assert stage.forwards[-1] == "volcano-system/scheduler-b:11251"
+    rows = [line.split()[:7] for line in stage.run("nodes --by rack -l rack").output.splitlines()]
+    assert rows[0] == ["GPU-TYPE", "RACK", "NODES", "IDLE", "DOWN", "GPU-FREE", "GPU-USED"]
+    assert [sum(int(row[at]) for row in rows[1:]) for at in range(2, 7)] == [3, 1, 0, 4, 8]
+    for about in (
+        "job/second -n team",
+        "job second -n team",
+        "team/second",
+        "second --context team",
+        "jobs.batch/team/second",
+    ):
+        assert "queue research" in stage.run(f"explain {about}").output
+        assert "team/second starts in about" in stage.run(f"when {about}").output
+    assert stage.run("when queue/research").output.count("Pending") == 2
+
+    assert stage.run("cancel third -n team").output == "job/third cancelled\n"
+    assert stage.run("suspend -A -l sweep=1").output == "job/first suspended in namespace team\n"
+    stage.until("jobs -n team", "job/second research Running")
+    stage.run("resume job first -n team")
+    stage.until("jobs -n team", "job/first research Pending")
+    assert stage.run("queue close research").output == "queue/research is Closed\n"
+    stage.until("explain job/first -n team", "queue research is Closed")
+    assert stage.run("queue open queue/research").output == "queue/research is Open\n"
+    assert stage.run("cancel first -n team --dry-run").output == "job/first cancelled (dry run)\n"
+    assert stage.names("Job", "batch/v1") == ["first", "second"]
+    done = stage.run("cancel first nothing second -n team")
+    assert (done.exit_code, done.stdout.count("cancelled"), stage.names("Job", "batch/v1")) == (1, 2, [])
+    stage.until("jobs -A", "No jobs found")
+    assert not stage.server.objects("Service", namespace="team")
+
+
+def test_submit_gives_torchrun_its_variables(stage):
+    done = stage.run(
+        "submit --image a/b:1 --name t --pods 3 --gpus 2 --rack rack --time 90m --dry-run sh -c", "echo $(id)"
+    )
+    job, service = yaml.safe_load_all(done.stdout)
+    given = job["spec"]["template"]
+    (container,) = given["spec"]["containers"]
+    env = {each["name"]: each.get("value") or each["valueFrom"]["fieldRef"]["fieldPath"] for each in container["env"]}
+
+    assert (env["PET_NNODES"], env["PET_NPROC_PER_NODE"], env["PET_MASTER_ADDR"]) == ("3", "2", "t-0.t")
+    assert keys.COMPLETION_INDEX in env["PET_NODE_RANK"]
+    assert given["spec"]["subdomain"] == service["metadata"]["name"]
+    assert container["command"] == ["sh", "-c", "echo $$(id)"]
+    assert given["metadata"]["annotations"] == {
+        keys.GROUP_MIN_MEMBER: "3", keys.TOPOLOGY_REQUIRED: "rack", keys.RUNNING_ESTIMATE: "5400s",
+    }  # fmt: skip
+    assert job["spec"]["podFailurePolicy"]["rules"][0]["action"] == "Ignore"
+
+
+def test_a_job_whose_service_is_refused_is_withdrawn(stage):
+    stage.server.fault(verb="create", resource="services", code=403)
+
+    assert "withdrawn" in stage.run("submit --image a --name lone --pods 2").stderr
+    assert "lone" not in stage.names("Job", "batch/v1")
+    assert "queue typo does not exist" in stage.run("submit --image a -q typo").stderr
+
+
+def test_the_kinds_of_operators_are_suspended_by_their_own_fields(stage):
+    for kind in ("PyTorchJob", "JobSet", "LeaderWorkerSet"):
+        obj = samples()[kind][0]
+        obj["metadata"]["name"] = "same"
+        stage.server.load([definition(obj["apiVersion"], kind), obj])
+
+    assert "ambiguous; write jobset/same or pytorchjob/same" in stage.run("suspend same").stderr
+    assert "cannot be suspended" in stage.run("suspend lws/same").stderr
+    assert stage.run("suspend pytorchjob/same").exit_code == 0
+    assert stage.server.objects("PyTorchJob", "kubeflow.org/v1")[0]["spec"]["runPolicy"] == {"suspend": True}
+
+
+@pytest.fixture
+def serve():
+    servers = []
+
+    def start(answer):
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.rfile.read(int(self.headers.get("Content-Length") or 0))
+                status, body = answer(self)
+                self.send_response(status)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            do_POST = do_GET  # noqa: N815
+
+            def log_message(self, *_):
+                pass
+
+        servers.append(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=servers[-1].serve_forever, args=(0.01,), daemon=True).start()
+        return f"http://127.0.0.1:{servers[-1].server_port}"
+
+    yield start
+    for server in servers:
+        server.shutdown()
+        server.server_close()
+
+
+def test_a_user_without_port_forward_asks_through_the_proxy_past_a_standby(serve, tmp_path):
+    seen = []
+
+    def api_server(request):
+        if "selfsubjectaccessreviews" in request.path:
+            return 201, b'{"status": {"allowed": false}}'
+        seen.append((request.path.partition("?")[0], request.headers[keys.TOKEN_HEADER]))
+        return (200, b'{"jobs": []}') if seen[1:] else (503, b'{"message": "this replica stands by; b leads"}')
+
+    (tmp_path / "config").write_text(kubeconfig(serve(api_server)))
+    line = ["jobs", "--kubeconfig", str(tmp_path / "config")]
+
+    assert "no bearer token" in CliRunner().invoke(main, line).stderr
+    assert CliRunner().invoke(main, [*line, "--token", "mine"]).exit_code == 0
+    assert seen == [("/api/v1/namespaces/volcano-system/services/vcsched-questions/proxy/jobs", "mine")] * 2
+
+
+def test_a_proxied_question_is_judged_by_its_token_even_from_this_machine(stage):
+    request = urllib.request.Request(f"{stage.daemon.healthz}/jobs", headers={keys.TOKEN_HEADER: "unknown"})
+
+    with pytest.raises(urllib.error.HTTPError) as refused:
+        urllib.request.urlopen(request)
+    assert "token" in json.load(refused.value)["message"]
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "said"),
+    [
+        (404, b"404: Not Found", "older than this command"),
+        (200, b"{}", "of another version"),
+        (200, b"ok", "not that of"),
+    ],
+)
+def test_a_scheduler_of_another_version_is_named_as_the_cause(serve, status, body, said):
+    done = CliRunner().invoke(main, ["jobs", "--daemon", serve(lambda _: (status, body))])
+
+    assert (done.exit_code, said in done.stderr) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("line", "status", "said"),
+    [
+        ("jbos", 2, "Did you mean jobs?"),
+        ("jobs --queu x", 2, "--queue"),
+        ("explain jobsett x", 2, "did you mean jobset?"),
+        ("explain job/x -A", 2, "leave the name out"),
+        ("when node/x", 2, "does not start"),
+        ("cancel", 2, "give either names"),
+        ("cancel pod/x", 2, "use kubectl"),
+        ("cancel ..", 2, "is no name"),
+        ("submit --image a --time soon", 2, "no length of time"),
+        ("submit --image a --memory lots", 2, "no amount"),
+        ("submit --image a --name A_", 2, "lower-case"),
+        ("queue create q --capability cpu", 2, "is not RESOURCE=AMOUNT"),
+        ("examples pytroch", 1, "did you mean pytorch?"),
+        ("jobs", 1, "give --kubeconfig or --daemon"),
+        ("cancel x", 1, "check --kubeconfig"),
+    ],
+)
+def test_an_error_is_one_line_with_the_next_step(line, status, said):
+    done = CliRunner().invoke(main, line.split())
+
+    assert (done.exit_code, done.stdout, done.stderr.count("\n")) == (status, "", 1), done.output
+    assert said in done.stderr
+
+
+@pytest.mark.parametrize("command", _COMMANDS)
+def test_every_command_has_help_on_h(command):
+    done = CliRunner().invoke(main, [command, "-h"])
+
+    assert (done.exit_code, "usage" in done.output.lower()) == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("text", "matches"),
+    [("a=1,b", True), ("a!=1", False), ("a in (0, 1),!c", True), ("b notin (2)", False), ("", True)],
+)
+def test_selectors_are_read_as_kubectl_reads_them(text, matches):
+    assert compile_label_selector(parse_selector(text)).matches({"a": "1", "b": "2"}) == matches
+
+
+def test_the_shipped_files_are_found_by_name():
+    shipped = CliRunner().invoke(main, ["examples", "shipped"]).output
+
+    assert shipped == (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text()
+    assert CliRunner().invoke(main, ["check-conf", "shipped"]).exit_code == 0
+    assert {"job", "pytorch", "headroom"} <= set(CliRunner().invoke(main, ["examples"]).output.split())
+
+
+def test_kubectl_finds_the_plugin_and_its_completion():
+    def run(program, *words):
+        return subprocess.run([BIN / program, *words], capture_output=True, text=True, env=os.environ).stdout
+
+    assert run("kubectl-vcsched", "-h").startswith("Usage: kubectl vcsched")
+    assert run("kubectl_complete-vcsched", "su").split() == ["submit", "suspend", ":4"]

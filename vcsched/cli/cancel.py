@@ -1,0 +1,23 @@
+"""`vcsched cancel`: delete jobs of any kind, with their pods."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from vcsched.cli.cluster import Cluster
+from vcsched.cli.workloads import WORKLOADS, Found, change_all
+
+
+@click.command(epilog="Example: vcsched cancel job/train   or: vcsched cancel -l sweep=17")
+@WORKLOADS
+def cancel(**given: Any) -> None:
+    """Delete jobs of any kind, with their pods and their logs. Ends with status 1 if one is not found."""
+    change_all(_delete, "cancelled", **given)
+
+
+def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
+    # Without a policy, the API server leaves the pods of a Job running. With a body, it ignores the query.
+    options = {"propagationPolicy": "Background", "preconditions": {"uid": found.obj["metadata"]["uid"]}}
+    cluster.request("DELETE", found.path, options | ({"dryRun": ["All"]} if query else {}), query)

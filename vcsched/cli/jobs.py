@@ -1,0 +1,80 @@
+"""`vcsched jobs`: running and pending jobs, with queue, position, expected start and reason."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import ask, asks, namespace_or_default, show
+from vcsched.cli.explain.words import age
+from vcsched.cli.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
+from vcsched.cli.tables import table
+
+
+@click.command(epilog="Example: vcsched jobs -A --queue research --state pending")
+@NAMESPACE
+@ALL_NAMESPACES
+@SELECTOR
+@click.option("-q", "--queue", default="", help="Only the jobs of this queue.")
+@click.option(
+    "--state", type=click.Choice(["pending", "running"], case_sensitive=False), help="Only jobs in this state."
+)
+@click.option("--start/--no-start", default=True, help="Estimate when pending jobs start, which takes a few seconds.")
+@asks
+def jobs(
+    namespace: str,
+    all_namespaces: bool,
+    selector: str,
+    queue: str,
+    state: str | None,
+    start: bool,
+    daemon: str,
+    token: str,
+    output: str,
+) -> None:
+    """List running and pending jobs of any kind.
+
+    POS is a pending job's place in its queue. START is when it is expected to start, or ? where the run times of the
+    jobs before it are not known.
+    """
+    namespace = "" if all_namespaces else namespace_or_default(namespace, daemon)
+    query = {"namespace": namespace, "selector": selector, "queue": queue, "state": (state or "").title()}
+    show_jobs(daemon, token, output, query | {"start": "yes" if start else ""})
+
+
+def show_jobs(daemon: str, token: str, output: str, query: dict[str, str]) -> None:
+    """Ask for the jobs that match a query, and print them."""
+    show(ask(daemon, token, "/jobs", query), output, partial(_lines, query.get("namespace", "")))
+
+
+def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
+    if not answer["jobs"]:
+        return [f"No jobs found in namespace {namespace}." if namespace else "No jobs found."]
+    resource = answer["resource"].rpartition("/")[2].upper()
+    titles = (
+        "" if namespace else "NAMESPACE", "NAME", "QUEUE", "STATE", "PODS", resource, "PRIORITY" if wide else "", "AGE",
+        "POS", "START", "REASON",
+    )  # fmt: skip
+    more = answer["count"] - len(answer["jobs"])
+    lines = table(titles, (_cells(job, wide) for job in answer["jobs"]))
+    return lines + ([f"and {more:,} more; narrow the list with -n, -q or -l"] if more else [])
+
+
+def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
+    seconds = job["startsInSeconds"]
+    start = "?" if seconds is None else f"in {age(seconds)}" if seconds else "now"
+    return (
+        job["namespace"],
+        f"{job['kind'].lower()}/{job['name']}",
+        job["queue"] or "-",
+        job["state"],
+        f"{job['placed']}/{job['pods']}",
+        job["requests"],
+        job["priority"],
+        age(job["ageSeconds"]),
+        job["position"] or "-",
+        start if job["state"] == "Pending" else "-",
+        job["why"]["sentence" if wide else "stage"] if job["why"] else "-",
+    )

@@ -1,0 +1,41 @@
+"""`vcsched nodes`: free and used resources by GPU type and domain."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.options import SELECTOR
+from vcsched.cli.tables import table
+from vcsched.kube.keys import ZONE
+
+
+@click.command(epilog="Example: vcsched nodes --by nvidia.com/gpu.clique")
+@click.option(
+    "--by", default=ZONE, show_default=True, metavar="LABEL", help="The node label whose values are the domains."
+)
+@SELECTOR
+@asks
+def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
+    """Show free and used resources by GPU type and domain.
+
+    IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned or not
+    ready, and nothing on them counts as free.
+    """
+    show(ask(daemon, token, "/nodes", {"by": by, "selector": selector}), output, _lines)
+
+
+def _lines(answer: dict[str, Any], wide: bool) -> list[str]:
+    if not answer["groups"]:
+        return ["No nodes found."]
+    columns = [(name, part) for name in answer["resources"] for part in ("free", "used", "total")[: 2 + wide]]
+    titles = ["GPU-TYPE", answer["by"].rpartition("/")[2].upper(), "NODES", "IDLE", "DOWN"]
+    titles += [f"{name.rpartition('/')[2]}-{part}".upper() for name, part in columns]
+    rows = (
+        [each["gpuType"] or "<none>", each["domain"] or "<none>", each["nodes"], each["idle"], each["down"]]
+        + [each[part][name] for name, part in columns]
+        for each in answer["groups"]
+    )
+    return table(titles, rows)

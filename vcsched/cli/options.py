@@ -1,0 +1,69 @@
+"""The options that commands share with kubectl. Importing this module is cheap; `cluster` uses their values."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+import click
+
+Decorator = Callable[[Callable[..., None]], Callable[..., None]]
+
+_NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
+
+
+def given(name: str) -> str:
+    """Return the value of a cluster option of the running command, "" if it has none."""
+    ctx = click.get_current_context(silent=True)
+    return str(ctx.meta.get(f"vcsched.{name}") or "") if ctx is not None else ""
+
+
+def _keep(ctx: click.Context, param: click.Parameter, value: Any) -> None:
+    ctx.meta[f"vcsched.{param.name}"] = value
+
+
+def checked_name(text: str, what: str) -> str:
+    """Return a name that can be part of an API path. Raises `click.UsageError`."""
+    if not _NAME.fullmatch(text):
+        raise click.UsageError(f"{text!r} is no {what}; write lower-case letters, digits, - and .")
+    return text
+
+
+def together(*options: Decorator) -> Decorator:
+    """Return a decorator that adds several options, in this order."""
+
+    def add(command: Callable[..., None]) -> Callable[..., None]:
+        for option in reversed(options):
+            command = option(command)
+        return command
+
+    return add
+
+
+def _kept(name: str, text: str, **more: Any) -> Decorator:
+    return click.option(name, expose_value=False, callback=_keep, help=text, **more)
+
+
+CLUSTER = together(
+    _kept("--kubeconfig", "As for kubectl.", type=click.Path(exists=True, dir_okay=False)),
+    _kept("--context", "As for kubectl."),
+)
+SCHEDULER_NAMESPACE = _kept(
+    "--scheduler-namespace", "Where the scheduler runs.  [default: volcano-system]", envvar="VCSCHED_NAMESPACE"
+)
+NAMESPACE = click.option("-n", "--namespace", default="", help="By default that of the kubeconfig's context.")
+ALL_NAMESPACES = click.option("-A", "--all-namespaces", is_flag=True, help="In all namespaces that you may see.")
+SELECTOR = click.option("-l", "--selector", default="", help="A label selector, such as team=vision,tier!=test.")
+
+
+def default_namespace() -> str:
+    """Return the namespace of the kubeconfig's context, or `default` if there is none."""
+    from vcsched.kube.http import kubeconfig
+    from vcsched.kube.http.errors import LoginError
+
+    try:
+        chosen = kubeconfig.select(given("kubeconfig") or kubeconfig.default_paths(), given("context"))
+    except LoginError:
+        return "default"
+    return chosen.namespace or "default"

@@ -1,0 +1,159 @@
+"""Finds the workloads that `cancel`, `suspend` and `resume` are about, and changes them with the user's own rights."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+import click
+
+from vcsched.cli.asking import OUTPUT, show
+from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
+from vcsched.cli.targets import kind_of, known_kind
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import KINDS, Resource, VolcanoJob
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.discovery import served
+from vcsched.kube.workloads.outline import at, items
+
+VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs")
+COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
+_SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
+_SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
+"""Kinds that are no jobs. They are changed only if their kind is named."""
+
+WORKLOADS = together(
+    click.argument("words", nargs=-1, metavar="[KIND/NAME... | KIND NAME... | NAME...]"),
+    NAMESPACE,
+    ALL_NAMESPACES,
+    SELECTOR,
+    click.option("--dry-run", is_flag=True, help="Only say what would be changed."),
+    CLUSTER,
+    OUTPUT,
+)
+"""The arguments of the three commands."""
+
+
+class Found(NamedTuple):
+    """A workload in the cluster."""
+
+    source: kinds.Source
+    resource: Resource
+    obj: Any
+
+    @property
+    def path(self) -> str:
+        return self.resource.path(self.obj["metadata"]["namespace"], self.obj["metadata"]["name"])
+
+    def __str__(self) -> str:
+        return f"{self.source.name}/{self.obj['metadata']['name']}"
+
+
+Change = Callable[[Cluster, Found, dict[str, str]], None]
+"""Changes one workload; the last argument is the query of its requests."""
+
+
+def change_all(change: Change, done: str, /, **given: Any) -> None:
+    """Apply a change to each workload that the arguments name. One that fails does not stop the others."""
+    kind, names = _named(given["words"])
+    selector, everywhere = given["selector"], given["all_namespaces"]
+    if bool(names) == bool(selector) or (names and everywhere):
+        raise click.UsageError("give either names, such as job/train, or a selector with -l; -A needs a selector")
+    namespace = "" if everywhere else checked_name(given["namespace"] or default_namespace(), "namespace")
+    changed, failures = [], []
+    with connected() as cluster:
+        versions = cluster.run(served(cluster.client.get, _SOURCES.values()))
+        found = list(_listed(cluster, versions, kind, namespace, {"labelSelector": selector})) if selector else []
+        if selector and not found:
+            failures.append(f"no job matches {selector}")
+        for own_kind, name in names:
+            try:
+                found.append(_one(cluster, versions, own_kind, namespace, name))
+            except click.ClickException as error:
+                failures.append(error.message)
+        for each in found:
+            try:
+                change(cluster, each, {"dryRun": "All"} if given["dry_run"] else {})
+                changed.append({"namespace": each.obj["metadata"]["namespace"], "name": str(each)})
+            except (ApiError, click.ClickException) as error:
+                failures.append(f"{each}: {error.message}")
+    said = f"{done} (dry run)" if given["dry_run"] else done
+    if changed:
+        where = " in namespace {namespace}" if everywhere else ""
+        show(changed, given["output"], lambda *_: [f"{each['name']} {said}{where.format(**each)}" for each in changed])
+    for failure in failures:
+        click.echo(f"Error: {printable(failure)}", err=True)
+    if failures:
+        raise SystemExit(1)
+
+
+def _named(words: Sequence[str]) -> tuple[str, list[tuple[str, str]]]:
+    """Return the kind that is given for all, and each name with its kind; "" stands for any kind."""
+    kind = kind_of(words[0]) if words and "/" not in words[0] else ""
+    names = []
+    for word in words[bool(kind) :]:
+        own, slash, name = word.rpartition("/")
+        names.append((known_kind(own) if slash else kind, checked_name(name, "name")))
+    if others := sorted({kind, *(own for own, _ in names)} - {"", *_SOURCES}):
+        raise click.UsageError(f"a {others[0]} is no job that this command changes; use kubectl")
+    return kind, names
+
+
+def _listed(
+    cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, query: dict[str, str]
+) -> Iterator[Found]:
+    """Yield the workloads that match a query. Without a kind, those of all kinds that the user may list, but none that
+    belongs to another that is found."""
+    found = []
+    for source, version in versions.items():
+        if source.name == kind or (not kind and source.name not in _SERVICES):
+            resource = source.resource(version)
+            try:
+                listed = cluster.request("GET", resource.path(namespace), query=query)
+            except ApiError as error:
+                if kind or error.status not in (403, 404) or source is kinds.JOB:
+                    raise
+                continue
+            found += [Found(source, resource, obj) for obj in items(listed, "items")]
+    uids = {each.obj["metadata"]["uid"] for each in found}
+    for each in found:
+        if not any(owner.get("uid") in uids for owner in items(each.obj, "metadata.ownerReferences")):
+            yield each
+
+
+def _one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
+    found = list(_listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
+    if not found:
+        raise click.ClickException(
+            f"there is no {kind or 'job'} {name} in namespace {namespace}; see `vcsched jobs -A`"
+        )
+    if found[1:]:
+        raise click.ClickException(f"{name} is ambiguous; write {' or '.join(map(str, found))}")
+    return found[0]
+
+
+def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, query: dict[str, str]) -> Any:
+    """Ask the controller of a vcjob or Queue for an action, and return the Command."""
+    meta = obj["metadata"]
+    target = {"apiVersion": resource.api_version, "kind": resource.kind, "name": meta["name"], "uid": meta["uid"]}
+    own = {"generateName": f"{meta['name'][:40]}-{action.lower()}-", "ownerReferences": [target]}
+    command = {"apiVersion": COMMAND.api_version, "kind": COMMAND.kind, "metadata": own, "action": action}
+    return cluster.request("POST", COMMAND.path(meta.get("namespace", "default")), command | {"target": target}, query)
+
+
+def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, value: bool) -> None:
+    """Suspend or resume a workload. Its controller then deletes or creates the pods."""
+    if found.source is VCJOB:
+        if value or at(found.obj, "status.state.phase") in ("Aborting", "Aborted"):
+            send_command(cluster, "AbortJob" if value else "ResumeJob", found.resource, found.obj, query)
+        return
+    if not found.source.suspend:
+        raise click.ClickException(f"a {found.source.kind} cannot be suspended; scale it down or cancel it")
+    patch: Any = value
+    for name in reversed(found.source.suspend.split(".")):
+        patch = {name: patch}
+    patched = cluster.request("PATCH", found.path, patch, query)
+    if bool(at(patched, found.source.suspend)) != value:
+        raise click.ClickException(f"its operator does not know {found.source.suspend}; upgrade that")

@@ -1,0 +1,48 @@
+"""Free and used resources of the nodes, by GPU type and domain: the answer to `vcsched nodes`."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.schema import Capacity, NodeGroup
+from vcsched.kube.keys import GPU_PRODUCT, POD_READY, ZONE
+from vcsched.kube.selector_text import parse_selector
+from vcsched.model.amounts import resources
+from vcsched.model.rules.selectors import compile_label_selector
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.node import Node
+
+
+def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Capacity:
+    """The nodes that match `args["selector"]`, grouped by GPU type and by their label `args["by"]`."""
+    state, by = cache.cluster_state, args.get("by") or ZONE
+    rule, shown = compile_label_selector(parse_selector(args.get("selector", ""))), resources_shown(state)
+    groups: dict[tuple[str, str], list[Node]] = defaultdict(list)
+    for node in state.nodes_by_name.values():
+        if rule.matches(node.labels):
+            groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
+    alloc, idle, index = state.nodes.alloc, state.nodes.idle, state.space.index
+
+    def summed(table: Any, rows: list[int]) -> dict[str, str]:
+        return {name: resources.human(name, float(table[index[name], rows].clip(min=0).sum())) for name in shown}
+
+    used, main = alloc - idle, index[shown[0]]
+    found = []
+    for (gpu_type, domain), nodes in sorted(groups.items()):
+        rows = [node.row for node in nodes]
+        usable = [node.row for node in nodes if _takes_pods(node)]
+        unused = int(((used[main, usable] <= 0) & (alloc[main, usable] > 0)).sum())
+        amounts = summed(alloc, rows), summed(used, rows), summed(idle, usable)
+        found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), unused, *amounts))
+    return Capacity(by, shown, found)
+
+
+def _takes_pods(node: Node) -> bool:
+    is_down = any(each.type == POD_READY and each.status != "True" for each in node.obj.status.conditions)
+    return not node.obj.spec.unschedulable and not is_down

@@ -1,0 +1,135 @@
+"""Running and pending jobs, with their place in the queue and their expected start: the answer to `vcsched jobs`.
+
+The order comes from the plugins of a session and the starts from one simulated course, so this runs in a branch.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import defaultdict
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.names import called
+from vcsched.daemon.questions.schema import JobList, ListedJob
+from vcsched.daemon.questions.waiting import age, obstacle, reason
+from vcsched.daemon.trials.estimates import ENOUGH
+from vcsched.daemon.trials.life import Life
+from vcsched.daemon.trials.when import live_on
+from vcsched.framework import orders
+from vcsched.kube.selector_text import parse_selector
+from vcsched.model import readiness
+from vcsched.model.amounts import resources
+from vcsched.model.rules.selectors import LabelRule, compile_label_selector
+from vcsched.model.status import TERMINATED
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
+
+MOST = 2_000
+ESTIMATE_S = 3.0
+"""CPU time for the expected starts; jobs that have not started by then get none."""
+
+
+def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList:
+    """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position."""
+    namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
+    rule = compile_label_selector(parse_selector(args["selector"])) if args.get("selector") else None
+    jobs = [
+        job
+        for job in cache.cluster_state.jobs.values()
+        if namespace in ("", job.namespace)
+        and queue in ("", job.queue_name)
+        and job.namespace not in args.get("hidden", ())
+        and (found := _state(job))
+        and state in ("", found)
+        and (job.obj is not None or job.bare or job.pending)
+        and (rule is None or _matches(job, rule))
+    ]
+    life = Life(cache, scheduler)
+    pending = {job for job in jobs if _state(job) == "Pending"}
+    positions = _positions(life, {job.queue_name for job in pending}) if pending else {}
+    jobs.sort(key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), job.created, job.key))
+    main = resources_shown(cache.cluster_state)[0]
+    rows = {job: _row(cache, scheduler, job, main, positions.get(job)) for job in jobs[:MOST]}
+    if args.get("start"):
+        _estimate(life, {job: row for job, row in rows.items() if job in pending and job.tasks and job.attached})
+    return JobList(main, len(jobs), list(rows.values()))
+
+
+def _state(job: Job) -> str:
+    """`Running`, `Pending`, or "" for a job that has ended."""
+    if job.phase == "Completed" or (job.tasks and all(task.status in TERMINATED for task in job.tasks.values())):
+        return ""
+    if job.has_started() and readiness.holding(job.counts):
+        return "Running"
+    return "Pending" if job.pending or not job.tasks or readiness.holding(job.counts) else ""
+
+
+def _matches(job: Job, rule: LabelRule) -> bool:
+    """Match the labels of a job's PodGroup or workload, together with those of one of its pods."""
+    own = job.derived.labels if job.derived is not None else job.obj.metadata.labels if job.obj is not None else {}
+    return rule.matches(next((task.pod.metadata.labels for task in job.tasks.values()), {}) | own)
+
+
+def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
+    """Return the place of each pending job in its queue, from 1. Jobs that the caller may not see count, too."""
+    ssn = life.scheduler.open_session()
+    waiting: dict[str, list[Job]] = defaultdict(list)
+    for job in life.cache.cluster_state.attached.values():
+        if job.queue_name in queues and _state(job) == "Pending":
+            waiting[job.queue_name].append(job)
+    positions: dict[Job, int] = {}
+    for jobs in waiting.values():
+        order = orders.job_queue(ssn)
+        for job in jobs:
+            order.push(job)
+        positions |= {order.pop(): place + 1 for place in range(len(jobs))}
+    return positions
+
+
+def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, position: int | None) -> ListedJob:
+    tasks = [task for task in job.tasks.values() if task.status not in TERMINATED]
+    kind, name = _as_kubectl_has_it(job)
+    return ListedJob(
+        pod_group=job.key,
+        namespace=job.namespace,
+        kind=kind,
+        name=name,
+        queue=job.queue_name,
+        state=_state(job),
+        priority=job.priority,
+        placed=readiness.holding(job.counts),
+        pods=max(len(tasks), 0 if job.has_started() else job.min_available),
+        requests=resources.human(main, sum(task.request.get(main) for task in tasks)),
+        age_seconds=age(cache, job.created),
+        position=position,
+        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() else None,
+    )
+
+
+def _as_kubectl_has_it(job: Job) -> tuple[str, str]:
+    """Return kind and name of the object that the user made."""
+    if job.derived is not None:
+        return job.derived.kind, job.derived.name
+    source = job.obj if job.obj is not None else next(iter(job.tasks.values())).pod if job.bare else None
+    owner = next((each for each in source.metadata.owner_references if each.controller), None) if source else None
+    if owner is not None:
+        return "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind, owner.name
+    return "Pod" if job.bare else "PodGroup", called(job).partition("/")[2]
+
+
+def _estimate(life: Life, rows: dict[Job, ListedJob]) -> None:
+    """Fill in the expected starts, as long as they rest on known or learned run times."""
+    has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
+    until = time.process_time() + ESTIMATE_S
+    for passed, ended, known in live_on(life, 0.5) if rows else ():
+        if known < ended and not has_learned:
+            return
+        for job in [job for job in rows if job.has_started()]:
+            rows.pop(job).starts_in_seconds = round(passed)
+        if not rows or time.process_time() > until:
+            return

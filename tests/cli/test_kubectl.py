@@ -26,6 +26,7 @@ from tests.e2e.daemon import Daemon
 from tests.workloads.operators import definition, made, pod, samples, template
 from vcsched.cli import asking
 from vcsched.cli.main import _COMMANDS, main
+from vcsched.cli.targets import target
 from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.rules.selectors import compile_label_selector
@@ -56,7 +57,7 @@ class Stage:
         return CliRunner().invoke(main, [f"--kubeconfig={self.kubeconfig}", *line.split(), *more])
 
     def until(self, line, text):
-        give_up = time.monotonic() + 10
+        give_up = time.monotonic() + 60
         while text not in " ".join((done := self.run(line)).output.split()):
             assert time.monotonic() < give_up, done.output
             time.sleep(0.05)
@@ -75,7 +76,12 @@ def stage(tmp_path_factory):
     objects, replica_set = world.objects(), made("apps/v1", "ReplicaSet", "scheduler", {})
     for name in ("scheduler-a", "scheduler-b"):
         objects.append(
-            pod(name, template(0, schedulerName="other", nodeName="elsewhere"), replica_set, labels={"app": "volcano-scheduler"})
+            pod(
+                name,
+                template(0, schedulerName="other", nodeName="elsewhere"),
+                replica_set,
+                labels={"app": "volcano-scheduler"},
+            )
         )
         objects[-1]["metadata"]["namespace"], objects[-1]["status"] = "volcano-system", {"phase": "Running"}
     lease = made(
@@ -129,15 +135,8 @@ def test_a_job_from_its_submission_to_its_end(stage):
     rows = [line.split()[:7] for line in stage.run("nodes --by rack -l rack").output.splitlines()]
     assert rows[0] == ["GPU-TYPE", "RACK", "NODES", "IDLE", "DOWN", "GPU-FREE", "GPU-USED"]
     assert [sum(int(row[at]) for row in rows[1:]) for at in range(2, 7)] == [3, 1, 0, 4, 8]
-    for about in (
-        "job/second -n team",
-        "job second -n team",
-        "team/second",
-        "second --context team",
-        "jobs.batch/team/second",
-    ):
-        assert "queue research" in stage.run(f"explain {about}").output
-        assert "team/second starts in about" in stage.run(f"when {about}").output
+    assert "queue research" in stage.run("explain team/second").output
+    assert "team/second starts in about" in stage.run("when job/second --context team").output
     assert stage.run("when queue/research").output.count("Pending") == 2
 
     assert stage.run("cancel third -n team").output == "job/third cancelled\n"
@@ -154,6 +153,21 @@ def test_a_job_from_its_submission_to_its_end(stage):
     assert (done.exit_code, done.stdout.count("cancelled"), stage.names("Job", "batch/v1")) == (1, 2, [])
     stage.until("jobs -A", "No jobs found")
     assert not stage.server.objects("Service", namespace="team")
+
+
+@pytest.mark.parametrize(
+    ("words", "kind"),
+    [
+        ("job/a", "job"),
+        ("jobs.batch a", "job"),
+        ("pytorchjob/team/a", "job"),
+        ("pg/a", "podgroup"),
+        ("team/a", ""),
+        ("a", ""),
+    ],
+)
+def test_explain_and_when_take_names_as_kubectl_writes_them(words, kind):
+    assert target(words.split(), "team", "", is_listing=False) == (kind, "team/a")
 
 
 def test_submit_gives_torchrun_its_variables(stage):

@@ -206,3 +206,21 @@ def test_the_schema_and_the_manual_know_every_value():
         name: set(schema[name]["properties"]) for name in values
     }
     assert [(section, key) for section, key in named if key not in values[section]] == []
+
+
+def test_a_grant_opens_the_questions_and_no_port_forward():
+    subjects = [{"kind": "Group", "name": "team"}]
+    objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": subjects}]})
+    (rule,) = objects["Role/vcsched-user-questions"]["rules"]
+    service = objects[f"Service/{rule['resourceNames'][0]}"]["spec"]
+
+    assert rule["resources"] == ["services/proxy"]
+    assert service["selector"] == objects[SCHEDULER]["spec"]["selector"]["matchLabels"]
+    assert objects["RoleBinding/vcsched-user"]["metadata"]["namespace"] == "vision"
+    assert {"ports": [{"port": 11251}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
+
+
+def test_derived_gangs_can_be_turned_off():
+    args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
+
+    assert not [each for each in args if "gangs-from" in each]

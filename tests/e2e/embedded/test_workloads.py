@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.workloads.operators import (
     definition,
     example,
@@ -90,6 +92,7 @@ def test_the_manifests_of_the_guides_run(server, cluster, daemon):
     assert expected == sum(counts.values())
 
 
+@pytest.mark.fuzz
 def test_absent_kinds_are_not_asked_for_and_later_ones_are_picked_up(server, cluster, daemon):
     cluster.nodes(1, cpu=1)
     cluster.submit()

@@ -103,7 +103,7 @@ def live_on(life: Life, chance: float) -> Iterator[tuple[float, int, int]]:
             heapq.heappush(ends, (passed + GRACE_S, task.uid, True))
             return
         end = lengths.known_end(task, began + passed, learned=True)
-        if end is None and never_ends(task, began + passed):  # every node has pods of DaemonSets
+        if end is None and never_ends(task):  # every node has pods of DaemonSets
             return
         is_known = end is not None and end > began + passed
         left_s = end - began if end is not None and is_known else passed + lengths.left_s(task, began + passed, chance)

@@ -1,0 +1,64 @@
+"""`kubectl vcsched` on a real API server, for a user with the chart's rights in one namespace."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+import urllib.request
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.deploy.rendering import chart, program
+from vcsched.cli.main import main
+from vcsched.kube.keys import TOKEN_HEADER
+
+pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+
+
+def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, daemon, kubectl, tmp_path):
+    home = cluster.default_namespace
+    cluster.gang("mine", cpu=1)
+    cluster.gang("theirs", cpu=1, namespace="default")
+    cluster.submit()
+    scheduler = daemon()
+    subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
+    rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
+    granted = [obj for name, obj in rendered.items() if "vcsched-user" in name or "vcsched-questions" in name]
+    (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
+    kubectl("create", "serviceaccount", "user", "-n", home)
+    kubectl("apply", "-f", str(tmp_path / "grant.yaml"))
+    user = installed.service_account_kubeconfig(home, "user")
+
+    def run(line, kubeconfig=user):
+        return CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split()])
+
+    try:
+        submit = (
+            f"vcsched submit --kubeconfig {user} -n {home} --image a --name t --pods 2 --gpus 1 --time 1h -- torchrun"
+        )
+        path = {"PATH": f"{Path(sys.executable).parent}{os.pathsep}/usr/bin"}
+        done = subprocess.run([program("kubectl"), *submit.split()], capture_output=True, text=True, env=path)
+        assert (done.stdout, done.stderr) == ("job.batch/t created\n", "")
+        assert run(f"suspend t -n {home}").output == "job/t suspended\n"
+        assert run(f"cancel t -n {home} --dry-run").exit_code == 0
+        assert run(f"cancel t -n {home}").output == "job/t cancelled\n"
+        assert "forbidden" in run("submit --image a -n default").stderr
+
+        # The proxy lets the user in, and has no pod to send to: this control plane runs none.
+        assert "no endpoints available" in run(f"jobs -n {home}").stderr
+        token = yaml.safe_load(user.read_text())["users"][0]["user"]["token"]
+        with urllib.request.urlopen(
+            urllib.request.Request(f"{scheduler.healthz}/jobs", headers={TOKEN_HEADER: token})
+        ) as reply:
+            assert [job["name"] for job in json.load(reply)["jobs"]] == ["mine"]
+
+        assert run("queue create q --guarantee cpu=1 --weight 2", installed.admin).exit_code == 0
+        assert run("queue close q", installed.admin).output == "queue/q is Closed\n"
+    finally:
+        kubectl("delete", "-f", str(tmp_path / "grant.yaml"))
+        kubectl("delete", "pod/theirs-0", "podgroups.scheduling.volcano.sh/theirs", "-n", "default")

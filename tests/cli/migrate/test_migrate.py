@@ -185,6 +185,7 @@ def test_files_are_written_and_not_overwritten(tmp_path):
 
     assert list(yaml.safe_load_all((tmp_path / "queues.yaml").read_text())) == answer["queues"]
     values = yaml.safe_load((tmp_path / "values.yaml").read_text())
+    assert values["custom"].get("scheduler_gangs_from", []) == []
     assert values["custom"]["scheduler_config_override"] == (tmp_path / "scheduler.conf").read_text()
     again = invoke("-f", HERE / "kai.yaml", "--out", tmp_path)
     assert (again.exit_code, "--force" in again.output) == (2, True)

@@ -61,7 +61,7 @@ def migrate(
         "priorityClasses": migration.priority_classes,
         "configuration": migration.configuration,
         "differences": [each._asdict() for each in (*gaps, *migration.differences)],
-        "written": _write(migration, out, force) if out is not None else [],
+        "written": _write(migration, out, force, is_swap=system == "volcano") if out is not None else [],
     }
     show(answer, output, _lines)
 
@@ -76,14 +76,15 @@ def _found(sources: Sequence[Source], wanted: Sequence[str], gaps: Sequence[Diff
     return present[0]
 
 
-def _write(migration: Migration, folder: Path, force: bool) -> list[str]:
+def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) -> list[str]:
     """Write the files that have content; none is written if one exists and may not be replaced."""
     indented = "".join(f"    {line}\n" for line in migration.configuration.splitlines())
+    gangs = "  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs\n" * is_swap
     texts = {
         "queues.yaml": yaml.safe_dump_all(migration.queues, sort_keys=False),
         "priorityclasses.yaml": yaml.safe_dump_all(migration.priority_classes, sort_keys=False),
         "scheduler.conf": migration.configuration,
-        "values.yaml": indented and f"custom:\n  scheduler_config_override: |2\n{indented}",
+        "values.yaml": indented and f"custom:\n{gangs}  scheduler_config_override: |2\n{indented}",
     }
     targets = {folder / name: text for name, text in texts.items() if text}
     if not force and (existing := [str(path) for path in targets if path.exists()]):

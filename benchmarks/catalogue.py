@@ -22,6 +22,7 @@ from benchmarks.measures import (
     quiet,
     session,
     start,
+    topology,
     vcjobs,
     victims,
     volumes,
@@ -82,6 +83,12 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "divided": divided.divided,
         "start": start.start,
         "owners": owners.owners,
+    },
+    "topology": {
+        "placement": topology.placement,
+        "unused": topology.unused,
+        "hopeless": topology.hopeless,
+        "gang-reclaim": topology.gang_reclaim,
     },
     "packing": {
         "packing": packing.one_seed,

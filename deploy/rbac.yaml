@@ -84,6 +84,10 @@ rules:
   - apiGroups: [custom.metrics.k8s.io]
     resources: [nodes/node_cpu_usage_avg, nodes/node_memory_usage_avg]
     verbs: [get]
+  # The domains of the network; read if the plugin network-topology-aware or group-topology-affinity is configured.
+  - apiGroups: [topology.volcano.sh]
+    resources: [hypernodes]
+    verbs: [list, watch]
   # Pods: bind, evict (a plain delete, with the conditions that say why), and tell why one waits.
   - apiGroups: [""]
     resources: [pods]

@@ -116,8 +116,8 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         default: 0
-                      labelSelector:
-                        description: Which pods of the gang this policy divides.
+                      labelSelector: &selector
+                        description: Selects objects by their labels.
                         type: object
                         x-kubernetes-map-type: atomic
                         properties:
@@ -142,6 +142,32 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                         items: { type: string }
+                topologyAffinity:
+                  description: Other PodGroups whose domains this one avoids. It needs the plugin group-topology-affinity.
+                  type: object
+                  properties:
+                    podGroupAntiAffinity:
+                      type: object
+                      properties:
+                        required: &terms
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              podGroupSelector: *selector
+                              namespaceSelector: *selector
+                              namespaces:
+                                description: Where the PodGroups are. The default is this one's namespace.
+                                type: array
+                                items: { type: string }
+                              topologyTierName: { type: string, maxLength: 253 }
+                              topologyTier: { type: integer, minimum: 0 }
+                              weight:
+                                description: Of a preferred term.
+                                type: integer
+                                minimum: 1
+                                maximum: 100
+                        preferred: *terms
             status:
               description: How far the gang has come. The scheduler writes it.
               type: object

@@ -2,13 +2,16 @@
 
 import pytest
 
-from tests.plugins.asking import world_with
+from tests.harness import SessionWorld
 
 
 @pytest.mark.parametrize("asks", [{"cpu": 1}, {}], ids=["allocate", "backfill"])
 @pytest.mark.parametrize(("mode", "bound"), [("hard", 0), ("soft", 2)])
-def test_a_gang_with_a_hard_network_topology_waits(asks, mode, bound):
-    world = world_with("gang", actions="allocate, backfill")
+def test_a_gang_whose_topology_cannot_be_enforced_waits_on_demand(asks, mode, bound):
+    conf = (
+        'actions: "allocate, backfill"\ntiers: [{plugins: [{name: gang}]}]\ncompatibility: {unresolvedTopology: pend}'
+    )
+    world = SessionWorld(conf)
     world.nodes(2, cpu=4)
     gang = world.gang("near", pods=2, **asks)
     gang.group["spec"]["networkTopology"] = {"mode": mode, "highestTierAllowed": 1}
@@ -16,4 +19,4 @@ def test_a_gang_with_a_hard_network_topology_waits(asks, mode, bound):
     world.session(2)
 
     assert world.bound("near") == bound
-    assert bound or "hard network topology is not supported" in world.why("near")
+    assert bound or "needs the plugin network-topology-aware" in world.why("near")

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import collections
 import functools
+import sys
 import tomllib
 from collections.abc import Callable, Collection
 from pathlib import Path
@@ -33,6 +34,7 @@ ROWS = {
     "nodeSampling": 11,
     "roleSkip": 12,
     "unresolvedTopology": 14,
+    "volcanoTopology": 15,
     "queueFaultBlocksAll": 16,
     "statelessQueueClosed": 17,
     "backfillClosedQueues": 17,
@@ -61,6 +63,7 @@ ROWS = {
     "heldBindsStand": 63,
     "nodeGroupFaultBlocks": 70,
 }
+LIKELY = ("volcanoTopology", "gangVictimScope")  # tried first
 HEAD = """\
 # Cases that come out differently under the default profile than in the reference: how many of each family, by
 # the switch (and row of design-notes §7) that explains them. Several switches joined by + explain a case only
@@ -98,6 +101,8 @@ def by_known_row(case: Case) -> str | None:
 def by_any_row(case: Case) -> str | None:
     """One switch, or else a set of switches of which none can be left out."""
     keys = sorted(ROWS, key=lambda key: (ROWS[key], key))
+    if known := by_known_row(case) or next((key for key in LIKELY if comes_out_with(case, [key])), None):
+        return known
     if not comes_out_with(case, keys):
         return None
     needed = list(keys)
@@ -127,12 +132,14 @@ def _content() -> dict[str, Found]:
     return content
 
 
-def main() -> int:
-    """Find the rows and write the file; 1 if some case is explained by no row."""
+def main(parts: Collection[str]) -> int:
+    """Find the rows and write the file; 1 if some case is explained by no row. All families take many minutes, so
+    arguments may name parts of the file names to count again."""
     defects = {entry["case"] for entry in tomllib.loads((HERE / "defects.toml").read_text())["defect"]}
     text, failures = [HEAD], 0
     for path in files(default_folder()):
-        unexplained, found = explain(path, defects, by_any_row)
+        is_chosen = not parts or any(part in path.name for part in parts)
+        unexplained, found = explain(path, defects, by_any_row) if is_chosen else ([], expected(path))
         failures += len(unexplained)
         print("\n\n".join(unexplained), end="")
         if found:
@@ -147,4 +154,4 @@ def numbers_of(row: str) -> str:
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    raise SystemExit(main(sys.argv[1:]))

@@ -152,14 +152,13 @@ def test_a_plugin_that_nobody_knows_refuses_the_text_or_is_skipped_on_demand() -
 
 
 def test_what_the_reference_has_and_we_do_not_yet_is_skipped_and_said() -> None:
-    configuration = read('actions: "allocate, gangreclaim"\ntiers:\n- plugins: [{name: deviceshare}]\n')
+    configuration = read('actions: "allocate"\ntiers:\n- plugins: [{name: deviceshare}]\n')
     assert configuration.actions == ("allocate",)
     assert [finding.message for finding in configuration.findings] == [
-        "action gangreclaim: the reference has it, vcsched not yet; it is skipped",
         "plugin deviceshare: the reference has it, vcsched not yet; it is skipped",
     ]
-    (finding,) = refused('actions: "allocate, gangReclaim"')
-    assert "did you mean gangreclaim?" in finding.message
+    (finding,) = refused('actions: "allocate, Backfill"')
+    assert "did you mean backfill?" in finding.message
 
 
 def test_a_plugin_listed_twice_counts_once() -> None:

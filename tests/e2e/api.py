@@ -39,6 +39,7 @@ RESOURCES = {
     "PriorityClass": Resource("apis/scheduling.k8s.io/v1", "priorityclasses", namespaced=False),
     "Queue": Resource("apis/scheduling.volcano.sh/v1beta1", "queues", namespaced=False),
     "Node": Resource("api/v1", "nodes", namespaced=False),
+    "HyperNode": Resource("apis/topology.volcano.sh/v1alpha1", "hypernodes", namespaced=False),
     "Numatopology": Resource("apis/nodeinfo.volcano.sh/v1alpha1", "numatopologies", namespaced=False),
     "StorageClass": Resource("apis/storage.k8s.io/v1", "storageclasses", namespaced=False),
     "CSIDriver": Resource("apis/storage.k8s.io/v1", "csidrivers", namespaced=False),

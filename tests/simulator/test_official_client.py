@@ -83,6 +83,6 @@ def test_leases_are_taken_once(api: client.ApiClient) -> None:
 def test_discovery_and_definitions(api: client.ApiClient) -> None:
     assert client.VersionApi(api).get_code().minor == "32"
     definitions = client.ApiextensionsV1Api(api).list_custom_resource_definition()
-    assert {each.spec.names.kind for each in definitions.items} == {"Numatopology", "PodGroup", "Queue"}
+    assert {each.spec.names.kind for each in definitions.items} == {"HyperNode", "Numatopology", "PodGroup", "Queue"}
     served = client.CustomObjectsApi(api).get_api_resources(*VOLCANO).resources
     assert {each.name for each in served} == {"podgroups", "queues", "queues/status"}

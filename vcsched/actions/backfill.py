@@ -71,11 +71,12 @@ class Backfill:
             ssn.refusals.of_task(task, everywhere(refused.reason, len(ssn.nodes)))
             return
         ask = ssn.search.ask(task)
-        tried = taking_rows(ssn, job, None) if ssn.cache.binder.refusing else None
+        allowed = ssn.topology.nodes_for(task).rows
+        tried = taking_rows(ssn, job, allowed) if ssn.cache.binder.refusing else allowed
         rows = ssn.search.feasible(ask, room=False, rows=tried)
         row = ssn.search.best(ask, rows) if len(rows) else None
         if row is None:
-            ssn.refusals.of_task(task, ssn.search.failure(ask, room=False))
+            ssn.refusals.of_task(task, ssn.search.failure(ask, room=False, rows=allowed))
             return
         node = ssn.cluster_state.node_at[row]
         assert node is not None

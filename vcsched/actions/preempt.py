@@ -20,6 +20,7 @@ from vcsched.eviction.search import Cost, VictimRules, VictimSearch
 from vcsched.eviction.shares import under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
+from vcsched.framework.topology.topology import has_network_topology
 from vcsched.model.status import EVICTABLE
 from vcsched.placement.fit import may_hold
 
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.eviction.dry_run import Eviction
     from vcsched.eviction.index import Bounds
+    from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -44,10 +46,14 @@ class Preempt:
         self._search: VictimSearch | None = None
 
     def execute(self, ssn: Session) -> None:
-        search = self._search = self._search or preempt_search(ssn)
-        lower_jobs = self._lower_jobs
-        lower_jobs.begin(ssn)
-        search.begin(BetweenJobs(ssn, lower_jobs))
+        self.run(ssn, self.name, whole_gangs=ssn.configuration.arguments_of(self.name).bool("wholeGangs", False))
+
+    def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
+        """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
+        search = self._search = self._search or (VictimSearch() if whole_gangs else preempt_search(ssn))
+        lower_jobs, voters = self._lower_jobs, ssn.unified_evictable if whole_gangs else ssn.preemptable
+        lower_jobs.begin(ssn, voters)
+        search.begin(BetweenJobs(ssn, action, voters, lower_jobs))
 
         if ssn.eviction_policy.protects:
             classes = self._preemptors.find(
@@ -55,8 +61,8 @@ class Preempt:
             )
         else:  # the plugins may allow a victim of any priority
             classes = [[job] for job in pending_jobs(ssn)]
-        # A job with a network topology does not preempt: the victims would be chosen without regard to it.
-        classes = [jobs for jobs in classes if not _has_topology(jobs[0])]
+        if ssn.topology.follows_gradients:  # Volcano's preempt skips a job with a network topology
+            classes = [jobs for jobs in classes if not has_network_topology(jobs[0])]
         jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None)
 
         queues = queue_of_queues(ssn, jobs_of)
@@ -65,7 +71,7 @@ class Preempt:
             for job in jobs:
                 with ssn.guard(job):
                     search.make_room_for(job)
-            for job in jobs.members:
+            for job in [] if whole_gangs else jobs.members:
                 with ssn.guard(job):
                     _within_job(ssn, search, lower_jobs, job)
         search.end()
@@ -73,9 +79,9 @@ class Preempt:
 
 def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: Job) -> None:
     """Exchange the job's running pods for its pending ones, one at a time, until an exchange fails."""
-    if search.skips_jobs and job.is_all_pending():
+    if (search.skips_jobs and job.is_all_pending()) or ssn.topology.layout(job) is not None:
         return
-    rules = WithinJob(ssn, lower_jobs)
+    rules = WithinJob(ssn, Preempt.name, ssn.preemptable, lower_jobs)
     for task in waiting_tasks(ssn, job):
         if search.skips_jobs and not any(
             rules.is_victim(task, own) and _is_lower(own, task) for own in job.tasks.values()
@@ -85,17 +91,11 @@ def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: 
             return
 
 
-def _has_topology(job: Job) -> bool:
-    return job.topology is not None or (bool(job.policies) and any(sub.topology for sub in job.subjobs.values()))
-
-
 class BetweenJobs(VictimRules):
     """The victims are pods of less important jobs in the same queue."""
 
-    action: ClassVar[str] = "preempt"
-
-    def __init__(self, ssn: Session, lower_jobs: LowerJobs) -> None:
-        super().__init__(ssn, ssn.preemptable)
+    def __init__(self, ssn: Session, action: str, voters: Victims, lower_jobs: LowerJobs) -> None:
+        super().__init__(ssn, action, voters)
         self._lower_jobs = lower_jobs
         self._limit_victims: dict[Hashable, LimitVictims] = {}
 

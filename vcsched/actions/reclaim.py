@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.eviction.dry_run import Eviction
     from vcsched.eviction.index import Bounds
-    from vcsched.framework.rule_points import Limit
+    from vcsched.framework.rule_points import Limit, Victims
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -44,11 +44,15 @@ class Reclaim:
         self._search: VictimSearch | None = None
 
     def execute(self, ssn: Session) -> None:
-        search = self._search = self._search or reclaim_search(ssn)
+        self.run(ssn, self.name, whole_gangs=ssn.configuration.arguments_of(self.name).bool("wholeGangs", False))
+
+    def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
+        """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
+        search = self._search = self._search or (VictimSearch() if whole_gangs else reclaim_search(ssn))
         if self._index is None or self._index.epoch != ssn.cluster_state.epoch:
             self._index = OverShare(ssn)
         self._index.begin(ssn)
-        rules = BetweenQueues(ssn, self._index)
+        rules = BetweenQueues(ssn, action, ssn.unified_evictable if whole_gangs else ssn.reclaimable, self._index)
         search.begin(rules)
 
         if search.skips_jobs:
@@ -72,12 +76,11 @@ class Reclaim:
 class BetweenQueues(VictimRules):
     """The victims are running pods of other queues that exceed their share, and could not take the resources back."""
 
-    action: ClassVar[str] = "reclaim"
     prefers_one_victim: ClassVar[bool] = True
     holds_free_resources: ClassVar[bool] = True
 
-    def __init__(self, ssn: Session, index: OverShare) -> None:
-        super().__init__(ssn, ssn.reclaimable)
+    def __init__(self, ssn: Session, action: str, voters: Victims, index: OverShare) -> None:
+        super().__init__(ssn, action, voters)
         self._index = index
         self._limit_victims: dict[Hashable, LimitVictims] = {}
         self._avoids_cycles = ssn.eviction_policy.reclaim_spares
@@ -110,7 +113,7 @@ class BetweenQueues(VictimRules):
 
     def entitlement_version(self) -> Hashable:
         """Return a value that changes when `entitled` may answer differently about a queue that has not changed."""
-        traits = [self.voters.traits(entry) for entry in self.voters.registered]
+        traits = [self.ssn.reclaimable.traits(entry) for entry in self.ssn.reclaimable.registered]
         depends_on_others = any(each.spares is not None and each.takes_back is None for each in traits)
         return self._index, self._index.version(), self.ssn.uid if depends_on_others else ""
 
@@ -132,10 +135,7 @@ class BetweenQueues(VictimRules):
         return self._index, self._index.kinds_for(ask)
 
     def context(self, ask: Ask) -> PreemptionContext:
-        queue = ask.queue
-        assert queue is not None
-        exceeds = bool(self._predictors) and all(each.owes(queue, ask.request) for each in self._predictors)
-        wanted = partial(self._wants, ask, exceeds)
+        wanted = partial(self._wants, ask, self._avoids_cycles and self._index.would_exceed_share(ask))
         return PreemptionContext(self.ssn, ask, self.action, wanted, self.voters, between_queues=True)
 
     def _wants(self, ask: Ask, exceeds_share: bool, victim: Task) -> bool:

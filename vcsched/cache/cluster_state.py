@@ -15,6 +15,7 @@ from mypy_extensions import mypyc_attr
 
 from vcsched.cache.numa import NumaNodes
 from vcsched.cache.tables import JobTable, NodeTable, QueueTable
+from vcsched.cache.topology.domains import Domains
 from vcsched.columns.change_log import ChangeLog
 from vcsched.columns.distinct_rows import DistinctRows
 from vcsched.columns.intern import InternColumn
@@ -127,6 +128,7 @@ class ClusterState:
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
         self.numa = NumaNodes(self)
+        self.domains = Domains(self)
         self.label_columns: dict[str, InternColumn[str | None]] = {}
         self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}
 

@@ -40,3 +40,4 @@ def compact(cluster_state: ClusterState) -> None:
     cluster_state.changes += 1
     cluster_state.global_version += 1  # remembered failures may contain row numbers
     cluster_state.counters.rows_renumbered()
+    cluster_state.domains.invalidate()

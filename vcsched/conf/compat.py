@@ -83,8 +83,16 @@ class Compatibility:
         "unresolvedTopology",
         "ignore",
         "ignore",
-        "A hard topology with an unknown tier name or none is placed freely, with a warning and a condition; "
-        "pend: the job waits.",
+        "A hard topology with an unknown tier name, with no tier or without its plugin is placed freely, "
+        "with a warning and a condition; pend: the job waits.",
+    )
+    volcano_topology: bool = _switch(
+        "volcanoTopology",
+        False,
+        True,
+        "A job with a networkTopology takes the best domain that holds it, also if only its minimum fits, is packed in "
+        "rank order, and may evict inside one domain; true: Volcano's search and scores, in which a broken tree stops "
+        "all such jobs, preempt skips them, and reclaim and backfill ignore their topology.",
     )
     queue_fault_blocks_all: bool = _switch(
         "queueFaultBlocksAll",

@@ -8,12 +8,8 @@ Severity = Literal["error", "warning"]
 
 NOT_YET = frozenset(
     (
-        "gangpreempt",
-        "gangreclaim",
         "deviceshare",
         "extender",
-        "network-topology-aware",
-        "task-topology",
     )
 )
 """Actions and plugins of Volcano that are not built yet; a user's file may well name them."""

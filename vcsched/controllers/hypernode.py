@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import hashlib
 import logging
-import re
 from collections.abc import Collection, Iterable, Mapping
 
 import msgspec
@@ -22,6 +21,7 @@ from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import Node
 from vcsched.kube.objects.base import LabelSelector, Wire, part
+from vcsched.model.rules.patterns import compile_pattern
 from vcsched.model.rules.selectors import compile_label_selector
 
 log = logging.getLogger(__name__)
@@ -111,7 +111,7 @@ def discover(topologies: Topologies, nodes: Mapping[str, Obj], existing: Iterabl
 
 
 def node_count(hypernode: Obj, nodes: Mapping[str, Obj]) -> int:
-    """Return the number of distinct names that the members match. Raises `re.error`."""
+    """Return the number of distinct names that the members match. Raises ValueError."""
     names = set()
     for member in at(hypernode, "spec", "members") or ():
         if name := at(member, "selector", "exactMatch", "name"):
@@ -119,7 +119,7 @@ def node_count(hypernode: Obj, nodes: Mapping[str, Obj]) -> int:
         elif member.get("type") != "Node":
             continue
         elif pattern := at(member, "selector", "regexMatch", "pattern"):
-            names.update(filter(re.compile(pattern).search, nodes))
+            names.update(filter(compile_pattern(pattern), nodes))
         elif (selector := at(member, "selector", "labelMatch")) is not None:
             rule = compile_label_selector(msgspec.convert(selector, LabelSelector))
             names.update(name for name, node in nodes.items() if rule.matches(labels_of(node)))
@@ -130,8 +130,8 @@ def pattern_flaw(hypernode: Obj) -> str:
     """Return why a member's regular expression is invalid, or ""."""
     for member in at(hypernode, "spec", "members") or ():
         try:
-            re.compile(at(member, "selector", "regexMatch", "pattern") or "")
-        except (re.error, OverflowError, RecursionError) as error:
+            compile_pattern(at(member, "selector", "regexMatch", "pattern") or "")
+        except ValueError as error:
             return f"member regexMatch pattern is invalid: {error}"
     return ""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from vcsched.kube import objects
+from vcsched.kube.keys import TOPOLOGY_GROUP
 from vcsched.kube.objects.kinds import KINDS, Resource
 
 POD = KINDS[objects.Pod]
@@ -27,4 +28,4 @@ CRON_JOB = Resource(JOB.group, "v1alpha1", "cronjobs", True, "CronJob")
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
 JOB_FLOW = Resource("flow.volcano.sh", "v1alpha1", "jobflows", True, "JobFlow")
 JOB_TEMPLATE = Resource("flow.volcano.sh", "v1alpha1", "jobtemplates", True, "JobTemplate")
-HYPER_NODE = Resource("topology.volcano.sh", "v1alpha1", "hypernodes", False, "HyperNode")
+HYPER_NODE = Resource(TOPOLOGY_GROUP, "v1alpha1", "hypernodes", False, "HyperNode")

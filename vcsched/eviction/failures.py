@@ -19,9 +19,11 @@ MAX_AGE_S = 30.0
 """How long a failure counts. Time itself changes some answers, such as the back-off between queues that reclaim from
 each other."""
 
+_ANY = -1
+
 
 class _Failure(NamedTuple):
-    changes: int  # `ClusterState.changes` at the time
+    changes: int  # `ClusterState.changes` at the time, or `_ANY`
     basis: Hashable  # what the answer depends on beside the nodes; None: anything
     position: int  # in the log of the index
     pipelined: IntArray  # rows where other tasks were pipelined, which ends with the session
@@ -57,10 +59,17 @@ class FailedAttempts:
             pipelined = state.nodes.pipelined[PODS, : state.nodes.n].nonzero()[0]
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
+    def pause(self, ssn: Session, key: Hashable) -> None:
+        """Record an attempt that was too expensive to repeat after every change. It stands until the table is
+        emptied."""
+        if ssn.cluster_state.uses_caches:
+            self._failures[key] = _Failure(_ANY, None, 0, np.zeros(0, dtype=np.int64))
+            ssn.wake_in(self._until - ssn.steady)
+
     def stands(self, ssn: Session, key: Hashable) -> bool:
         """Return whether the attempt has failed, and nothing has changed since."""
         failure = self._failures.get(key)
-        return failure is not None and failure.changes == ssn.cluster_state.changes
+        return failure is not None and failure.changes in (_ANY, ssn.cluster_state.changes)
 
     def rows_to_repeat(self, ssn: Session, key: Hashable, index: VictimIndex, queue: Queue, rows: IntArray) -> IntArray:
         """Return those of the rows on which the attempt could succeed now."""

@@ -34,10 +34,9 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> None:
     units = _units(statement, action)
     pipelined = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
     units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
+    nodes = {placement.node.name for placement in pipelined}
     for unit in units:
-        nodes = {task.node.name for task, _ in unit if task.node is not None}
-        near = [placement for placement in pipelined if placement.node.name in nodes]
-        if not _is_room_left(ssn, unit, {placement.node.name for placement in near}):
+        if not _is_room_left(ssn, unit, nodes):
             continue
         for task, _ in unit:
             statement.spare(task)

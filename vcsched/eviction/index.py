@@ -246,6 +246,31 @@ class VictimIndex:
         """Return the rows that the request would fit without the victims of the first kinds. Call `read_all` first."""
         return self._rows[self._with_enough(request, kinds)]
 
+    def rows_with_victims(self, kinds: int) -> IntArray:
+        """Return the rows that have a victim of the first kinds. Call `read_all` first."""
+        if not len(self._rows):
+            return self._rows
+        return self._rows[self._sums[_ALL, kinds * len(self._steps) - 1, PODS, : len(self._rows)] > 0]
+
+    def free_by_level(self, kinds: int) -> list[FloatArray]:
+        """Return, for each level of the first kinds, what would be free without the victims up to that level, by
+        resource and row. Call `read_all` first."""
+        future = self._state.nodes.future[: self._sums.shape[2], : self._state.nodes.n]
+        free: list[FloatArray] = []
+        for held in self._sums[_ALL, : kinds * len(self._steps), :, : len(self._rows)]:
+            free.append(future.copy())
+            free[-1][:, self._rows] += held
+        return free or [future]
+
+    def smallest_gangs(self, rows: IntArray) -> FloatArray:
+        """Return the size of the smallest gang that has victims on each of these rows; 0 if no gang needs them."""
+        sizes = self._least[2, [self._places[row] for row in rows.tolist()]]
+        return np.where(np.isinf(sizes), 0.0, sizes)
+
+    def priority(self, level: int) -> float:
+        """Return the lowest priority of a level; infinity beyond the last."""
+        return self._steps[level % len(self._steps)] if level < self._sums.shape[1] else inf
+
     def cheapest_first(
         self,
         request: Request,

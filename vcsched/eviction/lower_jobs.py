@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Iterable
 
     from vcsched.eviction.index import Victim
+    from vcsched.framework.rule_points import Victims
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -76,23 +77,23 @@ class LowerJobs:
         self.version: Hashable = None
         self._nodes_at = 0
 
-    def begin(self, ssn: Session) -> None:
-        """Take in the changes since the action last ran."""
-        state = ssn.cluster_state
+    def begin(self, ssn: Session, voters: Victims) -> None:
+        """Take in the changes since the action last ran. `voters` decide on the action's victims."""
+        state, self._voters = ssn.cluster_state, voters
         self._indexes = {}
         for (queue, priority), index in self._used.items():
             self._indexes.setdefault(queue, {})[priority] = index
         # Under `victimRestart` a veto against one job can be overruled, so every job is listed. A veto against all
         # holds.
-        self._vote = ssn.preemptable if ssn.compat.victim_restart else None
+        self._vote = self._voters if ssn.compat.victim_restart else None
         self._is_vetoed: dict[Queue, bool] = {}
         self._used, self._own, self._empty = {}, None, JobVictims(ssn, {})
         changed, nodes = self._changes.at_start(ssn), state.node_log.since(self._nodes_at, state.nodes.n)
-        version = state.epoch, tuple([entry.plugin for entry in ssn.preemptable.registered])
+        version = state.epoch, tuple([entry.plugin for entry in self._voters.registered])
         self._nodes_at = state.node_log.position
         if changed is None or nodes is None or version != self.version:
             self.version, self._losers, self._queue_of, self._indexes = version, {}, {}, {}
-            self._note(ssn, ssn.preemptable.losers(state.attached.values()))
+            self._note(ssn, self._voters.losers(state.attached.values()))
             return
         self._note(ssn, changed)
         if self._indexes:  # a node that arrives after its pods does not change their jobs
@@ -121,7 +122,7 @@ class LowerJobs:
 
     def index_of_own_pods(self, ssn: Session, job: Job) -> JobVictims:
         """Return an up-to-date index of one job's pods, for preemption within the job."""
-        if job not in self._queue_of or not ssn.preemptable.who_could_lose([job]):
+        if job not in self._queue_of or not self._voters.who_could_lose([job]):
             return self._empty
         if self._own is None or self._own[0] is not job:
             self._own = job, _OwnPods(ssn, {job: None})
@@ -147,7 +148,7 @@ class LowerJobs:
         return [job for job in jobs if lowest < job.priority or job in losers]
 
     def _note(self, ssn: Session, jobs: Iterable[Job]) -> None:
-        could_lose = ssn.preemptable.could_lose
+        could_lose = self._voters.could_lose
         for job in jobs:
             before = self._queue_of.get(job)
             queue = job.queue if not job.is_all_pending() and could_lose(job) else None

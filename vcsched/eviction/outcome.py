@@ -22,7 +22,7 @@ class Outcome:
         self._needless: list[Statement] = []
         self._reprieves = reprieves
 
-    def settle(self, statement: Statement, job: Job) -> bool:
+    def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
         """Keep the statement if the job can start with its pipelined tasks, else undo it. Returns whether it is kept.
 
         A job that needs no eviction is left to `allocate`. It holds its nodes until the action ends, so that no other
@@ -32,7 +32,7 @@ class Outcome:
         if not statement or not ssn.job_pipelined(job):
             statement.rollback()
             return False
-        if self._reprieves:
+        if self._reprieves and not is_reprieved:
             give_back_needless(ssn, statement, self._action)
         if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             self._needless.append(statement)

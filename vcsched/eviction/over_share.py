@@ -87,10 +87,13 @@ class OverShare(VictimIndex):
 
     def kinds_for(self, ask: Ask) -> int:
         """Return how many kinds the task may take. OWED pods do not go to a queue that would exceed its share."""
+        return OWED if self.would_exceed_share(ask) else KEPT
+
+    def would_exceed_share(self, ask: Ask) -> bool:
+        """Return whether the plugins predict that the task's queue would exceed its share with the task."""
         queue = ask.queue
         assert queue is not None
-        exceeds = self._predictors and all(each.owes(queue, ask.request) for each in self._predictors)
-        return OWED if exceeds else KEPT
+        return bool(self._predictors) and all(each.owes(queue, ask.request) for each in self._predictors)
 
     def victims_on(self, node: Node) -> list[Victim]:
         victims: list[Victim] = []

@@ -52,6 +52,9 @@ class _Reference(VictimSearch):
 
     def make_room_for(self, job: Job) -> None:
         """Try every task, because even a failed search moves the node at which the next one begins."""
+        if self.ssn.topology.layout(job) is not None:
+            super().make_room_for(job)
+            return
         statement = self.ssn.statement()
         for task in waiting_tasks(self.ssn, job):
             if not self.ssn.job_starving(job):

@@ -10,7 +10,8 @@ For each pending task of a job:
 5. Stop when no further candidate can be cheaper, and keep the cheapest.
 
 The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
-victim filter and the cost order as `VictimRules`.
+victim filter and the cost order as `VictimRules`. For the gang actions, and for a job with a topology, `whole_gangs`
+chooses the victims of all tasks together, from the same index and with the same filter.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ from vcsched.eviction.failures import FailedAttempts
 from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import rows_to_try
+from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.signatures import job_signature, standing, task_signature
 from vcsched.placement.fit import has_room
@@ -49,20 +51,23 @@ if TYPE_CHECKING:
 ENOUGH_NODES = 16
 """The search stops after this many successful dry runs that cost more than their lower bound."""
 
+MANY_DRY_RUNS = 2_000
+"""A gang whose dry runs have evicted this many pods without a plan is not tried again for a while."""
+
 Cost = tuple[float, ...]
 
 
 class VictimRules:
     """What an action supplies to the search for one session: which pods a task may evict, and what they cost."""
 
-    action: ClassVar[str] = ""
     prefers_one_victim: ClassVar[bool] = False
     """Whether one large victim is better than several that come earlier in the eviction order."""
     holds_free_resources: ClassVar[bool] = False
     """Whether a job that fits without evictions holds its nodes during the action, even if it has no victims."""
 
-    def __init__(self, ssn: Session, voters: Victims) -> None:
+    def __init__(self, ssn: Session, action: str, voters: Victims) -> None:
         self.ssn = ssn
+        self.action = action
         self.voters = voters
 
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
@@ -118,6 +123,7 @@ class VictimSearch:
         self.ssn, self.rules = rules.ssn, rules
         self._outcome = Outcome(rules.ssn, rules.action, reprieves=self.reprieves())
         self._failed.begin(rules.ssn)
+        self._planner: GangPlanner | None = None
 
     def end(self) -> None:
         """End the action's turn."""
@@ -138,6 +144,9 @@ class VictimSearch:
         tasks = waiting_tasks(ssn, job)
         if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
             return
+        if self.rules.voters is ssn.unified_evictable or ssn.topology.layout(job) is not None:
+            self._for_whole_gang(job, tasks, signature)
+            return
         statement = ssn.statement()
         failed: set[Hashable] = set()  # since the last success, which may have freed more than it needed
         for task in tasks:
@@ -152,6 +161,16 @@ class VictimSearch:
                 failed.add(like)
         if not self._outcome.settle(statement, job):
             self._failed.add(ssn, signature)
+
+    def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
+        planner = self._planner = self._planner or GangPlanner(self.rules)
+        tasks = [task for task in tasks if not task.best_effort and self.rules.may_evict_for(task)]
+        if self._outcome.settle(planner.plan(job, tasks), job, is_reprieved=True):
+            return
+        if planner.evictions > MANY_DRY_RUNS:
+            self._failed.pause(self.ssn, signature)
+        else:
+            self._failed.add(self.ssn, signature)
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
         """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cmp_to_key
 from operator import attrgetter
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -18,6 +18,9 @@ from vcsched.eviction import gangs
 from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
 from vcsched.framework import losing, orders
 from vcsched.framework.combining import ABSTAIN
+from vcsched.framework.points import EvictionContext
+from vcsched.model import podflags
+from vcsched.model.hypernode import ROOT
 from vcsched.model.status import EVICTABLE
 from vcsched.search.summary import EPSILON
 
@@ -54,7 +57,8 @@ def is_refused(ssn: Session, task: Task) -> bool:
 class PreemptionContext:
     """A task that needs resources, and the filter for its victims.
 
-    `wanted` says which pods the action considers. `vote` is `ssn.preemptable` or `ssn.reclaimable`.
+    `wanted` says which pods the action considers. `vote` is `ssn.preemptable`, `ssn.reclaimable` or, for the gang
+    actions, `ssn.unified_evictable`.
     """
 
     def __init__(
@@ -66,6 +70,10 @@ class PreemptionContext:
         self.wanted = wanted
         self.vote = vote
         self.between_queues = between_queues
+        self._is_for_gangs = vote is ssn.unified_evictable
+        self._evictor: Any = ask.task
+        if self._is_for_gangs and ask.job is not None:
+            self._evictor = EvictionContext("gangreclaim" if between_queues else "gangpreempt", ask.job, None, ROOT)
         self._excluded: set[tuple[Queue | None, Request]] = set()
 
     def exclude_pods_like(self, task: Task) -> None:
@@ -89,7 +97,7 @@ class PreemptionContext:
                 if less(task, first):
                     first = task
             left.remove(first)
-            if self.may_look_at(first) and self.vote(self.ask.task, [first]):
+            if self.may_look_at(first) and self.vote(self._evictor, [first]):
                 yield first
 
     def allowed(self, tasks: Iterable[Task]) -> list[Task]:
@@ -100,7 +108,11 @@ class PreemptionContext:
             if self.ssn.eviction_policy.whole_gangs
             else sorted(tasks, key=orders.age)
         )
-        return self.vote(self.ask.task, candidates)
+        return self.vote(self._evictor, candidates)
+
+    def allows(self, task: Task) -> bool:
+        """Return whether the plugins allow this one pod now. In the gang actions, a plugin of any tier may refuse."""
+        return self._may_go_whole([task]) if self._is_for_gangs else bool(self.vote(self._evictor, [task]))
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
         """Return the pods in their current eviction order."""
@@ -166,14 +178,13 @@ class PreemptionContext:
     def _may_go_whole(self, gang: Unit) -> bool:
         """Return whether a whole gang may be evicted. It is enough that its first member exceeds the queue's share,
         so the plugins that count are asked about each member alone, and the others about all together."""
-        task = self.ask.task
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
-        if not all(self.vote(task, [member]) for member in gang):
+        if not all(self.vote(self._evictor, [member]) for member in gang):
             return False
         for entry in self.vote.registered:
             if not self.vote.traits(entry).counts_gone:
-                victims, vote = entry.function(task, gang)
+                victims, vote = entry.function(self._evictor, gang)
                 if vote != ABSTAIN and len(victims) < len(gang):
                     return False
         return self._keeps_guarantee(gang)
@@ -183,6 +194,8 @@ class PreemptionContext:
     def may_look_at(self, task: Task) -> bool:
         """Return whether the action considers this pod as a victim, and the API server would evict it."""
         if self.ssn.eviction_policy.protects and is_critical(task):
+            return False
+        if self._is_for_gangs and task.job is not None and not podflags.is_gang_victim(task.job.obj):
             return False
         if self._excluded and task.job is not None and (task.job.queue, task.request) in self._excluded:
             return False

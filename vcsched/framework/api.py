@@ -8,6 +8,7 @@
 
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.journal import ALLOCATE, EVICT, PIPELINE, Ledger, Op, Refused
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.conf.arguments import Arguments
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
 from vcsched.framework.plugin import Plugin, compare
@@ -24,7 +25,6 @@ from vcsched.model.subjob import SubJob
 from vcsched.model.task import Request, Task
 from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.notes import Invalid
-from vcsched.search.node_set import ALL_NODES, NodeSet
 from vcsched.search.nodes import Nodes
 from vcsched.search.openings import Openings
 from vcsched.search.rules import Ask, Verdict, shared_by

@@ -218,6 +218,10 @@ class BlockedJobs:
         """Return a condition that is met when any node is added or changed."""
         return self.shared(RetryHint(self._node_changes, self._cluster_state.node_log.position + 1, "nodes"))
 
+    def anything_freed(self) -> RetryCondition:
+        """Return a condition that is met when a pod leaves any node, or a node is added or changed."""
+        return self.shared(RetryHint(self._freed, self._cluster_state.freed_log.position + 1, "freed"))
+
     def later(self) -> RetryCondition:
         """Return a condition that is met after `RETRY_S` seconds."""
         return self.shared(RetryHint(self._time, math.ceil(self._now + RETRY_S), "time"))
@@ -227,6 +231,9 @@ class BlockedJobs:
 
     def _node_changes(self) -> float:
         return self._cluster_state.node_log.position
+
+    def _freed(self) -> float:
+        return self._cluster_state.freed_log.position
 
     def _time(self) -> float:
         return self._now

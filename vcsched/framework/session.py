@@ -17,6 +17,7 @@ from mypy_extensions import mypyc_attr
 
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.columns.journal import Op
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework import orders, statuses
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults, Guard
@@ -26,11 +27,11 @@ from vcsched.framework.reporting.conditions import Conditions
 from vcsched.framework.reporting.refusals import Refusals
 from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
+from vcsched.framework.topology.topology import Topology
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.reserve import admission_minimum
 from vcsched.model.hypernode import ROOT
-from vcsched.search.node_set import ALL_NODES, NodeSet
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -126,6 +127,7 @@ class Session(SessionAliases):
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self._plugins = plugins
         self.refusals = Refusals(self)
+        self.topology = Topology(self)
 
     # ------------------------------------------------------------------ life
 
@@ -264,8 +266,10 @@ class Session(SessionAliases):
         return scores
 
     def nodes_of(self, hypernode: str) -> NodeSet:
-        """Return the nodes of a HyperNode. The root, which is the only HyperNode so far, contains all nodes."""
-        return ALL_NODES
+        """Return the nodes of a HyperNode. A name that the tree does not have stands for all nodes, as the root
+        does."""
+        domain = self.topology.tree.by_name.get(hypernode) if hypernode != ROOT else None
+        return ALL_NODES if domain is None else domain.nodes
 
     def rows_of(self, hypernode: str) -> IntArray | None:
         """Return the rows of `nodes_of(hypernode)`. None means all nodes."""

@@ -35,18 +35,27 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
     tasks = waiting_tasks(ssn, job)
     if rights is job or any(task.volume_claims or task.disks or task.devices is not None for task in tasks):
         return job
+    if (layout := ssn.topology.request(job)) is not None:
+        constraint = layout.gang.constraint
+        if constraint is None or layout.gang.parts or layout.flaw:
+            return job
+        rights = rights, constraint.signature
     return rights, job.min_available, tuple([task_signature(ssn, task) for task in tasks])
 
 
 def standing(job: Job) -> Hashable:
     """Return the part of a job's signature that decides which victims it may take: its queue and priority.
 
-    A job that holds resources, or has gates, roles, sub-groups or a topology, equals only itself.
+    A job that holds resources, or has gates, roles, sub-groups or anti-affinity to other groups, equals only
+    itself.
     """
-    is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound) and job.topology is None
+    is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound)
+    is_plain = is_plain and (job.obj is None or job.obj.spec.topology_affinity is None)
     return (job.queue, job.priority, job.preemptable) if is_plain and job.is_all_pending() else job
 
 
 def signature_version(ssn: Session) -> Hashable:
     """Return a value that changes when a task that has not changed may have another signature."""
-    return ssn.cluster_state.counters.version, tuple(ssn.allocatable.alike)
+    state = ssn.cluster_state
+    tree = state.domains.version if ssn.topology.has_domains else 0
+    return state.counters.version, tuple(ssn.allocatable.alike), tree

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 SCHEDULING_GROUP = "scheduling.volcano.sh"
 NODE_INFO_GROUP = "nodeinfo.volcano.sh"
+TOPOLOGY_GROUP = "topology.volcano.sh"
 SCHEDULING_API = "scheduling.volcano.sh/v1beta1"
 
 # ---------------------------------------------------------------- membership, roles, queues
@@ -147,6 +148,9 @@ BATCH_CONTROLLER_UID = "batch.kubernetes.io/controller-uid"
 COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
 STATEFUL_POD_NAME = "statefulset.kubernetes.io/pod-name"
 POD_INDEX = "apps.kubernetes.io/pod-index"
+JOBSET_JOB_INDEX = "jobset.sigs.k8s.io/job-index"
+KUBEFLOW_REPLICA_INDEX = "training.kubeflow.org/replica-index"
+LWS_WORKER_INDEX = "leaderworkerset.sigs.k8s.io/worker-index"
 
 # ---------------------------------------------------------------- resource names
 
@@ -210,6 +214,9 @@ KAI_TOPOLOGY_REQUIRED = "kai.scheduler/topology-required-placement"
 KAI_TOPOLOGY_PREFERRED = "kai.scheduler/topology-preferred-placement"
 KAI_SEGMENT_SIZE = "kai.scheduler/segment-size"
 KAI_SEGMENT_TOPOLOGY_REQUIRED = "kai.scheduler/segment-topology-required-placement"
+TASK_TOPOLOGY_AFFINITY = "volcano.sh/task-topology-affinity"  # this and the next two: PodGroup annotations
+TASK_TOPOLOGY_ANTI_AFFINITY = "volcano.sh/task-topology-anti-affinity"
+TASK_TOPOLOGY_ORDER = "volcano.sh/task-topology-task-order"
 TOPOLOGY_ANNOTATIONS = (
     TOPOLOGY_REQUIRED,
     TOPOLOGY_PREFERRED,

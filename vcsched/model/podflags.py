@@ -19,7 +19,7 @@ from vcsched.kube.keys import (
     TASK_PRIORITY,
     TASK_SPEC,
 )
-from vcsched.kube.objects import ObjectMeta, Pod
+from vcsched.kube.objects import Object, ObjectMeta, Pod
 from vcsched.model.gotext import parse_bool, parse_duration, parse_int
 
 DEFAULT_PRIORITY = 1
@@ -96,6 +96,11 @@ def preemptable(pod: Pod) -> bool:
 def group_preemptable(meta: ObjectMeta) -> bool:
     """As `preemptable` for a PodGroup, but neither means no."""
     return _preemptable(meta, False)
+
+
+def is_gang_victim(group: Object | None) -> bool:
+    """Whether the gang actions may evict pods of a PodGroup: as `preemptable`, so neither means yes."""
+    return group is None or _preemptable(group.metadata, True)
 
 
 def revocable_zone(meta: ObjectMeta) -> str:

@@ -26,7 +26,8 @@ class EvictionProspects:
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         actions = () if ssn.compat.admission_ignores_evictions else ssn.configuration.actions
-        self._preempts, self._reclaims = "preempt" in actions, "reclaim" in actions
+        self._preempts = "preempt" in actions or "gangpreempt" in actions
+        self._reclaims = "reclaim" in actions or "gangreclaim" in actions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
         self._over_share: dict[Request, list[Queue]] = {}
         self._admitted_tasks: dict[Queue, list[Task]] = {}

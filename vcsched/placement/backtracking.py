@@ -16,7 +16,9 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.model import readiness
+from vcsched.placement.fit import may_hold
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -35,16 +37,39 @@ SEARCH_BUDGET: Final = 400
 
 
 class Backtracking:
-    """The second attempts of one run of `allocate`."""
+    """The second attempts of one action. If it `pipelines`, pods are given resources that are still being released."""
 
-    def __init__(self, ssn: Session) -> None:
+    def __init__(self, ssn: Session, *, pipelines: bool = False) -> None:
         self._ssn = ssn
+        self.pipelines = pipelines
         self._budget = SESSION_BUDGET
+        self._nodes = ALL_NODES
+        self._wanted = self._missing = 0
 
-    def place(self, job: Job, tasks: list[Task]) -> Statement | None:
-        """Allocate the job's minimum on idle resources. Returns None, with nothing changed, if no way is found."""
+    def after_failure(
+        self, job: Job, tasks: list[Task], nodes: NodeSet = ALL_NODES, wanted: int = 0
+    ) -> Statement | None:
+        """Try other choices for a gang of which some pods found a node and others did not, and withdraw the reasons
+        of that attempt if one succeeds. See `place`."""
         ssn = self._ssn
-        missing = job.min_available - readiness.counted(job.counts)
+        if ssn.compat.first_choice_stands or all(task.attempt is None for task in tasks):
+            return None
+        if self.pipelines:
+            return self.place(job, tasks, nodes, wanted)
+        if not job.fit_errors or ssn.cache.binder.refusing or job in ssn.cache.successors.expected:
+            return None
+        statement = self.place(job, tasks, nodes, wanted)
+        if statement is not None:
+            ssn.refusals.withdraw(job)
+            ssn.observe_placed(job)
+        return statement
+
+    def place(self, job: Job, tasks: list[Task], nodes: NodeSet = ALL_NODES, wanted: int = 0) -> Statement | None:
+        """Place the job's minimum on `nodes`, or else `wanted` of the tasks. Returns None, with nothing changed, if no
+        way is found."""
+        ssn = self._ssn
+        self._nodes, self._wanted = nodes, wanted
+        missing = wanted or job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts)
         tasks = [task for task in tasks if not task.gated and ssn.pre_predicate(task) is None]
         pods = Counter(ssn.search.shapes.of(task) for task in tasks)
         is_tied = any(task.volume_claims or task.form.spec.affinity is not None for task in tasks)
@@ -62,6 +87,7 @@ class Backtracking:
 
         attempts, statement = [task.attempt for task in tasks], ssn.statement()
         self._budget += 3 * len(tasks)
+        self._missing = missing
         found = self._in_each_domain(job, tasks, statement)
         if not found and len(pods) > 1 and len(tasks) <= SEARCH_BUDGET:
             found = self._search(job, tasks, statement, 0, max(0, self._budget - SEARCH_BUDGET))
@@ -70,21 +96,36 @@ class Backtracking:
             task.attempt = None if found else attempt  # the first attempt is the one that is reported
         return statement if found else None
 
+    def _is_done(self, job: Job, statement: Statement) -> bool:
+        """Return whether enough pods are placed. No sub-group may be placed in part."""
+        ssn = self._ssn
+        if self._wanted:
+            return len(statement.ops) >= self._wanted
+        if len(statement.ops) < self._missing or not (ssn.job_pipelined(job) if self.pipelines else ssn.job_ready(job)):
+            return False
+        return not job.policies or all(ssn.sub_job_pipelined(op.task.subjob) for op in statement.ops)
+
     def _slots(self, task: Task) -> float:
-        """Return an upper bound on how many such pods fit the idle resources."""
-        return float(slots_in(self._ssn.node_table.idle[:, self._rows(task)], task.request.items).sum())
+        """Return an upper bound on how many such pods fit."""
+        free = self._ssn.node_table.future if self.pipelines else self._ssn.node_table.idle
+        return float(slots_in(free[:, self._rows(task)], task.request.items).sum())
 
     def _rows(self, task: Task, allowed: BoolArray | None = None) -> IntArray:
-        """Return the rows on which the task could be bound now."""
+        """Return the rows on which the task could be placed now."""
         state = self._ssn.search.state(self._ssn.search.ask(task))
-        fits = state.passing(room=True) & state.idle_ok
-        return np.flatnonzero(fits if allowed is None else fits & allowed)
+        fits = state.passing(room=True) if self.pipelines else state.passing(room=True) & state.idle_ok
+        return self._nodes.among(np.flatnonzero(fits if allowed is None else fits & allowed))
 
     def _allocate(self, statement: Statement, task: Task, row: int | None) -> bool:
         node = self._ssn.cluster_state.node_at[row] if row is not None else None
         self._budget -= 1
         assert task.job is not None
-        return node is not None and self._ssn.allocatable(task.job.queue, task) and not statement.allocate(task, node)
+        queue = task.job.queue
+        if node is None or queue is None:
+            return False
+        if self.pipelines:
+            return may_hold(self._ssn, queue, task) and not statement.pipeline(task, node)
+        return self._ssn.allocatable(queue, task) and not statement.allocate(task, node)
 
     def _in_each_domain(self, job: Job, tasks: list[Task], statement: Statement) -> bool:
         """Place greedily, and after each failure start in another domain. The first pod's domain is the set of nodes
@@ -101,12 +142,16 @@ class Backtracking:
                 untried &= ~search.state(search.ask(task)).passing(room=False)
             full: set[Shape] = set()
             for task in tasks[1:]:
-                if ssn.job_ready(job):
+                if self._is_done(job, statement):
                     break
-                choice = None if task.shape in full else search.choose(search.ask(task))
-                if choice is None or not choice.idle or not self._allocate(statement, task, choice.row):
+                choice = None if task.shape in full else search.choose(search.ask(task), self._nodes.rows)
+                if (
+                    choice is None
+                    or not (choice.idle or self.pipelines)
+                    or not self._allocate(statement, task, choice.row)
+                ):
                     full.add(task.shape)
-            if ssn.job_ready(job):
+            if self._is_done(job, statement):
                 return True
             statement.rollback()
         return False
@@ -114,9 +159,9 @@ class Backtracking:
     def _search(self, job: Job, tasks: list[Task], statement: Statement, first_row: int, until: int) -> bool:
         """Try each node for the first task, then leave it out. Equal tasks take ascending rows, so that no
         permutation is tried twice. The search stops when the budget is down to `until`."""
-        if self._ssn.job_ready(job):
+        if self._is_done(job, statement):
             return True
-        if not tasks or readiness.counted(job.counts) + len(tasks) < job.min_available:
+        if not tasks or len(statement.ops) + len(tasks) < self._missing:
             return False
         task, rest, mark = tasks[0], tasks[1:], statement.mark()
         is_equal = bool(rest) and rest[0].shape is task.shape
@@ -127,5 +172,7 @@ class Backtracking:
                 if self._search(job, rest, statement, row if is_equal else 0, until):
                     return True
                 statement.rollback(mark)
-        unlike = [other for other in rest if other.shape is not task.shape or other.role != task.role]
+        unlike = [
+            other for other in rest if (other.shape, other.role, other.subjob) != (task.shape, task.role, task.subjob)
+        ]
         return self._search(job, unlike, statement, 0, until)

@@ -8,20 +8,22 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.model.waiting.notes import TOPOLOGY, Why
+
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
 
-_TOPOLOGY: Final = "topology"
+_IGNORED: Final = "TopologyIgnored"
 
 
 def may_be_placed(ssn: Session, job: Job) -> bool:
-    """Return whether a job is admitted, not backing off, valid, and free of unsupported constraints.
+    """Return whether a job is admitted, not backing off, valid, and asks for no impossible topology.
 
     The reason for a refusal is recorded on the job. The answer changes when the job or a plugin's `job_valid` answer
     changes, or when the back-off ends; the scheduler then increments `ClusterState.global_version`.
     """
-    return is_due(ssn, job) and ssn.valid(job) and not _needs_hard_topology(ssn, job)
+    return is_due(ssn, job) and ssn.valid(job) and _has_usable_topology(ssn, job)
 
 
 def is_due(ssn: Session, job: Job) -> bool:
@@ -37,13 +39,20 @@ def is_due(ssn: Session, job: Job) -> bool:
     return True
 
 
-def _needs_hard_topology(ssn: Session, job: Job) -> bool:
-    """Return whether the job or one of its sub-jobs has a hard network topology, which is not supported."""
-    if job.topology is None and not job.policies:
+def _has_usable_topology(ssn: Session, job: Job) -> bool:
+    """Return False if the job's request for a topology is flawed. Warn once about a request that has no effect."""
+    layout = ssn.topology.request(job)
+    if layout is None:
+        return True
+    if layout.flaw:
+        if job.refusal is None or job.refusal.sentence != layout.flaw:
+            ssn.refusals.by_topology(job, Why(TOPOLOGY, layout.flaw, TOPOLOGY))
         return False
-    topologies = [job.topology, *[sub.topology for sub in job.subjobs.values()]] if job.policies else [job.topology]
-    if not any(t is not None and t.mode != "soft" and t.highest_tier_allowed is not None for t in topologies):
-        return False
-    if job.refusal is None or job.refusal.stage != _TOPOLOGY:
-        ssn.refusals.of_job(job, _TOPOLOGY, "a hard network topology is not supported yet; use mode soft or remove it")
+    if job.obj is not None and not ssn.compat.whole_texts:
+        conditions = (*job.obj.status.conditions, *job.conditions_sent, *ssn.conditions.of(job))
+        said = [each.message for each in conditions if each.type == _IGNORED]
+        if layout.ignored != (said[-1] if said else ""):
+            ssn.set_condition(job, _IGNORED, bool(layout.ignored), "UnresolvedTopology", layout.ignored)
+            if layout.ignored:
+                ssn.event(job, "Warning", _IGNORED, f"the job is placed without its topology: {layout.ignored}")
     return True

@@ -1,8 +1,9 @@
-"""Placement by topology domain: a job with sub-groups is tried in one HyperNode after another (spec 04 §4.5).
+"""Volcano's search for a job with sub-groups or a `networkTopology`: every listed HyperNode is tried (spec 04 §4.5).
 
 Each trial places the tasks in the cluster state, saves the result as a plan and undoes it; then the best plan is
 replayed. Placed sub-jobs stay until the job is ready or pipelined, and all are undone if it fails. Plugins list the
-domains to try (gradients). Without such a plugin the root is the only one.
+domains to try (gradients). Without such a plugin the root is the only one. By default only sub-groups without a
+topology are placed here, and the others by `domain_search`.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
-from vcsched.model.hypernode import ROOT, common_ancestor
+from vcsched.model.hypernode import ROOT
 from vcsched.placement.sub_job import PlacementRun
 
 if TYPE_CHECKING:
@@ -48,9 +49,10 @@ class DomainTrials:
         """Place a job in its best domain and return the open statement, or None if it fits none. Tasks that were
         placed, or whose sub-job failed, are removed from `work`."""
         ssn = self._ssn
+        ssn.topology.locate(job)
         required = self._required_of.get(job.key)
         if required is None:  # computed once per session, even if turns have changed it (spec 04 §4.1 rule 8)
-            required = self._required_of[job.key] = self._required(job)
+            required = self._required_of[job.key] = required_sub_jobs(ssn, job)
         for gradient in ssn.gradients_for_job(job):
             solutions = [s for name in gradient if (s := self._try(job, name, work, required)) is not None]
             if not solutions:
@@ -76,7 +78,8 @@ class DomainTrials:
         left = {key: deque(tasks) for key, tasks in work.items()}
         waiting = LiveQueue(lambda a, b: self._less(a, b, required), (job.subjobs[key] for key in left))
         statement = ssn.statement()
-        score, decided = 0.0, {}
+        score = 0.0
+        decided: dict[str, str] = {}
         while waiting:
             sub = waiting.pop()
             step = self._try_sub_job(job, sub, hypernode, left[sub.key])
@@ -86,7 +89,7 @@ class DomainTrials:
             part, value, chosen = step
             statement.absorb(part)
             score += value
-            decided[sub.key] = chosen
+            decided[sub.key] = self._above(decided.get(sub.key, ""), chosen)
             if left[sub.key]:
                 waiting.push(sub)
             else:
@@ -104,25 +107,6 @@ class DomainTrials:
         if (a.key in required) != (b.key in required):
             return a.key in required
         return orders.sub_job_less(self._ssn, a, b)
-
-    def _required(self, job: Job) -> dict[str, int]:
-        """Sub-jobs needed to reach the minimum number of sub-groups; they are placed first (spec 04 §4.1 rule 8)."""
-        minimums = job.group_minimums()
-        count = dict.fromkeys(minimums, 0)
-        unready: LiveQueue[SubJob] = LiveQueue(lambda a, b: orders.sub_job_less(self._ssn, a, b))
-        for sub in job.subjobs.values():
-            if sub.is_ready():
-                if sub.policy in count:
-                    count[sub.policy] += 1
-            else:
-                unready.push(sub)
-        required: dict[str, int] = {}
-        while unready:
-            sub = unready.pop()
-            if sub.policy in count and count[sub.policy] < minimums[sub.policy]:
-                count[sub.policy] += 1
-                required[sub.key] = len(required)
-        return required
 
     # ------------------------------------------------------------------ one sub-job inside a domain
 
@@ -153,7 +137,7 @@ class DomainTrials:
                 return None
             tasks.clear()
             tasks.extend(left)
-            sub.allocated_hypernode = common_ancestor(sub.allocated_hypernode, name)
+            sub.allocated_hypernode = self._above(sub.allocated_hypernode, name)
             return statement, scores[name], name
         return None
 
@@ -169,9 +153,32 @@ class DomainTrials:
         if decision is None:
             return
         hypernode, decided = decision
-        job.allocated_hypernode = common_ancestor(job.allocated_hypernode, hypernode)
+        job.allocated_hypernode = self._above(job.allocated_hypernode, hypernode)
         for key, name in decided.items():
             sub = job.subjobs.get(key)
             if sub is not None:
-                sub.allocated_hypernode = common_ancestor(sub.allocated_hypernode, name)
+                sub.allocated_hypernode = self._above(sub.allocated_hypernode, name)
                 sub.nominated_hypernode = ""
+
+    def _above(self, a: str, b: str) -> str:
+        return (a or b) if not a or not b or a == b else self._ssn.topology.tree.common_ancestor(a, b)
+
+
+def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:
+    """Return the sub-jobs that the minimum numbers of sub-groups need; they are placed first (spec 04 §4.1 rule 8)."""
+    minimums = job.group_minimums()
+    count = dict.fromkeys(minimums, 0)
+    unready: LiveQueue[SubJob] = LiveQueue(lambda a, b: orders.sub_job_less(ssn, a, b))
+    for sub in job.subjobs.values():
+        if sub.is_ready():
+            if sub.policy in count:
+                count[sub.policy] += 1
+        else:
+            unready.push(sub)
+    required: dict[str, int] = {}
+    while unready:
+        sub = unready.pop()
+        if sub.policy in count and count[sub.policy] < minimums[sub.policy]:
+            count[sub.policy] += 1
+            required[sub.key] = len(required)
+    return required

@@ -15,6 +15,7 @@ import numpy as np
 
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.columns.space import PODS
 from vcsched.model.status import PENDING, RELEASING
 from vcsched.placement.fit import has_room, may_hold
@@ -109,15 +110,15 @@ def takes(ssn: Session, ask: Ask, node: Node) -> bool:
         return not ssn.search.reasons_at(ask, node.row, room=False)
 
 
-def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None) -> Node | None:
-    """Return a node that the task fits without an eviction, or None, also if its queue has no share for it. The
-    nominated node is tried first. `rows` may list the rows that have free resources, to shorten the search."""
+def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: NodeSet = ALL_NODES) -> Node | None:
+    """Return a node of `within` that the task fits without an eviction, or None, also if its queue has no share for it.
+    The nominated node is tried first. `rows` may list the rows that have free resources, to shorten the search."""
     if ask.queue is None or not may_hold(ssn, ask.queue, ask.task):
         return None
     nominated = nominated_node(ssn, ask.task)
-    if nominated is not None and takes(ssn, ask, nominated):
+    if nominated is not None and nominated.row in within and takes(ssn, ask, nominated):
         return nominated
-    choice = ssn.search.choose(ask, rows)
+    choice = ssn.search.choose(ask, within.rows if rows is None else within.among(rows))
     if choice is not None:
         return _node_at(ssn, choice.row)
     nodes = ssn.node_table
@@ -125,7 +126,7 @@ def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None) -> Node | No
     leaving = state.future_ok & ~state.node.refused & (nodes.releasing[PODS, : nodes.n] > 0)
     if not np.count_nonzero(leaving):
         return None
-    for row in ssn.search.tolerable(ask, room=True, rows=leaving.nonzero()[0]).tolist():
+    for row in ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0])).tolist():
         node = _node_at(ssn, row)
         if node is not None and takes(ssn, ask, node):
             return node
@@ -167,7 +168,9 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
         for tasks in work[job].values():
             for task in tasks:
                 _place(ssn, statement, task)
-        if not statement or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
+        layout = ssn.topology.layout(job)
+        is_allowed = layout is None or layout.gang.holds()  # the domains may have changed since the nomination
+        if not statement or not is_allowed or not (ssn.job_ready(job) or ssn.job_pipelined(job)):
             statement.rollback()
         elif ssn.job_ready(job):
             _start(job, statement, work)
@@ -193,6 +196,8 @@ def _move_to_idle_nodes(ssn: Session, job: Job, statement: Statement) -> bool:
     """Allocate the pipelined tasks of a statement on nodes that are idle now, if that lets the job start. Otherwise
     the statement stays as it is."""
     if job.policies or ssn.cache.binder.refusing or job in ssn.cache.successors.expected:
+        return False
+    if job.topology is not None or ssn.topology.layout(job) is not None:
         return False
     pipelined = [op.task for op in statement.ops if op.kind == PIPELINE]
     if not pipelined or _idle_node(ssn, pipelined[0]) is None:

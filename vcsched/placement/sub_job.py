@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.model import readiness
 from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.placement.choice_log import log_choice
 from vcsched.placement.role_errors import RoleErrors
 from vcsched.search.failures import only
-from vcsched.search.node_set import ALL_NODES, NodeSet
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
+    from vcsched.placement.packing import Packer
     from vcsched.search.rules import Ask, Choice
 
 log = logging.getLogger(__name__)
@@ -51,11 +52,19 @@ class PlacementRun:
         self._failed_roles.pop(sub.key, None)
 
     def run(
-        self, job: Job, sub: SubJob, tasks: deque[Task], nodes: NodeSet = ALL_NODES, hypernode: str = ""
+        self,
+        job: Job,
+        sub: SubJob,
+        tasks: deque[Task],
+        nodes: NodeSet = ALL_NODES,
+        hypernode: str = "",
+        packer: Packer | None = None,
+        wanted: int = 0,
     ) -> Statement | None:
         """Take tasks from the left of `tasks` and place them on `nodes`.
 
         Returns the statement if the sub-job is ready or pipelined afterwards, otherwise None, and nothing has changed.
+        With `wanted`, that number of placed tasks is the condition instead. A `packer` is asked first for each node.
         """
         ssn = self._ssn
         search = ssn.search
@@ -63,12 +72,13 @@ class PlacementRun:
         if ssn.cache.binder.refusing:
             rows = taking_rows(ssn, job, nodes.rows)
             if rows is not nodes.rows:
-                nodes = NodeSet(rows)
+                nodes, packer = NodeSet(rows), None
         statement = ssn.statement()
         queue = job.queue
         promised: set[Shape] = set()
         errors = RoleErrors() if self._keeps_errors else None
         refused_share: set[Form] = set()
+        is_scored = sub.topology is not None and ssn.topology.follows_gradients
         while tasks:
             task = tasks.popleft()
             if not ssn.allocatable(queue, task):
@@ -87,16 +97,26 @@ class PlacementRun:
             if refused is not None:
                 ssn.retry_on_hint(job, STANDS if refused.stands else None)
                 self._failed(task, everywhere(refused.reason, len(ssn.nodes)))
-                if not self._goes_on(job, sub):
+                if not self._goes_on(job, sub, wanted, len(statement.ops) + len(tasks)):
                     break
                 continue
             ask = search.ask(task)
-            if promised and ask.shape in promised and self._has_enough_pipelined(job, sub):
+            if (
+                promised
+                and ask.shape in promised
+                and len(statement.ops) >= wanted
+                and self._has_enough_pipelined(job, sub)
+            ):
                 continue
+            if is_scored:
+                task.hypernode = ssn.topology.running_domain(sub)
             choice = self._nominated(ask, task, nodes, errors) if task.nominated else None
+            if choice is None and packer is not None:
+                choice = packer.choose(ask)
             if choice is None:
                 choice = self._choose(ask, nodes, errors)
             if choice is None:
+                task.hypernode = ""
                 ssn.retry_on(job, self._capacity_condition(job, ask, nodes, len(statement.ops)))
                 record = search.failure_in(ask, nodes, room=True)
                 if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
@@ -106,15 +126,15 @@ class PlacementRun:
                     examined = len(ssn.nodes) if given.rows is None else len(given.rows)
                     record = record.and_also(REFUSED, examined - len(nodes.rows))
                 self._failed(task, record.within(hypernode) if hypernode else record)
-                if not self._goes_on(job, sub):
+                if not self._goes_on(job, sub, wanted, len(statement.ops) + len(tasks)):
                     break
                 continue
             self._take(statement, task, choice)
             if not choice.idle:
                 promised.add(ask.shape)
-            if is_ready(ssn, job, sub):
+            if is_ready(ssn, job, sub) and len(statement.ops) >= wanted:
                 return statement
-        if is_ready(ssn, job, sub) or is_pipelined(ssn, job, sub):
+        if len(statement.ops) >= wanted if wanted else is_ready(ssn, job, sub) or is_pipelined(ssn, job, sub):
             return statement
         statement.rollback()
         return None
@@ -227,8 +247,11 @@ class PlacementRun:
         self._ssn.refusals.of_task(task, FitRecord(base=text))
         return True
 
-    def _goes_on(self, job: Job, sub: SubJob) -> bool:
-        """Return whether the sub-job can still reach its minimum after a task has failed (rule 9)."""
+    def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:
+        """Return whether the sub-job can still reach its minimum after a task has failed (rule 9), or whether the
+        `possible` tasks are still as many as are `wanted`."""
+        if wanted:
+            return possible >= wanted
         if job.min_available == len(job.tasks) or sub.min_available >= len(sub.tasks):
             return False
         if job.policies:

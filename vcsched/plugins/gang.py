@@ -85,7 +85,7 @@ class Gang(Plugin):
         )
         ssn.preemptable.add(self, above_minimum, traits)
         ssn.reclaimable.add(self, above_minimum, traits)
-        ssn.unified_evictable.add(self, whole_gangs)
+        ssn.unified_evictable.add(self, whole_gangs, VictimPolicyTraits(judges_each=True, judges_alike=True))
 
     def close(self, ssn: Session) -> None:
         """Conditions and metrics of the jobs that changed; the count of unready gangs is kept."""

@@ -19,9 +19,9 @@ from weakref import WeakValueDictionary
 import numpy as np
 from mypy_extensions import mypyc_attr
 
+from vcsched.columns.node_set import NodeSet
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.search import failures
-from vcsched.search.node_set import NodeSet
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:

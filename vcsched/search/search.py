@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import random
 from collections import OrderedDict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Hashable, Iterable
 from time import perf_counter
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
@@ -17,11 +17,12 @@ from weakref import WeakValueDictionary
 import numpy as np
 
 from vcsched.cache.affinity.counters import SWEEP_EVERY
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.search import failures
+from vcsched.search.domain_slots import DomainSlots
 from vcsched.search.node_part import NodeParts
-from vcsched.search.node_set import ALL_NODES, NodeSet
 from vcsched.search.openings import Openings, UnfitShapes, can_be_counted
 from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
@@ -31,6 +32,7 @@ from vcsched.search.shape_state import ShapeState
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.forms import Shapes
+    from vcsched.cache.topology.domains import TreeKey
     from vcsched.model.form import Shape
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -71,6 +73,8 @@ class NodeSearch:
         self.full = UnfitShapes(ALL_NODES)
         self._failed_in: WeakValueDictionary[NodeSet, UnfitShapes] = WeakValueDictionary()  # other node sets
         self._failed_now: dict[NodeSet, UnfitShapes] = {}  # those of them that this session has used
+        self._domain_slots: WeakValueDictionary[Hashable, DomainSlots] = WeakValueDictionary()
+        self._slots_now: list[DomainSlots] = []  # keeps those that this session has made
         self.filtered_s: list[float] = []
         self.scored_s: list[float] = []
 
@@ -88,6 +92,7 @@ class NodeSearch:
         for failed in self._failed_now.values():
             failed.forget_all()
         self._failed_now.clear()
+        self._slots_now.clear()
         self._sampling.begin(self.cluster_state.nodes)
         self._round += 1
         if self._round % SWEEP_EVERY == 0:
@@ -326,6 +331,16 @@ class NodeSearch:
         if openings is None and can_be_counted((state := self.state(ask)).live):
             openings = failed.openings[ask.shape] = Openings(failed, state, self._states)
         return openings
+
+    def domain_slots(self, state: ShapeState, key: TreeKey) -> DomainSlots:
+        """Return the current free slots for a shape in the domains of a tree. `state` must be up to date."""
+        name = key, state.shape.request, state.node
+        slots = self._domain_slots.get(name)
+        if slots is None:
+            slots = self._domain_slots[name] = DomainSlots(self.cluster_state, *name)
+            self._slots_now.append(slots)
+        slots.refresh()
+        return slots
 
     def reasons_at(self, ask: Ask, row: int, *, room: bool, skip_pods: bool = False) -> list[tuple[int, str]]:
         """Return the (code, reason) pairs of the first plugin that refuses one node; empty if none does. `skip_pods`

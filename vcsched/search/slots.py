@@ -16,5 +16,6 @@ def slots_in(capacity: FloatArray, request: Iterable[tuple[int, float]]) -> Floa
     slots: FloatArray = np.full(capacity.shape[1], np.inf)
     for column, amount in request:
         if amount > 0:
-            np.minimum(slots, np.floor((np.maximum(capacity[column], 0.0) + EPSILON) / amount), out=slots)
+            np.minimum(slots, (capacity[column] + EPSILON) / amount, out=slots)
+    np.floor(np.maximum(slots, 0.0, out=slots), out=slots)
     return slots

@@ -191,6 +191,30 @@ class ClusterObjects:
         }
         return self._object("nodeinfo.volcano.sh/v1alpha1", "Numatopology", node, None, spec=spec)
 
+    def hypernode(
+        self,
+        name: str,
+        tier: int,
+        *,
+        nodes: Sequence[str] = (),
+        children: Sequence[str] = (),
+        pattern: str = "",
+        match_labels: Mapping[str, str] | None = None,
+        tier_name: str = "",
+    ) -> Obj:
+        """A HyperNode. Its members are other HyperNodes, and nodes by name, by a pattern or by their labels."""
+        selectors: list[tuple[str, Obj]] = [("HyperNode", {"exactMatch": {"name": child}}) for child in children]
+        selectors += [("Node", {"exactMatch": {"name": node}}) for node in nodes]
+        if pattern:
+            selectors.append(("Node", {"regexMatch": {"pattern": pattern}}))
+        if match_labels:
+            selectors.append(("Node", {"labelMatch": {"matchLabels": dict(match_labels)}}))
+        spec: Obj = {"tier": tier, "members": [{"type": kind, "selector": selector} for kind, selector in selectors]}
+        if tier_name:
+            spec["tierName"] = tier_name
+        self._mint.tick()
+        return self._object(f"{keys.TOPOLOGY_GROUP}/v1alpha1", "HyperNode", name, None, spec=spec)
+
     def service(self, name: str, selector: Mapping[str, str], *, namespace: str | None = None) -> Obj:
         """A Service over the pods with these labels (default spreading reads its selector)."""
         self._mint.tick()

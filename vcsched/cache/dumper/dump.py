@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.dumper import texts
 from vcsched.cache.dumper.beyond import beyond
+from vcsched.cache.dumper.hypernodes import hypernode_documents, hypernode_lines
 from vcsched.cache.dumper.jobs import job_document
 from vcsched.cache.dumper.nodes import count_images, node_document
 from vcsched.cache.dumper.values import Resources, encode, encode_map
@@ -53,6 +54,8 @@ def dump_log(cache: SchedulerCache) -> None:
     for job in cluster_state.jobs.values():
         _log_lines(texts.job_text(cluster_state, job))
     log.info("Dump of hyperNodes info in scheduler cache")
+    for line in hypernode_lines(cluster_state):
+        log.info("%s", line)
     log.info("%s", texts.statistics(cache))
 
 
@@ -70,8 +73,7 @@ def _documents(cache: SchedulerCache) -> Iterator[bytes]:
         (name, node_document(cluster_state, node, resources, images))
         for name, node in sorted(cluster_state.nodes_by_name.items())
     )
-    for _ in ("hypernode names by tier", "tier name -> tier", "real nodes", "hypernodes"):
-        yield encode({})  # a flat cluster
+    yield from map(encode, hypernode_documents(cluster_state))
     yield from encode_map(
         (key, job_document(cluster_state, job, resources)) for key, job in sorted(cluster_state.attached.items())
     )

@@ -12,6 +12,7 @@ from typing import Any
 
 from vcsched.cache.handlers import (
     devices,
+    hypernodes,
     namespaces,
     nodes,
     numatopologies,
@@ -28,6 +29,7 @@ from vcsched.kube.objects import (
     CSINode,
     CSIStorageCapacity,
     DeviceClass,
+    HyperNode,
     Namespace,
     Node,
     Numatopology,
@@ -69,6 +71,7 @@ HANDLERS: dict[type, Handler] = {
     PodDisruptionBudget: Handler(policies.upsert_budget, policies.delete_budget),
     VolcanoJob: Handler(vcjobs.upsert, vcjobs.delete),
     Numatopology: Handler(numatopologies.upsert, numatopologies.delete),
+    HyperNode: Handler(hypernodes.upsert, hypernodes.delete),
     Namespace: Handler(namespaces.upsert, namespaces.delete),
     PersistentVolumeClaim: Handler(storage.upsert_claim, storage.delete_claim),
     PersistentVolume: Handler(storage.upsert_volume, storage.delete_volume),

@@ -41,6 +41,8 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         _add(cache, obj, capacity)
     else:
         labels_changed = node.labels != obj.metadata.labels or node.obj.spec.taints != obj.spec.taints
+        if node.labels != obj.metadata.labels:
+            cache.cluster_state.domains.node_changed(name)
         node.obj = obj
         show_capacity(cache, node, capacity)
         cache.cluster_state.read_node(node)
@@ -70,6 +72,7 @@ def _add(cache: SchedulerCache, obj: NodeObject, capacity: tuple[dict[str, float
     cluster_state.new_node_row(node)
     show_capacity(cache, node, capacity)
     cluster_state.counters.nodes_changed()
+    cluster_state.domains.node_changed(node.name)
     for task in cluster_state.tasks_without_node.pop(node.name, {}).values():
         cache.accounting.place(task, task.status, node)
     if cluster_state.numa:
@@ -83,6 +86,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
         if task.node_name == node.name:
             cluster_state.tasks_without_node.setdefault(node.name, {})[task.uid] = task
     cluster_state.counters.nodes_changed()
+    cluster_state.domains.node_changed(node.name)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

@@ -14,7 +14,7 @@ from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.admitted import lacks_pods
 from vcsched.framework.reporting.shortages import lack_of_nodes, named, needs_of, only_unusable
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
-from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, Why
+from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, TOPOLOGY, Why
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.model.waiting.fit_errors import FitRecord
 
-_OF_AMOUNTS = (LIMIT, SHARE, QUOTA, NO_ROOM)
+_OF_AMOUNTS = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY)
 
 
 class Refusals:
@@ -66,6 +66,11 @@ class Refusals:
         if job.refusal is None and job.queue is not None:
             ssn = self._ssn
             self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
+
+    def by_topology(self, job: Job, why: Why) -> None:
+        """Record that no domain takes a job. Only a limit of its queue is reported in place of this."""
+        self.of_job(job, why.stage, why.sentence)
+        job.refusal = why
 
     def by_overuse(self, job: Job) -> None:
         """Record that a job was not tried because its queue is overused."""
@@ -117,6 +122,8 @@ class Refusals:
             return
         needs = needs_of(job)
         found = self._ssn.limited(job, needs)
+        if found is None and refusal is not None and refusal.cause == TOPOLOGY:
+            return
         if found is None and (refusal is None or refusal.stage in (SHARE, NO_ROOM)):
             found = lack_of_nodes(self._ssn.cache.holdings, job, needs)
         if found is None and refusal is not None and refusal.stage == SHARE and not job.pending_phase:

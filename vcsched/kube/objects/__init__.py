@@ -100,6 +100,7 @@ from vcsched.kube.objects.storage import (
     VolumeAttachment,
     VolumeSpec,
 )
+from vcsched.kube.objects.topology import HyperNode
 from vcsched.kube.objects.workload import Workload
 
 __all__ = [
@@ -119,6 +120,7 @@ __all__ = [
     "Disk",
     "ExtendCluster",
     "Guarantee",
+    "HyperNode",
     "LabelSelector",
     "LabelSelectorRequirement",
     "Lease",

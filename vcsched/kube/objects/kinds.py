@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP
+from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, TOPOLOGY_GROUP
 from vcsched.kube.objects.base import Object
 from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from vcsched.kube.objects.node import Namespace, Node
@@ -35,6 +35,7 @@ from vcsched.kube.objects.storage import (
     StorageClass,
     VolumeAttachment,
 )
+from vcsched.kube.objects.topology import HyperNode
 from vcsched.kube.objects.workload import Workload
 
 O = TypeVar("O", bound=Object)  # noqa: E741
@@ -62,7 +63,7 @@ class Resource(NamedTuple):
     def missing(self) -> str:
         """What to say when the API server does not know the resource."""
         said = f"{self.full_name} {self.version} is not served by this cluster"
-        is_ours = self.group in (SCHEDULING_GROUP, NODE_INFO_GROUP)
+        is_ours = self.group in (SCHEDULING_GROUP, NODE_INFO_GROUP, TOPOLOGY_GROUP)
         return f"{said}: its CustomResourceDefinition is missing (kubectl apply -k deploy/first)" if is_ours else said
 
     def path(self, namespace: str = "", name: str = "", subresource: str = "") -> str:
@@ -96,6 +97,7 @@ KINDS: dict[type[Object], Resource] = {
     CSIStorageCapacity: Resource("storage.k8s.io", "v1", "csistoragecapacities", True, "CSIStorageCapacity"),
     VolumeAttachment: Resource("storage.k8s.io", "v1", "volumeattachments", False, "VolumeAttachment"),
     Numatopology: Resource(NODE_INFO_GROUP, "v1alpha1", "numatopologies", False, "Numatopology"),
+    HyperNode: Resource(TOPOLOGY_GROUP, "v1alpha1", "hypernodes", False, "HyperNode"),
     Lease: Resource("coordination.k8s.io", "v1", "leases", True, "Lease"),
     DeviceClass: Resource("resource.k8s.io", "v1", "deviceclasses", False, "DeviceClass"),
     ResourceSlice: Resource("resource.k8s.io", "v1", "resourceslices", False, "ResourceSlice"),

@@ -30,6 +30,26 @@ class SubGroupPolicy(Wire, frozen=True, kw_only=True):
     match_label_keys: tuple[str, ...] = ()
 
 
+class GroupAffinityTerm(Wire, frozen=True, kw_only=True):
+    """Other PodGroups, and the tier whose domains are compared. Without namespaces it means the group's own."""
+
+    pod_group_selector: LabelSelector | None = None
+    namespaces: tuple[str, ...] = ()
+    namespace_selector: LabelSelector | None = None
+    topology_tier_name: str = ""
+    topology_tier: int | None = None
+    weight: int = 0
+
+
+class GroupAntiAffinity(Wire, frozen=True, kw_only=True):
+    required: tuple[GroupAffinityTerm, ...] = ()
+    preferred: tuple[GroupAffinityTerm, ...] = ()
+
+
+class TopologyAffinity(Wire, frozen=True, kw_only=True):
+    pod_group_anti_affinity: GroupAntiAffinity = part(GroupAntiAffinity)
+
+
 class PodGroupSpec(Wire, frozen=True, kw_only=True):
     """Null `min_resources` differs from an empty one: the first says nothing, the second asks for nothing."""
 
@@ -40,6 +60,7 @@ class PodGroupSpec(Wire, frozen=True, kw_only=True):
     min_resources: Quantities | None = None
     network_topology: NetworkTopology | None = None
     sub_group_policy: tuple[SubGroupPolicy, ...] = ()
+    topology_affinity: TopologyAffinity | None = None
 
 
 class PodGroupCondition(Wire, frozen=True, kw_only=True):

@@ -20,6 +20,7 @@ BIND = "bind"  # the API server refuses it
 UNFIT = "does not fit"  # no node would take the pod even if the node were empty
 UNMET = "unmet need"  # a precondition such as a missing claim, checked before any node
 NO_ROOM = "no room"
+TOPOLOGY = "topology"  # the free resources are not in one domain
 WAITS = "waits"  # pipelined: waits for pods to terminate
 RESERVED = "reserved"
 

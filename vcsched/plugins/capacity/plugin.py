@@ -121,7 +121,7 @@ class Capacity(Plugin):
             spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
         )
         ssn.reclaimable.add(self, reclaim.victims, traits)
-        ssn.unified_evictable.add(self, reclaim.gang_victims)
+        ssn.unified_evictable.add(self, reclaim.gang_victims, VictimPolicyTraits(judges_each=True, judges_alike=True))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self._whys.limited)

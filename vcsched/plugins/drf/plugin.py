@@ -56,7 +56,7 @@ class Drf(Plugin):
             ssn.queue_order.add(self, self._tree.compare, waiting=self._tree.waiting)
             if ssn.compat.later_queues_lose:
                 ssn.reclaimable.add(self, self.of_later_queues, TRAITS._replace(weighs_queues=True))
-            elif "reclaim" in ssn.configuration.actions:
+            elif not {"reclaim", "gangreclaim"}.isdisjoint(ssn.configuration.actions):
                 self._parts.begin(ssn, self._tree.hierarchy)
                 claims = Claims(ssn, self._parts)
                 ssn.ledgers.add(self, claims)

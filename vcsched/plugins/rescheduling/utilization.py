@@ -85,7 +85,9 @@ class Utilization:
             for task in sorted((t for t in use.node.tasks.values() if t.uid in offered), key=_rank):
                 if use.is_below(params.targets) or min(budget) <= 0:
                     break
-                if params.node_fit and not self._fits_one(task, low):
+                allowed = self._ssn.topology.nodes_for(task)
+                near = low if allowed.rows is None else [each for each in low if each.node.row in allowed]
+                if not near or (params.node_fit and not self._fits_one(task, near)):
                     continue
                 request = Percent(task.request.get(CPU), task.request.get(MEMORY))
                 use.lose(request)

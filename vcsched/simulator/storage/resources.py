@@ -92,6 +92,11 @@ RESOURCES: tuple[Resource, ...] = (
         Column("FREE", "spec.numares.cpu.allocatable"),
         Column("AGE", AGE, "date"),
     )),
+    Resource("topology.volcano.sh", "v1alpha1", "HyperNode", "hypernodes", False, short=("hn",), status=True, columns=(
+        Column("Tier", "spec.tier"),
+        Column("TierName", "spec.tierName"),
+        Column("AGE", AGE, "date"),
+    )),
     Resource("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets", short=("pdb",), status=True),
     Resource(_RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings", False),
     Resource(_RBAC, "v1", "ClusterRole", "clusterroles", False),

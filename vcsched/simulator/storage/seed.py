@@ -13,7 +13,7 @@ import yaml
 from vcsched.simulator.storage.store import Obj
 
 _FIRST = Path(__file__).parents[1] / "first"
-_DEFINED = ("numatopologies", "podgroups", "queues")
+_DEFINED = ("hypernodes", "numatopologies", "podgroups", "queues")
 _NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system", "volcano-system")
 
 

@@ -1,0 +1,1 @@
+"""The trees of topology domains, built from HyperNodes and from node labels."""

@@ -1,0 +1,71 @@
+"""What may be evicted for a gang: single pods that their jobs can spare, or whole jobs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from vcsched.eviction import gangs
+from vcsched.model.status import EVICTABLE, HOLDING
+
+if TYPE_CHECKING:
+    from vcsched.eviction.victims import PreemptionContext
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class Offer:
+    """One pod above its job's minimum or, if `is_whole`, all pods of the job. `breaks` is 1 if a job stops by it."""
+
+    def __init__(self, job: Job, tasks: list[Task], *, is_whole: bool) -> None:
+        self.job = job
+        self.tasks = tasks
+        self.is_whole = is_whole
+        self.breaks = int(is_whole and job.is_whole())
+        self.is_refused = False
+
+    def evict(self, ctx: PreemptionContext, statement: Statement) -> bool:
+        """Evict the pods if all rules allow it after the evictions so far. Otherwise change nothing."""
+        mark = statement.mark()
+        for task in self.tasks:
+            if task.status not in HOLDING:
+                continue  # it went with an earlier pod or offer
+            unit = ctx.unit(task) if self.is_whole or is_surplus(task) else []
+            if not unit or (len(unit) == 1 and not ctx.allows(task)):
+                statement.rollback(mark)
+                return False
+            reason = ctx.reason(self.tasks if self.is_whole else unit)
+            for victim in unit:
+                statement.evict(victim, reason)
+        return True
+
+
+def is_surplus(task: Task) -> bool:
+    """Return whether the pod's job keeps all its minima without it."""
+    return task.job is not None and gangs.spare(task.job) > 0 and not gangs.breaks(task)
+
+
+def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
+    """Return the offers that these pods are part of: surplus pods first, then the smallest jobs, and among equals
+    the least important and the youngest."""
+    offers: list[Offer] = []
+    jobs: dict[Job, None] = {}
+    for task in victims:
+        if task.job is not None and ctx.may_look_at(task):
+            jobs[task.job] = None
+            if is_surplus(task):
+                offers.append(Offer(task.job, [task], is_whole=False))
+    for job in jobs:
+        tasks = [task for task in job.tasks.values() if task.status in HOLDING]
+        if len(tasks) <= gangs.spare(job) or not (allows_whole or not job.is_whole()):
+            continue
+        if all(task.status in EVICTABLE and ctx.may_look_at(task) for task in tasks):
+            offers.append(Offer(job, tasks, is_whole=True))
+    return sorted(offers, key=_cheapness)
+
+
+def _cheapness(offer: Offer) -> tuple[int, int, int, int, float, int, str]:
+    first = offer.tasks[0]
+    order = first.priority, -first.created, -(first.index or 0), first.uid
+    return offer.breaks, len(offer.tasks), offer.job.priority, *order

@@ -1,0 +1,224 @@
+"""Chooses where to evict for a whole gang, and which plan to take.
+
+1. From the victim index, count the slots that each domain would have without its victims, level by level.
+2. Search the widest allowed domains that could hold the gang, those with the least important victims first.
+3. Search the narrower domains inside the best one, and prefer a plan there that costs no more.
+
+A gang whose parts have constraints of their own is planned part by part in each domain.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from vcsched.columns.node_set import ALL_NODES
+from vcsched.eviction.whole_gangs.in_domain import InDomain
+from vcsched.eviction.whole_gangs.offers import offers_of
+from vcsched.eviction.whole_gangs.plans import GangPlan, concluded
+from vcsched.eviction.whole_gangs.selection import Enumeration
+from vcsched.eviction.whole_gangs.slots import PendingPods, wanted_pods
+from vcsched.model.status import PENDING
+from vcsched.placement.backtracking import Backtracking
+from vcsched.placement.domain_search import DomainSearch, pods_wanted
+from vcsched.placement.pipeline_run import PipelineRun
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.eviction.search import VictimRules
+    from vcsched.framework.statement import Statement
+    from vcsched.framework.topology.layout import Constraint, Part
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.topology.tree import Domain
+
+SAMPLE: Final = 64
+"""The victims of this many nodes, or of two for each wanted pod, are considered first. The others are considered only
+if that yields no plan, or if they could lower its priority."""
+
+JOB_BUDGET, SESSION_BUDGET = 4_000, 40_000
+"""Sets of victims that are enumerated for one job, and for all jobs of one action."""
+
+
+class Prospects:
+    """What the victim index promises for some pending pods: `slots[shape][level]` by node row."""
+
+    def __init__(self, rules: VictimRules, tasks: list[Task]) -> None:
+        ssn = rules.ssn
+        self.shapes: list[PendingPods] = wanted_pods(ssn, tasks)
+        self.index, kinds = rules.index(self.shapes[0].ask)
+        self.index.read_all()
+        free = self.index.free_by_level(kinds)
+        self.slots: list[list[FloatArray]] = [[wanted.slots(amounts) for amounts in free] for wanted in self.shapes]
+        self.now: list[FloatArray] = [wanted.slots(ssn.node_table.future) for wanted in self.shapes]
+        self.rows: IntArray = self.index.rows_with_victims(kinds)
+
+    def first_level(self, minimum: int, constraint: Constraint | None) -> IntArray:
+        """Return, for each domain, the first level at which it holds so many pods; the number of levels if none."""
+        levels = zip(*self.slots, strict=True)
+        first: IntArray = np.sum([self.fitting(list(slots), constraint) < minimum for slots in levels], axis=0)
+        return first
+
+    def fitting(self, slots: list[FloatArray], constraint: Constraint | None) -> FloatArray:
+        """Return how many pods fit each domain, given the slots of each shape. Without a tree there is one domain."""
+        sums = [each.sum(keepdims=True) if constraint is None else constraint.tree.sums(each) for each in slots]
+        fitting: FloatArray = np.sum([np.minimum(each, w.count) for each, w in zip(sums, self.shapes, strict=True)], 0)
+        return fitting
+
+    def opening_level(self, rows: IntArray) -> IntArray:
+        """Return the first level at which each node gains a slot; the number of levels if it gains none."""
+        by_shape = [
+            np.sum([slots[rows] <= now[rows] for slots in levels], axis=0)
+            for levels, now in zip(self.slots, self.now, strict=True)
+        ]
+        first: IntArray = np.min(by_shape, axis=0)
+        return first
+
+
+class GangPlanner:
+    """The planner of one action in one session. `evictions` counts those of the dry runs for the last job."""
+
+    def __init__(self, rules: VictimRules) -> None:
+        ssn = self._ssn = rules.ssn
+        self._rules = rules
+        arguments = ssn.configuration.arguments_of(rules.action)
+        self._most_domains = arguments.int("maxDomains", 8, least=1)
+        self._allows_whole = arguments.bool("allowWholeBundle", True)
+        self._budget = SESSION_BUDGET
+        self.evictions = 0
+
+    def plan(self, job: Job, tasks: list[Task]) -> Statement:
+        """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
+        is found."""
+        ssn, statement = self._ssn, self._ssn.statement()
+        self._job, self.evictions = job, 0
+        self._search = DomainSearch(ssn, PipelineRun(ssn), Backtracking(ssn, pipelines=True))
+        self._enumeration = Enumeration(budget := min(JOB_BUDGET, self._budget))
+        layout, minimum = ssn.topology.layout(job) or ssn.topology.plain(job), pods_wanted(ssn, job)
+        attempts = [task.attempt for task in tasks]
+        self._search.begin(job, tasks)
+        best = self._best(layout.gang, tasks, minimum, None, None) if len(tasks) >= minimum else None
+        self._budget -= budget - self._enumeration.budget
+        for task, attempt in zip(tasks, attempts, strict=True):
+            task.attempt = attempt
+        if best is not None:
+            statement.replay(best.ops)
+        return statement
+
+    def _best(
+        self, part: Part, tasks: list[Task], minimum: int, inside: Domain | None, outer: Constraint | None
+    ) -> GangPlan | None:
+        """Return the cheapest plan for `minimum` pending pods of a part, inside a domain of the enclosing part."""
+        prospects, constraint = Prospects(self._rules, tasks), part.constraint
+        first = prospects.first_level(minimum, constraint or outer)
+        possible = first < len(prospects.slots[0])
+        if constraint is None:
+            is_possible = possible[0 if inside is None else inside.index]
+            return self._in_domain(part, tasks, minimum, inside, outer, prospects, None) if is_possible else None
+        tree, home = constraint.tree, part.home()
+        bound: Domain | None = inside or tree.root
+        if home is not None and bound is not None:
+            widest = constraint.widest(home)
+            bound = None if widest is None else widest if bound.contains(widest) else bound
+        if bound is None:
+            return None
+        allowed = np.zeros(len(first), dtype=np.bool_)
+        allowed[bound.index : bound.end] = constraint.allowed[bound.index : bound.end]
+        is_widest = allowed & ~allowed[tree.parent_of]
+        is_widest[0] = allowed[0]
+        order = np.lexsort((-prospects.fitting(prospects.now, constraint), first))
+        domains = [tree.domains[index] for index in order[(possible & allowed)[order]].tolist()]
+
+        best: GangPlan | None = None
+        where, plans = bound, 0
+        for domain in [domain for domain in domains if is_widest[domain.index]][: 4 * self._most_domains]:
+            plan = self._in_domain(part, tasks, minimum, domain, constraint, prospects, best)
+            plans += plan is not None or best is not None
+            if plan is not None and (best is None or plan.cost < best.cost):
+                best, where = plan, domain
+            if plans == self._most_domains or (best is not None and not best.cost.pods):
+                break
+        if best is None or not best.cost.pods:
+            return best
+        narrower = [
+            domain for domain in domains if where.contains(domain) and constraint.first <= domain.tier < where.tier
+        ]
+        for domain in [each for each in narrower if home is None or each.contains(home)][: self._most_domains]:
+            plan = self._in_domain(part, tasks, minimum, domain, constraint, prospects, best)
+            if plan is not None and (plan.cost, domain.tier) < (best.cost, where.tier):
+                best, where = plan, domain
+        return best
+
+    def _in_domain(
+        self,
+        part: Part,
+        tasks: list[Task],
+        minimum: int,
+        domain: Domain | None,
+        constraint: Constraint | None,
+        prospects: Prospects,
+        rival: GangPlan | None,
+    ) -> GangPlan | None:
+        if any(inner.constraint is not None for each in part.parts for inner in each.walk()):
+            return self._part_by_part(part, tasks, minimum, domain, constraint)
+        ssn, nodes = self._ssn, ALL_NODES if domain is None else domain.nodes
+        ctx = self._rules.context(prospects.shapes[0].ask)
+        place = partial(self._search.place_part, part, tasks, minimum, domain, constraint)
+        search = InDomain(self._rules, ctx, prospects.shapes, minimum, nodes, place)
+        highest = np.inf if rival is None else rival.cost.priority
+
+        def among(rows: IntArray) -> GangPlan | None:
+            on_rows = [node for row in rows.tolist() if (node := ssn.cluster_state.node_at[row]) is not None]
+            victims = [task for node in on_rows for task, _ in prospects.index.victims_on(node)]
+            offers = offers_of(ctx, victims, allows_whole=self._allows_whole)
+            return search.cheapest(offers, self._enumeration, highest)
+
+        rows = nodes.among(prospects.rows)
+        levels = prospects.opening_level(rows)
+        order = np.lexsort((rows, prospects.index.smallest_gangs(rows), levels))
+        size = max(SAMPLE, 2 * minimum)
+        plan = among(rows[order[:size]])
+        if len(rows) > size and (
+            plan is None or prospects.index.priority(int(levels[order[size]])) < plan.cost.priority
+        ):
+            plan = among(rows) or plan
+        if plan is None and rival is None and len(rows) < len(prospects.rows):
+            plan = among(prospects.rows) if self._is_at_limit(tasks, minimum) else None
+        self.evictions += search.evictions
+        return plan
+
+    def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
+        """Return whether the job's queue may not hold its minimum. Pods outside the domain are then victims too."""
+        ssn, statement = self._ssn, self._ssn.statement()
+        anywhere = next(iter(ssn.nodes.values()))
+        try:
+            for task in tasks[:minimum]:
+                if self._rules.limit_victims(ssn.search.ask(task)) is not None or statement.pipeline(task, anywhere):
+                    return True
+            return False
+        finally:
+            statement.rollback()
+
+    def _part_by_part(
+        self, part: Part, tasks: list[Task], minimum: int, domain: Domain | None, constraint: Constraint | None
+    ) -> GangPlan | None:
+        ssn, statement, wanted = self._ssn, self._ssn.statement(), set(tasks)
+        placed = 0
+        for inner in self._search.in_order(part):
+            pending = [task for task in inner.tasks if task in wanted and task.status == PENDING]
+            least = min(len(pending), max(minimum - placed, 1))
+            if inner.is_segment or minimum >= len(tasks):
+                least = len(pending)
+            elif inner.sub is not None:
+                least = pods_wanted(ssn, inner.sub)
+            plan = self._best(inner, pending, least, domain, constraint) if 0 < least <= len(pending) else None
+            if plan is not None and not statement.replay(plan.ops):
+                placed += sum([task.status != PENDING for task in pending])
+            elif pending and minimum >= len(tasks):
+                break
+            if placed >= minimum and (part.title or ssn.job_pipelined(self._job)):
+                return concluded(ssn, statement)
+        statement.rollback()
+        return None

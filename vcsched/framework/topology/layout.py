@@ -1,0 +1,132 @@
+"""Layouts: the groups of a job's pods that each belong in one domain.
+
+Every way to ask for a topology ends in the same value. The whole gang is a `Part`. It may consist of sub-groups or of
+Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.status import HOLDING, PIPELINED
+
+if TYPE_CHECKING:
+    from vcsched.cache.topology.domains import TreeKey
+    from vcsched.columns.table import BoolArray
+    from vcsched.model.subjob import SubJob
+    from vcsched.model.task import Task
+    from vcsched.model.topology.tree import Domain, DomainTree
+
+_PLACED: Final = frozenset({*HOLDING, PIPELINED})
+
+
+class Constraint:
+    """Some pods must share a domain of a tier up to `limit`. Tiers are tried from `first` upwards.
+
+    A preference alone has the root's tier as its limit. `label` is the node label of a required level. `by_label`
+    tells a request by annotation from one by `networkTopology`.
+    """
+
+    def __init__(
+        self, key: TreeKey, tree: DomainTree, limit: int, first: int = 0, *, label: str = "", by_label: bool = False
+    ) -> None:
+        self.key = key
+        self.tree = tree
+        self.limit = limit
+        self.first = first
+        self.label = label
+        self.by_label = by_label
+
+    @property
+    def is_hard(self) -> bool:
+        """Whether it rules out any placement."""
+        return self.limit < self.tree.root.tier
+
+    @property
+    def allowed(self) -> BoolArray:
+        """A mask of the tree's domains that satisfy the constraint."""
+        return self.tree.within(self.limit, is_exact=bool(self.label))
+
+    @property
+    def signature(self) -> Hashable:
+        """A key that is equal for constraints that allow the same domains."""
+        return self.key, self.limit, bool(self.label)
+
+    @property
+    def level(self) -> str:
+        """What messages call a domain at the limit, such as "rack"."""
+        return self.tree.tier_name(self.limit) or f"HyperNode of tier {self.limit}"
+
+    def widest(self, domain: Domain) -> Domain | None:
+        """Return the widest allowed domain that contains this one, or None if this one is not allowed."""
+        allowed, widest = self.allowed, None
+        for ancestor in domain.upwards():
+            if not allowed[ancestor.index]:
+                break
+            widest = ancestor
+        return widest
+
+
+class Part:
+    """Some pods of a job, of any status, and their constraint. `title` names them in messages; it is "" for the gang.
+
+    `parts` divide the pods further. `sub` is set for a sub-group, which has a minimum of its own. The pending pods of
+    a part that `is_segment` start together.
+    """
+
+    def __init__(self, title: str, tasks: list[Task], constraint: Constraint | None) -> None:
+        self.title = title
+        self.tasks = tasks
+        self.constraint = constraint
+        self.parts: list[Part] = []
+        self.sub: SubJob | None = None
+        self.is_segment = False
+
+    def walk(self) -> Iterator[Part]:
+        """Yield this part and all parts inside it."""
+        yield self
+        for part in self.parts:
+            yield from part.walk()
+
+    def rows(self) -> list[int]:
+        """Return the node rows of the pods that are placed."""
+        return [task.node.row for task in self.tasks if task.node is not None and task.status in _PLACED]
+
+    def home(self) -> Domain | None:
+        """Return the lowest domain that contains the placed pods, or None without such pods or a constraint.
+
+        It is derived from the pods and never stored, so it survives a restart and follows changes of the tree.
+        """
+        return None if self.constraint is None else self.constraint.tree.containing(self.rows())
+
+    def holds(self) -> bool:
+        """Return whether the placed pods satisfy the constraints of this part and of those inside it."""
+        for part in self.walk():
+            home = part.home()
+            if home is not None and part.constraint is not None and part.constraint.widest(home) is None:
+                return False
+        return True
+
+
+class GangLayout:
+    """The parts of one job. `flaw` says why the job cannot be placed, and `ignored` why a request has no effect.
+
+    A layout that `is_implied` follows from pod affinity to the job's own pods, which the filters enforce anyway.
+    """
+
+    def __init__(self, gang: Part, *, flaw: str = "", ignored: str = "", is_implied: bool = False) -> None:
+        self.gang = gang
+        self.flaw = flaw
+        self.ignored = ignored
+        self.is_implied = is_implied
+        self.constrains = any(part.constraint is not None for part in gang.walk())
+        self._paths: dict[Task, list[Part]] = {}
+
+    def parts_of(self, task: Task) -> list[Part]:
+        """Return the parts that contain a pod, the widest first."""
+        if not self._paths:
+            for part in self.gang.walk():
+                for member in part.tasks:
+                    self._paths.setdefault(member, []).append(part)
+        return self._paths.get(task, [])

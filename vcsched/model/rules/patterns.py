@@ -1,0 +1,19 @@
+"""Regular expressions in API objects. They have RE2's syntax, and matching takes linear time."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+
+def compile_pattern(pattern: str) -> Callable[[str], object]:
+    """Return a function whose result is true if the pattern occurs in a text. Raises ValueError for an invalid one."""
+    import re2  # here, because few clusters have patterns
+
+    options = re2.Options()
+    options.log_errors = False
+    try:
+        search: Callable[[str], object] = re2.compile(pattern, options).search
+    except re2.error as error:
+        cause = error.args[0]
+        raise ValueError(cause.decode(errors="replace") if isinstance(cause, bytes) else str(cause)) from None
+    return search

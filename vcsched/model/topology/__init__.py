@@ -1,0 +1,1 @@
+"""Network topology as values: the tree of domains, what annotations request, and the ranks of pods."""

@@ -1,0 +1,72 @@
+"""What annotations request of the network: our own, Kueue's and KAI's (spec 13 §2)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+from vcsched.kube import keys
+from vcsched.model.gotext import parse_int
+
+ANNOTATIONS: Final = frozenset(keys.TOPOLOGY_ANNOTATIONS)
+
+
+class Levels(NamedTuple):
+    """The node label of which some pods must share one value, and the one of which they should. "" for none."""
+
+    required: str = ""
+    preferred: str = ""
+
+    @property
+    def is_set(self) -> bool:
+        return bool(self.required or self.preferred)
+
+
+class PodRequest(NamedTuple):
+    """What one pod requests: for its gang, for the pods of its role or `podset_group`, and for its segment.
+
+    `flaw` says why the annotations cannot be used, or is "".
+    """
+
+    gang: Levels
+    podset: Levels
+    podset_group: str
+    segment: Levels
+    segment_size: int
+    flaw: str
+
+
+def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
+    """Return the request in the annotations of a pod. Those of its group apply where the pod has none."""
+    return _read(tuple([pod.get(key, group.get(key)) for key in keys.TOPOLOGY_ANNOTATIONS]))
+
+
+@lru_cache(maxsize=256)
+def _read(values: tuple[str | None, ...]) -> PodRequest:
+    given = {key: value for key, value in zip(keys.TOPOLOGY_ANNOTATIONS, values, strict=True) if value is not None}
+    size_key = _first(given, keys.SEGMENT_SIZE, keys.KUEUE_SLICE_SIZE, keys.KAI_SEGMENT_SIZE)
+    level_key = _first(
+        given, keys.SEGMENT_TOPOLOGY_REQUIRED, keys.KUEUE_SLICE_TOPOLOGY_REQUIRED, keys.KAI_SEGMENT_TOPOLOGY_REQUIRED
+    )
+    size, flaw = parse_int(given.get(size_key, "").strip(), 32) or 0, ""
+    if size_key and size < 1:
+        flaw = f'annotation {size_key} is "{given[size_key]}"; write a whole number of pods, 1 or more'
+    elif level_key and not size_key:
+        flaw = f"annotation {level_key} needs a segment size; add {keys.SEGMENT_SIZE}"
+    gang = Levels(
+        _value(given, keys.TOPOLOGY_REQUIRED, keys.KAI_TOPOLOGY_REQUIRED),
+        _value(given, keys.TOPOLOGY_PREFERRED, keys.KAI_TOPOLOGY_PREFERRED),
+    )
+    podset = Levels(_value(given, keys.KUEUE_TOPOLOGY_REQUIRED), _value(given, keys.KUEUE_TOPOLOGY_PREFERRED))
+    return PodRequest(
+        gang, podset, _value(given, keys.KUEUE_PODSET_GROUP), Levels(_value(given, level_key)), size, flaw
+    )
+
+
+def _first(given: dict[str, str], *spellings: str) -> str:
+    return next((key for key in spellings if key in given), "")
+
+
+def _value(given: dict[str, str], *spellings: str) -> str:
+    return given.get(_first(given, *spellings), "").strip()

@@ -1,0 +1,171 @@
+"""Topology domains and their tree. A domain is a set of nodes that are close to each other, such as a rack.
+
+A tree is built from HyperNodes or from node labels, and is never changed. Its root contains every node. A lower tier
+means a faster network (spec 07 §3.6, 13 §1).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+import numpy as np
+
+from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.columns.table import BoolArray, FloatArray, IntArray
+from vcsched.model.hypernode import ROOT
+
+
+class Domain:
+    """One domain. `name` is unique in its tree, and `label` is what messages call it.
+
+    The tree sets `rows` (the node rows, ascending), `index` (its position in depth-first order) and `end` (the position
+    after its last descendant).
+    """
+
+    def __init__(self, name: str, tier: int, label: str = "") -> None:
+        self.name = name
+        self.tier = tier
+        self.label = label or name
+        self.parent: Domain | None = None
+        self.children: list[Domain] = []
+        self.own_rows: list[int] = []  # direct members
+        self.rows: IntArray = np.zeros(0, dtype=np.int64)
+        self.index = self.end = 0
+        self._nodes: NodeSet | None = None
+
+    @property
+    def nodes(self) -> NodeSet:
+        """The domain's nodes as a node set."""
+        if self._nodes is None:
+            self._nodes = ALL_NODES if self.parent is None else NodeSet(self.rows.tolist())
+        return self._nodes
+
+    def adopt(self, child: Domain) -> None:
+        """Make a domain a child of this one."""
+        child.parent = self
+        self.children.append(child)
+
+    def contains(self, other: Domain) -> bool:
+        """Return whether a domain of the same tree is this one or one of its descendants."""
+        return self.index <= other.index < self.end
+
+    def upwards(self) -> Iterator[Domain]:
+        """Yield this domain and its ancestors, the root last."""
+        domain: Domain | None = self
+        while domain is not None:
+            yield domain
+            domain = domain.parent
+
+    def __repr__(self) -> str:
+        return f"Domain({self.name})"
+
+
+class DomainTree:
+    """The domains of one description of the network, in depth-first order with the root first.
+
+    `tier_names` maps the names by which a job may ask for a tier. `flaws` says what is wrong with the description.
+    `leaf[row]` is the index of the lowest domain of a node, and `position[row]` its place in depth-first order.
+    """
+
+    def __init__(
+        self,
+        domains: list[Domain],
+        root_tier: int,
+        rows: list[int],
+        n: int,
+        tier_names: dict[str, int] | None = None,
+        flaws: list[str] | None = None,
+    ) -> None:
+        """`domains` are linked to their children, without cycles. `rows` are those of all nodes in a table of `n`."""
+        self.root = Domain(ROOT, root_tier, "the cluster")
+        for domain in domains:
+            if domain.parent is None:
+                self.root.adopt(domain)
+        self.root.own_rows = rows
+        self.tier_names = tier_names or {}
+        self.flaws = flaws or []
+        self.domains = _depth_first(self.root)
+        self.by_name = {domain.name: domain for domain in self.domains}
+        self.tier_of: IntArray = np.array([domain.tier for domain in self.domains], dtype=np.int64)
+        self.parent_of: IntArray = np.array([d.parent.index if d.parent else 0 for d in self.domains], dtype=np.int64)
+        self.sizes: IntArray = np.array([len(domain.rows) for domain in self.domains], dtype=np.int64)
+        self.tiers = sorted({domain.tier for domain in self.domains})
+        self.leaf: IntArray = np.zeros(n, dtype=np.int64)
+        for domain in sorted(self.domains[1:], key=_widest_first):
+            self.leaf[domain.rows] = domain.index
+        self.position: IntArray = self.leaf * n + np.arange(n)
+        self._members: IntArray = np.concatenate([domain.rows for domain in self.domains])
+        self._occupied: IntArray = self.sizes.nonzero()[0]
+        self._starts: IntArray = (np.cumsum(self.sizes) - self.sizes)[self._occupied]
+        self._within: dict[tuple[int, bool], BoolArray] = {}
+
+    @property
+    def is_flat(self) -> bool:
+        """Whether the root is the only domain."""
+        return len(self.domains) == 1
+
+    def sums(self, by_row: Any) -> FloatArray:
+        """Return, for each domain, the sum of an array over its nodes."""
+        sums: FloatArray = np.zeros(len(self.domains))
+        if len(self._members):
+            sums[self._occupied] = np.add.reduceat(by_row.take(self._members), self._starts)
+        return sums
+
+    def within(self, tier: int, *, is_exact: bool) -> BoolArray:
+        """Return a mask of the domains up to a tier. With `is_exact`, a lower domain counts only inside one of that
+        tier, because a node without a level's label takes no pod that requires the level."""
+        mask = self._within.get((tier, is_exact))
+        if mask is None:
+            mask = np.zeros(len(self.domains), dtype=np.bool_) if is_exact else self.tier_of <= tier
+            for domain in self.domains if is_exact else []:
+                if domain.tier == tier:
+                    mask[domain.index : domain.end] = True
+            self._within[tier, is_exact] = mask
+        return mask
+
+    def containing(self, rows: Iterable[int]) -> Domain | None:
+        """Return the lowest domain that contains all these nodes, or None if there are no nodes."""
+        distinct = set(rows)
+        if not distinct:
+            return None
+        chosen = np.zeros(len(self.leaf))
+        chosen[list(distinct)] = 1.0
+        holding = (self.sums(chosen) == len(distinct)).nonzero()[0].tolist()
+        return min([self.domains[index] for index in holding], key=_lowest_first, default=self.root)
+
+    def common_ancestor(self, a: str, b: str) -> str:
+        """Return the name of the lowest domain above two named ones. An empty name gives the other one."""
+        if not a or not b:
+            return a or b
+        one, other = self.by_name.get(a, self.root), self.by_name.get(b, self.root)
+        return next(domain.name for domain in one.upwards() if domain.contains(other))
+
+    def tier_name(self, tier: int) -> str:
+        """Return the first name of a tier, or ""."""
+        return next((name for name, named in self.tier_names.items() if named == tier), "")
+
+
+def _depth_first(root: Domain) -> list[Domain]:
+    """List a tree and number its domains. It does not recurse, because HyperNodes may form a chain of any length."""
+    domains: list[Domain] = []
+    stack = [root]
+    while stack:
+        domain = stack.pop()
+        domain.index = len(domains)
+        domains.append(domain)
+        stack.extend(reversed(domain.children))
+    for domain in reversed(domains):
+        domain.end = domain.children[-1].end if domain.children else domain.index + 1
+        own = np.array(domain.own_rows, dtype=np.int64)
+        domain.rows = np.unique(np.concatenate([own, *[child.rows for child in domain.children]]))
+        domain.own_rows = []
+    return domains
+
+
+def _widest_first(domain: Domain) -> tuple[int, int]:
+    return -domain.tier, domain.index
+
+
+def _lowest_first(domain: Domain) -> tuple[int, int]:
+    return domain.tier, -domain.index

@@ -1,0 +1,99 @@
+"""The pending pods of one part of a job, compared with the free slots of the domains."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.search.domain_slots import DomainSlots
+from vcsched.search.slots import slots_in
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.framework.topology.layout import Constraint
+    from vcsched.model.form import Shape
+    from vcsched.model.task import Task
+    from vcsched.model.topology.tree import Domain
+
+
+class EqualPods:
+    """The pods of one shape, and how many of them fit each node and each domain.
+
+    `bound` is the same for all jobs. `by_row` and `by_domain` also leave out the nodes that job filters refuse.
+    """
+
+    def __init__(self, ssn: Session, task: Task, constraint: Constraint) -> None:
+        self.ask = ssn.search.ask(task)
+        self.count = 0
+        state = ssn.search.state(self.ask)
+        self.bound: DomainSlots = ssn.search.domain_slots(state, constraint.key)
+        self.by_row: FloatArray = self.bound.by_row
+        self.by_domain: FloatArray = self.bound.by_domain
+        self.looks_far = state.live.looks_far
+        self.kept_by = ""  # the reason of a job filter that refuses a node with free slots
+        for column in state.live.of_job:
+            refused = ((column.codes != 0) & (self.by_row > 0)).nonzero()[0]
+            if len(refused):
+                self.kept_by = self.kept_by or column.texts[column.reasons[refused[0]] - 1]
+                self.by_row = np.where(column.codes != 0, 0.0, self.by_row)
+                self.by_domain = constraint.tree.sums(self.by_row)
+
+
+class Demand:
+    """Some pending pods by shape, as of the moment at which it is made. All answers are upper bounds."""
+
+    def __init__(self, ssn: Session, tasks: list[Task], constraint: Constraint) -> None:
+        self._ssn, self._tree = ssn, constraint.tree
+        self.count = len(tasks)
+        by_shape: dict[Shape, EqualPods] = {}
+        for task in tasks:
+            shape = ssn.search.shapes.of(task)
+            if shape not in by_shape:
+                by_shape[shape] = EqualPods(ssn, task, constraint)
+            by_shape[shape].count += 1
+        self.shapes = list(by_shape.values())
+        self.main = self.shapes[0] if len(self.shapes) == 1 else max(self.shapes, key=_pressure)
+        """The pods that take the largest part of their slots. Domains are compared by these."""
+
+    def fitting(self) -> FloatArray:
+        """Return how many of the pods fit each domain."""
+        if len(self.shapes) == 1:
+            return self.main.by_domain
+        fitting: FloatArray = np.zeros(len(self._tree.domains))
+        asked: dict[int, float] = {}
+        for pods in self.shapes:
+            fitting += np.minimum(pods.by_domain, pods.count)
+            for column, amount in pods.ask.request.items:
+                asked[column] = asked.get(column, 0.0) + amount * pods.count
+        for column, amount in asked.items():
+            free = self._tree.sums(np.maximum(self._ssn.node_table.future[column, : len(self._tree.leaf)], 0.0))
+            fitting[(free < amount - EPSILON) & (fitting == self.count)] -= 1
+        return fitting
+
+    def fits_idle(self, wanted: int) -> BoolArray:
+        """Return a mask of the domains in which so many pods may fit without waiting for terminating pods."""
+        table = self._ssn.node_table
+        fitting: FloatArray = np.zeros(len(self._tree.domains))
+        for pods in self.shapes:
+            idle = np.minimum(pods.by_row, slots_in(table.idle[:, : table.n], pods.ask.request.items))
+            fitting += np.minimum(self._tree.sums(idle), pods.count)
+        return fitting >= wanted
+
+    def signature(self, domain: Domain) -> Hashable:
+        """Return a key that is equal for domains whose nodes offer these pods the same. A domain equals only itself if
+        a filter reads more than the node, such as pod affinity."""
+        state = self._ssn.cluster_state
+        if not state.uses_caches or any(pods.looks_far for pods in self.shapes):
+            return domain
+        state.distinct.refresh(state.epoch)
+        columns = [state.distinct.of[domain.rows].tolist()]
+        columns += [self._ssn.search.state(pods.ask).passing(room=True)[domain.rows].tolist() for pods in self.shapes]
+        return tuple(sorted(zip(*columns, strict=True)))
+
+
+def _pressure(pods: EqualPods) -> float:
+    return pods.count / max(float(pods.by_domain[0]), 0.5)

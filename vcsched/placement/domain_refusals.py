@@ -1,0 +1,145 @@
+"""What is recorded for a job that the domain search could not place: the reason, and when to try it again."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.kube.keys import PODS
+from vcsched.model.amounts.resources import human, rank
+from vcsched.model.waiting.blocked import RetryCondition, RetryHint
+from vcsched.model.waiting.fit_errors import FitRecord, everywhere
+from vcsched.model.waiting.notes import NO_ROOM, TOPOLOGY, Why
+from vcsched.search.slots import slots_in
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.topology.layout import Constraint
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+    from vcsched.model.topology.tree import Domain
+    from vcsched.placement.demand import EqualPods
+    from vcsched.placement.domain_search import Miss
+
+
+def refuse(ssn: Session, job: Job, tasks: list[Task], miss: Miss | None) -> None:
+    """Record why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue
+    has refused the job, the reasons of the last trial stay."""
+    ssn.retry_on(job, _retry_condition(ssn, miss))
+    if miss is None or job.refusal is not None:
+        return
+    job.forget_reasons()
+    for pods in miss.demand.shapes:
+        if (record := _fits_nowhere(ssn, pods)) is not None:
+            for task in tasks:
+                if task.shape is pods.ask.shape:
+                    ssn.refusals.of_task(task, record)
+            ssn.retry_on(job, None)
+            return
+    ssn.refusals.by_topology(job, _reason(ssn, miss))
+
+
+def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
+    """Return the reasons of the nodes if no node would take such a pod even when empty. They say more than a sentence
+    about domains."""
+    if (refused := ssn.pre_predicate(pods.ask.task)) is not None:
+        return everywhere(refused.reason, len(ssn.nodes))
+    if pods.by_domain[0]:
+        return None
+    table, closed = ssn.node_table, ssn.search.state(pods.ask).node.refused
+    return (
+        None
+        if slots_in(table.alloc[:, : table.n], pods.ask.request.items)[~closed].any()
+        else ssn.search.failure(pods.ask, room=True)
+    )
+
+
+def _reason(ssn: Session, miss: Miss) -> Why:
+    """Return why a part found no domain. Autoscalers are told only if the whole cluster has too few free slots,
+    because they cannot choose the domain of a new node."""
+    constraint, demand = miss.part.constraint, miss.demand
+    assert constraint is not None
+    tree = constraint.tree
+    sentence = f"{miss.part.title} {_sentence(ssn, miss, constraint)}".strip()
+    if kept_by := next((pods.kept_by for pods in demand.shapes if pods.kept_by), ""):
+        sentence += f"; not counted: {kept_by}"
+    if tree.flaws:
+        sentence += f"; {tree.flaws[0]}"
+    lacks_nodes = demand.fitting()[0] < miss.wanted and miss.home is None and bool(constraint.allowed.any())
+    return Why(NO_ROOM if lacks_nodes else TOPOLOGY, sentence, TOPOLOGY)
+
+
+def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
+    tree, level, demand = constraint.tree, constraint.level, miss.demand
+    span = slice(miss.inside.index, miss.inside.end)
+    allowed = (constraint.allowed & (tree.sizes > 0))[span].nonzero()[0] + miss.inside.index
+    best = constraint.widest(miss.home) if miss.home is not None else None
+    if miss.home is not None and best is None:
+        return f"has pods that are not all in one {level}; delete them to start again"
+    if best is None and not len(allowed):
+        if constraint.label:
+            missing = f"no node has the label {constraint.label}"
+            return f"cannot start: {missing}" if miss.part.title else missing
+        return f"needs one {level}, and none has a node"
+    if miss.tried is not None:
+        cause = f": {miss.fit.summary[1]}" if miss.fit is not None and miss.fit.counts else ""
+        if best is not None:
+            return f"does not fit in {level} {best.label}, where its other pods run{cause}"
+        return f"does not fit in one {level}; the best is {miss.tried.label}{cause}"
+    fitting = demand.fitting()
+    best = best or tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -fitting[allowed]))[0]])]
+    pods = max(demand.shapes, key=partial(_shortfall, best))
+    count, has = min(pods.count, miss.wanted), int(pods.by_domain[best.index])
+    if has >= count:
+        needs, has = f"{miss.wanted:,} pods", int(fitting[best.index])
+        verb = "fits"
+    else:
+        needs, verb = _needs(ssn, pods.ask.request, count, best)
+    if miss.home is not None:
+        return f"needs {needs} in {level} {best.label}, where its other pods run; it {verb} {has:,}"
+    return f"needs {needs} in one {level}; the best, {best.label}, {verb} {has:,}"
+
+
+def _shortfall(domain: Domain, pods: EqualPods) -> float:
+    return pods.count - float(pods.by_domain[domain.index])
+
+
+def _needs(ssn: Session, request: Request, count: int, domain: Domain) -> tuple[str, str]:
+    """Describe some equal pods by the resource that is scarcest in a domain, and return the verb for what it offers."""
+    table, names = ssn.node_table, ssn.space.names
+    scarcity = {
+        names[column]: -float(((np.maximum(table.future[column, domain.rows], 0.0) + EPSILON) // amount).sum())
+        for column, amount in request.items
+        if amount > 0
+    }
+    name = max(scarcity, key=lambda each: (scarcity[each], each != PODS, rank(each)))
+    amount = f"{human(name, request.get(name))} free {name}"
+    if slots_in(table.alloc[:, : table.n], request.items)[domain.rows].max(initial=0.0) <= 1:
+        return f"{count:,} node{'s' if count > 1 else ''} with {amount}", "has"
+    return (f"{amount} for each of {count:,} pods" if count > 1 else f"{amount} on a node"), "fits"
+
+
+def _retry_condition(ssn: Session, miss: Miss | None) -> RetryCondition:
+    """Return when a refused job may fit. If one shape of the whole gang lacks slots, that is when a domain has enough;
+    otherwise when any resources are freed."""
+    if miss is None or miss.part.title:
+        return ssn.blocked_jobs.anything_freed()
+    constraint, demand = miss.part.constraint, miss.demand
+    assert constraint is not None
+    widest = constraint.widest(miss.home) if miss.home is not None else None
+    if miss.home is not None and widest is None:
+        return ssn.blocked_jobs.other_nodes()
+    for pods in demand.shapes:
+        if widest is None:
+            measure = partial(pods.bound.most, constraint.limit, bool(constraint.label))
+            hint = RetryHint(measure, 1.0, (pods.bound, constraint.signature))
+        else:
+            hint = RetryHint(partial(pods.bound.of, widest.name), 1.0, (pods.bound, widest.name))
+        needed = miss.wanted - (demand.count - pods.count)
+        if hint.measure() < needed:
+            return ssn.blocked_jobs.shared(hint, needed)
+    is_kept = any(pods.kept_by for pods in demand.shapes)
+    return ssn.blocked_jobs.anything() if is_kept else ssn.blocked_jobs.anything_freed()

@@ -1,0 +1,250 @@
+"""The domain search: places a job so that each part of its layout is inside one domain.
+
+For a part with a constraint:
+
+1. Count the free slots of every domain, and drop the domains that are too small.
+2. Try the others in the order of `domain_choice`, skipping those equal to one that has failed.
+3. In a domain, place the part's inner parts in the same way, or else its pods, packed and in rank order.
+4. Keep the first domain in which the pods start now. If there is none, keep the first in which they are pipelined.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Hashable
+from functools import cmp_to_key
+from typing import TYPE_CHECKING, Protocol
+
+import numpy as np
+
+from vcsched.columns.journal import ALLOCATE
+from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.framework import orders
+from vcsched.model import readiness
+from vcsched.model.status import PENDING, PIPELINED
+from vcsched.placement.demand import Demand
+from vcsched.placement.domain_choice import candidates
+from vcsched.placement.hypernodes import required_sub_jobs
+from vcsched.placement.packing import Packer, fill_order, order_by_rank
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Plan, Statement
+    from vcsched.framework.topology.layout import Constraint, GangLayout, Part
+    from vcsched.model.job import Job
+    from vcsched.model.subjob import SubJob
+    from vcsched.model.task import Task
+    from vcsched.model.topology.tree import Domain
+    from vcsched.model.waiting.fit_errors import FitRecord
+    from vcsched.placement.backtracking import Backtracking
+
+
+class Runner(Protocol):
+    """Places pods on a node set: `PlacementRun` for allocate, or `PipelineRun` after evictions."""
+
+    def run(
+        self,
+        job: Job,
+        sub: SubJob,
+        tasks: deque[Task],
+        nodes: NodeSet = ...,
+        hypernode: str = ...,
+        packer: Packer | None = ...,
+        wanted: int = ...,
+    ) -> Statement | None: ...
+
+    def forget(self, sub: SubJob) -> None: ...
+
+
+class Miss:
+    """The first part of a job that found no domain for a hard constraint. `tried` is the best domain whose slots
+    sufficed, if there is one, and `fit` the reasons of its nodes."""
+
+    def __init__(self, part: Part, demand: Demand, wanted: int, inside: Domain, home: Domain | None) -> None:
+        self.part = part
+        self.demand = demand
+        self.wanted = wanted
+        self.inside = inside
+        self.home = home
+        self.tried: Domain | None = None
+        self.fit: FitRecord | None = None
+
+
+class DomainSearch:
+    """The search of one action. After a failure, `miss` describes it."""
+
+    def __init__(self, ssn: Session, runner: Runner, backtracking: Backtracking) -> None:
+        self._ssn, self._runner, self._backtracking = ssn, runner, backtracking
+        self.miss: Miss | None = None
+
+    def place(self, job: Job, layout: GangLayout, tasks: list[Task]) -> Statement | None:
+        """Place the job's minimum out of `tasks`, or one more pod or segment of a ready job. Returns the open
+        statement, or None if nothing has changed."""
+        self.begin(job, tasks)
+        return self.place_part(layout.gang, tasks, pods_wanted(self._ssn, job), None, None)
+
+    def begin(self, job: Job, tasks: list[Task]) -> None:
+        """Start on a job. `tasks` are its pods that may be placed, in task order."""
+        self._job, self._order = job, {task: number for number, task in enumerate(tasks)}
+        self._waits = self._backtracking.pipelines or job in self._ssn.cache.successors.expected
+        self.miss = None
+
+    def place_part(
+        self, part: Part, tasks: list[Task], wanted: int, inside: Domain | None, outer: Constraint | None
+    ) -> Statement | None:
+        """Place at least `wanted` of a part's pending pods inside a domain of the enclosing constraint, `outer`."""
+        constraint = part.constraint
+        if constraint is None:
+            demand = Demand(self._ssn, tasks, outer) if outer is not None and not part.parts else None
+            return self._in_domain(part, tasks, wanted, inside, outer, demand)
+        job, demand, home = self._job, Demand(self._ssn, tasks, constraint), part.home()
+        miss = Miss(part, demand, wanted, inside or constraint.tree.root, home)
+        failed: set[Hashable] = set()
+        pipelined: Plan | None = None
+        could_start = None
+        for domain in candidates(self._ssn, job, part, demand, wanted, miss.inside, home):
+            if (could_start is not None and not could_start[domain.index]) or (
+                failed and demand.signature(domain) in failed
+            ):
+                continue
+            statement = self._in_domain(part, tasks, wanted, domain, constraint, demand)
+            if statement is None:
+                if miss.tried is None:
+                    miss.tried, miss.fit = domain, next(iter(job.fit_errors.values()), None)
+                if not part.parts:
+                    if job.refusal is not None and not job.fit_errors and not self._backtracking.pipelines:
+                        break  # the queue refuses, whatever the domain
+                    failed.add(demand.signature(domain))
+            elif self._waits or all(op.kind == ALLOCATE for op in statement.ops):
+                return statement
+            elif pipelined is None:
+                pipelined, could_start = statement.plan(), demand.fits_idle(wanted)
+            else:
+                statement.rollback()
+        if pipelined is not None:
+            statement = self._ssn.statement()
+            return None if statement.replay(pipelined) else statement
+        if self.miss is None and constraint.is_hard:
+            self.miss = miss
+        return None
+
+    def _in_domain(
+        self,
+        part: Part,
+        tasks: list[Task],
+        wanted: int,
+        domain: Domain | None,
+        constraint: Constraint | None,
+        demand: Demand | None,
+    ) -> Statement | None:
+        if not part.parts:
+            return self._place_pods(part, tasks, wanted, domain, constraint, demand)
+        inner = self.in_order(part)
+        statement = self._place_parts(part, inner, wanted, domain, constraint)
+        if statement is None and not self._ssn.compat.first_choice_stands:
+            largest_first = sorted(inner, key=_size, reverse=True)
+            if largest_first != inner:
+                return self._place_parts(part, largest_first, wanted, domain, constraint)
+        return statement
+
+    # ------------------------------------------------------------------ the inner parts
+
+    def in_order(self, part: Part) -> list[Part]:
+        """Return the inner parts in placement order. The sub-groups that the job's minimum needs come first."""
+        if part.parts[0].sub is None:
+            return part.parts
+        required = required_sub_jobs(self._ssn, self._job)
+
+        def compare(a: Part, b: Part) -> int:
+            assert a.sub is not None
+            assert b.sub is not None
+            if (a.sub.key in required) != (b.sub.key in required):
+                return -1 if a.sub.key in required else 1
+            return -1 if orders.sub_job_less(self._ssn, a.sub, b.sub) else 1
+
+        return sorted(part.parts, key=cmp_to_key(compare))
+
+    def _place_parts(
+        self, part: Part, inner: list[Part], wanted: int, domain: Domain | None, constraint: Constraint | None
+    ) -> Statement | None:
+        """Place inner parts one after another, until the job has its minimum."""
+        statement = self._ssn.statement()
+        waiting = deque([(each, tasks) for each in inner if (tasks := self._pending(each))])
+        left = sum([len(tasks) for _, tasks in waiting])
+        while waiting and len(statement.ops) + left >= wanted:
+            each, tasks = waiting.popleft()
+            left -= len(tasks)
+            least = len(tasks) if each.is_segment else max(1, wanted - len(statement.ops) - left)
+            if each.sub is not None:
+                least = max(least, pods_wanted(self._ssn, each.sub))
+            step = self.place_part(each, tasks, least, domain, constraint) if least <= len(tasks) else None
+            if step is None:
+                continue
+            statement.absorb(step)
+            if len(statement.ops) >= wanted and self._has_minimum():
+                return statement
+            if each.sub is not None and (tasks := self._pending(each)):
+                waiting.append((each, tasks))
+                left += len(tasks)
+        if len(statement.ops) >= wanted and (part.title or self._ssn.job_pipelined(self._job)):
+            return statement
+        statement.rollback()
+        return None
+
+    def _pending(self, part: Part) -> list[Task]:
+        order = self._order
+        return sorted([task for task in part.tasks if task.status == PENDING and task in order], key=order.__getitem__)
+
+    def _has_minimum(self) -> bool:
+        job, ssn = self._job, self._ssn
+        return ssn.job_ready(job) or (job.counts[PIPELINED] > 0 and job.is_pipelined() and ssn.job_pipelined(job))
+
+    # ------------------------------------------------------------------ the pods
+
+    def _place_pods(
+        self,
+        part: Part,
+        tasks: list[Task],
+        wanted: int,
+        domain: Domain | None,
+        constraint: Constraint | None,
+        demand: Demand | None,
+    ) -> Statement | None:
+        ssn, job = self._ssn, self._job
+        sub = part.sub or tasks[0].subjob
+        assert sub is not None
+        nodes, packer = ALL_NODES if domain is None else domain.nodes, None
+        if domain is not None and domain.children and constraint is not None and demand is not None:
+            rows = part.rows() or self._rows_of_job()
+            used = constraint.tree.sums(np.bincount(rows, minlength=len(constraint.tree.leaf))) if rows else None
+            order = fill_order(domain, demand.main.by_domain, demand.main.count, used)
+            packer = Packer(ssn, order, needs_idle=not self._waits)
+        if not self._backtracking.pipelines:
+            job.fit_errors = {}  # of another domain
+        self._runner.forget(sub)
+        is_gang = not part.title
+        statement = self._runner.run(job, sub, deque(tasks), nodes, "", packer, 0 if is_gang else wanted)
+        if statement is None and (is_gang or wanted == len(tasks)):
+            statement = self._backtracking.after_failure(job, tasks, nodes, 0 if is_gang else wanted)
+        if statement is None or not statement:
+            return None
+        if constraint is not None:
+            order_by_rank(statement, constraint.tree)
+        return statement
+
+    def _rows_of_job(self) -> list[int]:
+        job = self._job
+        if job.is_all_pending():
+            return []
+        return [task.node.row for task in job.tasks.values() if task.node is not None]
+
+
+def pods_wanted(ssn: Session, unit: Job | SubJob) -> int:
+    """Return how many more pods a job or sub-job needs for its minimum, at least 1."""
+    if not ssn.job_ready:
+        return 1  # no plugin enforces minima
+    return max(1, unit.min_available - readiness.counted(unit.counts) - readiness.waiting(unit.counts))
+
+
+def _size(part: Part) -> tuple[int, list[float]]:
+    return len(part.tasks), [amount for task in part.tasks[:1] for _, amount in task.request.items]

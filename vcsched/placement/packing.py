@@ -1,0 +1,87 @@
+"""Packing: the pods of a gang fill as few of the narrowest domains as possible, in the order of their ranks."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.topology.ranks import rank_of
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import PlannedOp, Statement
+    from vcsched.model.form import Shape
+    from vcsched.model.topology.tree import Domain, DomainTree
+    from vcsched.search.rules import Ask, Choice
+
+
+def fill_order(domain: Domain, slots: FloatArray, pods: float, used: FloatArray | None) -> list[Domain]:
+    """Return the narrowest domains inside `domain` that so many pods should fill, in order.
+
+    `slots` and `used` are by domain: free slots, and pods of the gang. Domains that the gang already uses come first.
+    Then the smallest child that holds the rest is taken or, while there is none, the largest.
+    """
+    order: list[Domain] = []
+    stack = [(domain, pods)]
+    while stack:
+        parent, left = stack.pop()
+        if not parent.children:
+            order.append(parent)
+            continue
+        free = {child: float(slots[child.index]) for child in parent.children if slots[child.index] >= 1}
+        by_size = sorted(free, key=lambda child: (used is None or not used[child.index], -free[child]))
+        taken: list[tuple[Domain, float]] = []
+        for number, child in enumerate(by_size):
+            if left <= 0:
+                break
+            best = child
+            if free[child] >= left and (used is None or not used[child.index]):
+                best = min([each for each in by_size[number:] if free[each] >= left], key=free.__getitem__)
+            taken.append((best, min(left, free[best])))
+            left -= free[best]
+        stack.extend(reversed(taken))
+    return order
+
+
+class Packer:
+    """Chooses nodes from some domains, and goes on to the next domain when one takes no more pods of a shape."""
+
+    def __init__(self, ssn: Session, order: list[Domain], *, needs_idle: bool) -> None:
+        self._ssn, self._order, self._needs_idle = ssn, order, needs_idle
+        self._at: dict[Shape, int] = {}
+
+    def choose(self, ask: Ask) -> Choice | None:
+        """Return the best node of the first domain that takes the task, or None."""
+        at = self._at.get(ask.shape, 0)
+        while at < len(self._order):
+            choice = self._ssn.search.choose(ask, self._order[at].rows)
+            if choice is not None and (choice.idle or not self._needs_idle):
+                return choice
+            at = self._at[ask.shape] = at + 1
+        return None
+
+
+def order_by_rank(statement: Statement, tree: DomainTree) -> None:
+    """Exchange nodes between the equal pods of a statement, so that their ranks follow the order of the tree.
+
+    Pods with neighbouring ranks exchange the most data, so a ring then crosses few domain borders (spec 13 §4). A pod
+    keeps its nominated node.
+    """
+    equal: dict[tuple[Shape, str], list[tuple[tuple[str, tuple[int, int]], int]]] = {}
+    for number, op in enumerate(statement.ops if len(statement.ops) > 1 else []):
+        rank = rank_of(op.task.pod.metadata)
+        if rank is not None and not op.task.nominated:
+            equal.setdefault((op.task.shape, op.kind), []).append(((op.task.role, rank), number))
+    positions = [int(tree.position[op.node.row]) for op in statement.ops]
+    moves: dict[int, int] = {}  # operation -> the operation whose node it takes
+    for ranked in equal.values():
+        numbers = [number for _, number in sorted(ranked)]
+        moves.update(zip(numbers, sorted(numbers, key=positions.__getitem__), strict=True))
+    if all(positions[number] == positions[other] for number, other in moves.items()):
+        return
+    plan = statement.plan()
+    exchanged: list[PlannedOp] = [
+        op._replace(node=plan[moves.get(number, number)].node, decisions=()) for number, op in enumerate(plan)
+    ]
+    if statement.replay(tuple(exchanged)):
+        statement.replay(plan)

@@ -1,0 +1,118 @@
+"""Scores of domains and of their nodes: the fuller a domain, the better (spec 07 §5.3, §5.4)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from vcsched.model.status import PENDING
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.session import Session
+    from vcsched.model.subjob import SubJob
+    from vcsched.model.topology.tree import DomainTree
+
+_MOST_TIERS = 1_000  # a wider range of tier numbers adds nothing to a score
+
+
+class DomainScores:
+    """`weights` are by resource. `fading` is the weight of each next tier; None if plain pods get no score.
+
+    It caches the allocatable amounts of the domains until a node or the tree changes.
+    """
+
+    def __init__(self, factor: float, weights: dict[str, int], fading: float | None) -> None:
+        self._factor, self._weights, self._fading = factor, weights, fading
+        self._seen: tuple[DomainTree | None, int] = None, 0
+        self._allocatable: dict[int, FloatArray] = {}
+
+    def begin(self, ssn: Session) -> None:
+        self._ssn = ssn
+
+    def of_domains(self, sub: SubJob, names: list[str]) -> dict[str, float]:
+        """Return how full each domain would be with the sub-job's pods. Volcano counts its placed pods twice."""
+        tree, counts_all = self._ssn.topology.tree, self._ssn.compat.volcano_topology
+        asked = dict.fromkeys(self._weights, 0.0)
+        for task in sub.tasks.values():
+            for name in asked if counts_all or task.status == PENDING else ():
+                asked[name] += task.request.get(name)
+        indexes = np.array([tree.by_name[name].index for name in names])
+        scores = self._with_bonus(self._fill(tree, asked)[indexes], sub, indexes)
+        return dict(zip(names, (scores * self._factor).tolist(), strict=True))
+
+    def of_nodes(self, ask: Ask, nodes: Nodes) -> Any:
+        """Score nodes by how full their domains are or, under Volcano's search, by how close they are to the pods of
+        a sub-job with a topology. The default search chooses the domain for such pods before it scores nodes."""
+        topology, sub = self._ssn.topology, ask.task.subjob
+        if sub is None or ask.job is None or topology.layout(ask.job) is not None:
+            return np.zeros(nodes.k)
+        tree = topology.tree
+        leaves = tree.leaf[nodes.rows]
+        if sub.topology is not None:
+            return self._closeness(tree, sub, ask.task.hypernode, leaves) * self._factor
+        return self._packing(tree, ask.request.by_name)[leaves] * self._factor
+
+    def _fill(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
+        """Return the weighted fraction of each domain that would be in use; 0 where the request does not fit."""
+        table, index = self._ssn.node_table, self._ssn.space.index
+        if self._seen != (tree, self._ssn.cluster.node_log.position):
+            self._seen, self._allocatable = (tree, self._ssn.cluster.node_log.position), {}
+        total, fits, weights = np.zeros(len(tree.domains)), np.ones(len(tree.domains), dtype=np.bool_), 0
+        for name, weight in self._weights.items():
+            if asked.get(name, 0.0) <= 0:
+                continue
+            column = index[name]
+            if column not in self._allocatable:
+                self._allocatable[column] = tree.sums(table.alloc[column])
+            after, whole = tree.sums(table.view_used[column]) + asked[name], self._allocatable[column]
+            fits &= after <= whole
+            total += weight * after / np.maximum(whole, 1e-9)
+            weights += weight
+        return np.where(fits, total / weights, 0.0) if weights else np.zeros(len(total))
+
+    def _packing(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
+        """Return, for the nodes directly in each domain, the weighted fill of the domains above them. A tier at which
+        a node is in no domain counts as full."""
+        if self._fading is None:
+            return np.zeros(len(tree.domains))
+        low = max(tree.tiers[0], 0 if self._fading else 1)
+        with np.errstate(over="ignore"):
+            fading = np.minimum(
+                self._fading ** (np.arange(low, min(tree.tiers[-1], low + _MOST_TIERS) + 1) - 1.0), 1e100
+            )
+        weights = np.append(fading / (fading.sum() or 1.0), 0.0)
+        lacking = (1.0 - self._fill(tree, asked)) * weights[np.minimum(tree.tier_of - low, len(fading))]
+        scores, above = weights.sum() - lacking, tree.parent_of
+        is_below = np.arange(len(above)) > 0
+        while is_below.any():
+            scores -= np.where(is_below, lacking[above], 0.0)
+            is_below, above = is_below & (above > 0), tree.parent_of[above]
+        rounded: FloatArray = np.round(scores, 12)  # equal fills tie, whatever the order of the sums
+        return rounded
+
+    def _closeness(self, tree: DomainTree, sub: SubJob, held: str, leaves: IntArray) -> FloatArray:
+        """Return, for nodes in these domains, a score that falls with the tier at which they meet the domain `held`.
+        Only domains of the tree's lowest tier score."""
+        if held not in tree.by_name:
+            return np.zeros(len(leaves))
+        low, high = tree.tiers[0], tree.tiers[-1]
+        by_domain = np.zeros(len(tree.domains))
+        for domain in reversed(list(tree.by_name[held].upwards())):
+            by_domain[domain.index : domain.end] = (high - domain.tier) / (high - low) if high > low else 1.0
+        is_lowest = tree.tier_of[leaves] == low
+        return self._with_bonus(np.where(is_lowest, by_domain[leaves], 0.0), sub, np.where(is_lowest, leaves, -1))
+
+    def _with_bonus(self, scores: FloatArray, sub: SubJob, domains: IntArray) -> FloatArray:
+        """Break a tie between the best scores by the fraction of the sub-job's pods in each domain; -1 is no domain."""
+        best = scores == scores.max()
+        rows = [task.node.row for task in sub.tasks.values() if task.node is not None]
+        if np.count_nonzero(best) < 2 or not rows:
+            return scores
+        tree = self._ssn.topology.tree
+        inside = np.append(tree.sums(np.bincount(rows, minlength=len(tree.leaf))), 0.0)[domains]
+        with_bonus: FloatArray = scores + np.where(best, inside / len(sub.tasks), 0.0)
+        return with_bonus

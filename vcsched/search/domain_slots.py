@@ -1,0 +1,60 @@
+"""Upper bounds on how many equal pods fit each topology domain, so that a domain that is too small needs no trial."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+from mypy_extensions import mypyc_attr
+
+from vcsched.search.slots import slots_in
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.topology.domains import TreeKey
+    from vcsched.columns.table import FloatArray
+    from vcsched.model.task import Request
+    from vcsched.model.topology.tree import DomainTree
+    from vcsched.search.node_part import NodePart
+
+
+@mypyc_attr(weakrefs=True)
+class DomainSlots:
+    """Cache of the free slots for one request, on the nodes that one node part accepts, in the domains of one tree.
+
+    Value: `by_row` and `by_domain`. They are computed again when any node's free resources, the node part or the tree
+    have changed. Jobs that are blocked on the same bound share one instance, which lives as long as they do.
+    """
+
+    def __init__(self, cluster_state: ClusterState, key: TreeKey, request: Request, part: NodePart) -> None:
+        self._state, self._key, self._request, self._part = cluster_state, key, request, part
+        self._seen: object = None
+        self._tree_version = cluster_state.domains.version
+        self.tree: DomainTree = cluster_state.domains.tree(key)
+        self.by_row: FloatArray = np.zeros(0)
+        self.by_domain: FloatArray = np.zeros(0)
+
+    def refresh(self) -> None:
+        """Bring the bounds up to date. After a node has changed they ignore filters, until a search has asked those."""
+        state, part = self._state, self._part
+        seen = state.room_log.position, part.changed, state.domains.version
+        if seen == self._seen:
+            return
+        self._seen = seen
+        if self._tree_version != state.domains.version:
+            self._tree_version, self.tree = state.domains.version, state.domains.tree(self._key)
+        self.by_row = slots_in(state.nodes.future[:, : state.nodes.n], self._request.items)
+        if part.refuses and part.is_current:
+            self.by_row[part.refused] = 0.0
+        self.by_domain = self.tree.sums(self.by_row)
+
+    def most(self, tier: int, is_exact: bool) -> float:
+        """Return the slots of the best domain up to a tier; see `DomainTree.within`."""
+        self.refresh()
+        return float(self.by_domain[self.tree.within(tier, is_exact=is_exact)].max(initial=0.0))
+
+    def of(self, name: str) -> float:
+        """Return the slots of one domain, or infinity if it no longer exists."""
+        self.refresh()
+        domain = self.tree.by_name.get(name)
+        return float(np.inf if domain is None else self.by_domain[domain.index])

@@ -111,6 +111,27 @@ rules:
   - apiGroups: [scheduling.volcano.sh]
     resources: [queues/status]
     verbs: [patch]
+  # With the feature gate SchedulingGatesQueueAdmission: remove the gate from a pod.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
+  # With the feature gate NamespaceQueue.
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [namespacequeues]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [namespacequeues/status]
+    verbs: [update]
+  # With --scheduler-sharding-mode: report the nodes in use, and announce binds in an annotation of the node.
+  - apiGroups: [shard.volcano.sh]
+    resources: [nodeshards]
+    verbs: [get, list, watch]
+  - apiGroups: [shard.volcano.sh]
+    resources: [nodeshards/status]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get, patch]
   # Whether somebody who asks over the network why a gang waits may see it.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -145,6 +166,14 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [volcano]
+    verbs: [get, update]
+  # The history of the plugin fairshare, if it has persistState.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [fairshare-usage-state]
     verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -41,6 +41,7 @@ custom:
   scheduler_kube_api_qps: 2000
   scheduler_kube_api_burst: 2000
   scheduler_feature_gates: ~
+  namespace_queue_enable: false # the feature gate NamespaceQueue
   scheduler_log_level: 3
   scheduler_metrics_enable: true
   scheduler_pprof_enable: false

@@ -44,11 +44,11 @@ spec:
                   type: string
                   maxLength: 63
                 queue:
-                  description: Name of the Queue whose share the job uses.
+                  description: Name of the Queue whose share the job uses, or namespace/<name> of a NamespaceQueue.
                   type: string
                   default: default
                   maxLength: 253
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  pattern: ^(namespace/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 minAvailable:
                   description: Pods that must start together, and succeed for the job to complete. Default is the tasks' sum.
                   type: integer

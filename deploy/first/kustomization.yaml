@@ -14,6 +14,8 @@ resources:
   - jobflows.yaml
   - jobs.yaml
   - jobtemplates.yaml
+  - namespacequeues.yaml
+  - nodeshards.yaml
   - numatopologies.yaml
   - podgroups.yaml
   - queues.yaml

@@ -57,11 +57,11 @@ spec:
                     minimum: -2147483648
                     maximum: 2147483647
                 queue:
-                  description: Name of the Queue whose share the gang uses.
+                  description: Name of the Queue whose share the gang uses, or namespace/<name> of a NamespaceQueue.
                   type: string
                   default: default
                   maxLength: 253
-                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  pattern: ^(namespace/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 priorityClassName:
                   description: Name of the PriorityClass that orders this gang among the others of its queue.
                   type: string

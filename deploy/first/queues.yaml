@@ -73,6 +73,10 @@ spec:
                   type: string
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                allowedNamespaces:
+                  description: Namespaces whose NamespaceQueues may have this queue as their parent; "*" means all.
+                  type: array
+                  items: { type: string, maxLength: 63 }
                 priority:
                   description: Queues of higher priority are served first and reclaimed from last.
                   type: integer

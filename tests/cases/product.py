@@ -27,7 +27,7 @@ from vcsched.framework.reasons import why
 from vcsched.framework.registry import Registry
 from vcsched.framework.scheduler import Scheduler
 from vcsched.framework.session import Session
-from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, Upsert
+from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, SwapIntents, Upsert, Wrote
 from vcsched.kube.objects import KINDS, decode
 from vcsched.metrics.metrics import Metrics
 from vcsched.model.load import NodeLoad
@@ -96,7 +96,9 @@ class InMemory:
     def __init__(self, case: Case, *, profile: str, switches: Mapping[str, Any] | None = None, seed: int = 0) -> None:
         self.case = case
         self.now = datetime.fromisoformat(case.data.get("now", NOON).replace("Z", "+00:00")).timestamp()
-        options = CacheOptions(scheduler_names=(case.data["scheduler"],))
+        options = CacheOptions(
+            scheduler_names=(case.data["scheduler"],), sharding_mode=case.options.get("scheduler-sharding-mode", "none")
+        )
         self.cache = SchedulerCache(options=options, clock=lambda: self.now, steady=lambda: self.now)
         self.scheduler = Scheduler(
             self.cache, configuration(case, profile, switches), registry=REGISTRY, metrics=METRICS, seed=seed
@@ -108,6 +110,9 @@ class InMemory:
         }
         self.objects: dict[str, Object] = {}  # as they are at the API server
         self.writes: list[Outbound] = []
+        if "nodesInShard" in case.data:
+            spec = {"nodesDesired": case.data["nodesInShard"]}
+            self.upsert([{"kind": "NodeShard", "metadata": {"name": options.sharding_name}, "spec": spec}])
 
     def upsert(self, objects: Iterable[Object]) -> None:
         """Objects arrive, new or changed, in this order."""
@@ -138,6 +143,11 @@ class InMemory:
         session.close()
         verify(self.cache)
         written = self.cache.link.take()
+        if intents := [message for message in written if isinstance(message, SwapIntents)]:
+            for message in intents:
+                self.cache.link.put(Wrote(message.no, True))
+            self.cache.drain()
+            written += self.cache.link.take()
         if reserved := [message for message in written if isinstance(message, ReserveClaim)]:
             for message in reserved:  # binds wait for the API server to take these
                 claim = self.objects[f"ResourceClaim {message.namespace}/{message.name}"]

@@ -56,8 +56,16 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
         "controller_resources": container(expected[THE_CONTROLLERS])["resources"],
     }
     rendered = chart(custom=custom, network_policy={"enable": False})
-    numa = {"scheduler_config_override": CONFIGURATION + "  - name: numa-aware\n"}
-    rendered["ClusterRole/vcsched-scheduler"] = chart(custom=numa)["ClusterRole/vcsched-scheduler"]
+    plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
+    everything = {
+        "scheduler_config_override": CONFIGURATION + plugins + "metrics: {type: prometheus_adaptor}\n",
+        "scheduler_feature_gates": "SchedulingGatesQueueAdmission=true",
+        "scheduler_extra_args": ["--scheduler-sharding-mode=soft"],
+        "namespace_queue_enable": True,
+    }
+    with_all_features = chart(custom=everything)
+    for role in ("ClusterRole/vcsched-scheduler", "Role/vcsched-scheduler-lease"):
+        rendered[role] = with_all_features[role]
 
     assert rendered.keys() - expected.keys() == {"Service/vcsched-controllers-service"}
     for name, obj in expected.items():
@@ -224,3 +232,16 @@ def test_derived_gangs_can_be_turned_off():
     args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
 
     assert not [each for each in args if "gangs-from" in each]
+
+
+def test_the_scheduler_may_patch_pods_and_nodes_only_for_the_features_that_need_it():
+    def patched(**custom):
+        return {
+            kind
+            for _, kind, verb, *_ in rights(chart(custom=custom)["ClusterRole/vcsched-scheduler"])
+            if verb == "patch"
+        }
+
+    plain = patched()
+    assert patched(scheduler_feature_gates="SchedulingGatesQueueAdmission=true") - plain == {"pods"}
+    assert patched(scheduler_extra_args=["--scheduler-sharding-mode=hard"]) - plain == {"nodes"}

@@ -42,7 +42,8 @@ def test_every_metric_has_the_reference_s_name_and_type(metrics: Metrics) -> Non
         scheduling_stage_duration_milliseconds"""
     gauges = """e2e_job_scheduling_duration e2e_job_scheduling_start_time e2e_job_scheduling_last_time
         pod_preemption_victims unschedule_task_count unschedule_job_count job_share namespace_share
-        namespace_weight namespace_weighted_share queue_share queue_weight queue_overused"""
+        namespace_weight namespace_weighted_share queue_share queue_weight queue_overused
+        namespace_decayed_usage queue_task_count"""
     gauges += "".join(
         f" queue_{family}_{unit}"
         for family in ("allocated", "request", "deserved", "inqueue", "capacity", "real_capacity")

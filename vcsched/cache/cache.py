@@ -27,11 +27,15 @@ from vcsched.cache.handlers import HANDLERS, devices, loads, pods
 from vcsched.cache.holdings import Holdings
 from vcsched.cache.holds import Holds
 from vcsched.cache.lingering import LingeringPods
+from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
+from vcsched.cache.shards import Shards
 from vcsched.cache.successors import Successors
 from vcsched.cache.volumes.storage import Storage
 from vcsched.cache.writes.binder import Binder
+from vcsched.cache.writes.config_maps import ConfigMaps
 from vcsched.cache.writes.evictor import Evictor
+from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
 from vcsched.kube.keys import GROUP_NAME, REASON_INVALID
@@ -99,6 +103,13 @@ class SchedulerCache:
         self.evictor = Evictor(
             self.outbox, self.cluster_state, self.status_writer, self.revert, clock, steady, self.options.component
         )
+        self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
+        self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
+        self.namespace_queues = NamespaceQueues(self)
+        self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
+        if self.options.sharding_mode != "none":
+            self.binder.use_intents(self.options.sharding_name, clock)
+        self.plugin_state: dict[str, Any] = {}  # by plugin: what outlasts a reload of the configuration
         self.synced: set[type] = set()
         # why the cluster state of a vital kind grows old; nothing is decided on it
         self.unwatched: dict[type, str] = {}
@@ -190,6 +201,8 @@ class SchedulerCache:
         """Hand everything that is decided to the I/O side: binds as far as their volumes are there, evictions when it
         is their turn."""
         devices.settle(self)
+        if self.binder.intents is not None:
+            self.binder.intents.advance()
         self.binder.volume_binds.advance()
         self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
@@ -209,6 +222,8 @@ class SchedulerCache:
         self.link = Link()
         self.on_events = None
         self.cluster_state.devices.simulate()
+        self.options = replace(self.options, is_live=False)
+        self.binder.intents = None
         self.outbox.detach(self.link)
         return self.link
 
@@ -230,6 +245,8 @@ class SchedulerCache:
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
         self.derived.settle()
+        if self.namespace_queues.objects:
+            self.namespace_queues.refresh()
         self.lingering.expire(self.steady())
         self.successors.come()
         compact_if_due(cluster_state)

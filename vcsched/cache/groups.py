@@ -16,6 +16,7 @@ from vcsched.model import podflags
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import MOST, QuantityError
 from vcsched.model.job import Job
+from vcsched.model.namespace_queues import queue_name
 from vcsched.model.status import PENDING, STATUSES, SUCCEEDED
 from vcsched.model.subgroups import assignment
 from vcsched.model.subjob import SubJob
@@ -152,7 +153,7 @@ class Groups:
     def place_in_queue(self, job: Job, name: str) -> None:
         """Attach a job to a queue, or remember that it waits for one."""
         self._forget_waiting(job)
-        job.queue_name = name
+        name = job.queue_name = queue_name(name, job.namespace)
         queue = self._cluster_state.queues.get(name)
         if job.queue is not queue or queue is None:
             self._accounting.detach(job)

@@ -18,6 +18,12 @@ class CacheOptions:
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": the sources of `cache.derived`
     bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (design-notes §7 row 28)
 
+    is_live: bool = True  # false in trials and replays, where plugins must not call other services
+
+    sharding_mode: str = "none"  # "hard" or "soft": the nodes of a NodeShard are the only, or the preferred, ones
+    sharding_name: str = "volcano"
+    gate_removals: int = 0  # how many queue allocation gates are removed at a time; 0: the feature is off
+
     compares_tolerations: bool = False  # the operators Lt and Gt tolerate taints
     checks_declared_features: bool = False  # pods need nodes that declare the features they use
 

@@ -19,6 +19,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
     """Show who holds what: the tree of queues with their shares of one resource.
 
     What is lent is the part of its share that a queue leaves to others; what is borrowed it holds beyond its share.
+    With the plugin fairshare, AVERAGE is what it has held of late.
     """
     show(ask(daemon, token, "/queues", {"resource": resource}), output, lines)
 
@@ -28,10 +29,11 @@ def lines(answer: dict[str, Any], _: bool = False) -> Iterator[str]:
     rows = answer["queues"]
     width = max([len("QUEUE"), *(2 * row["depth"] + len(row["name"]) for row in rows)])
     yield f"{answer['resource']}: {answer['total']} in the cluster"
-    titles = "".join(f"{name.upper():>11}" for name in _COLUMNS)
+    columns = (*_COLUMNS, "average") if any("average" in row for row in rows) else _COLUMNS
+    titles = "".join(f"{name.upper():>11}" for name in columns)
     yield f"{'QUEUE':<{width}} {'JOBS':>5} {'WAITS':>5}{titles}"
     for row in rows:
         name = "  " * row["depth"] + row["name"]
-        amounts = "".join(f"{row.get(column, '-'):>11}" for column in _COLUMNS)
+        amounts = "".join(f"{row.get(column, '-'):>11}" for column in columns)
         said = next((f"  {word} {row[word]}" for word in ("lent", "borrowed") if word in row), "")
         yield f"{name:<{width}} {row['jobs']:>5} {row['waits']:>5}{amounts}{said}"

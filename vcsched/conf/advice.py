@@ -34,6 +34,7 @@ def advise(
         _reservation(configuration),
         _eviction(configuration),
         _load_source(configuration),
+        _fairshare(configuration),
     )
 
 
@@ -126,3 +127,18 @@ def _load_source(conf: Configuration) -> Iterator[Finding]:
     for entry in conf.entries():
         if entry.name == "usage" and not conf.metrics.get("type"):
             yield Finding(*_at(entry), "warning", "plugin usage has no effect without a source; set metrics.type")
+
+
+def _fairshare(conf: Configuration) -> Iterator[Finding]:
+    """The first plugin with a preference decides an order, and proportion divides the cluster when it is opened."""
+    earlier: set[str] = set()
+    for entry in conf.entries():
+        if entry.name == "fairshare":
+            between_queues = (
+                {"proportion", "capacity"} if "fairshare.queueHistoryWeight" in set(entry.arguments) else ()
+            )
+            for name in sorted(earlier.intersection({"drf", *between_queues})):
+                yield Finding(
+                    *_at(entry), "warning", f"plugin fairshare has little effect after {name}; list it before"
+                )
+        earlier.add(entry.name)

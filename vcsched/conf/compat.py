@@ -307,6 +307,14 @@ class Compatibility:
         True,
         "While a queue's limits by node group cannot be read, the last good ones hold; true: the queue gets no node.",
     )
+    extender_blocks: bool = _switch(
+        "extenderBlocks",
+        False,
+        True,
+        "Sessions wait for an extender no longer than `extender.sessionWait`, one that is down is retried with "
+        "back-off, and its veto over victims holds in later tiers; true: every call is waited for, a later tier may "
+        "overrule the veto, and a failed `jobReady` means ready unless the extender is ignorable.",
+    )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,

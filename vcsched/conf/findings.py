@@ -6,12 +6,7 @@ from typing import Literal, NamedTuple
 
 Severity = Literal["error", "warning"]
 
-NOT_YET = frozenset(
-    (
-        "deviceshare",
-        "extender",
-    )
-)
+NOT_YET = frozenset(("deviceshare",))
 """Actions and plugins of Volcano that are not built yet; a user's file may well name them."""
 
 

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 from vcsched.daemon.gcpolicy import GcPolicy
 from vcsched.daemon.huge_pages import ask_for_huge_pages, use_huge_pages
 from vcsched.daemon.questions.questions import Questions
+from vcsched.daemon.task_counts import TaskCounts
 from vcsched.framework.scheduler import Report
 from vcsched.kube.link import Question
 
@@ -56,6 +57,7 @@ class Loop:
         self._on_reload = on_reload
         self._stopped = threading.Event()
         self._gc = GcPolicy()
+        self._task_counts = TaskCounts()
         self._kinds_refused: set[str] = set()
         self._failed = 0  # binds, as counted in the metrics
         self.last_end = 0.0
@@ -143,7 +145,8 @@ class Loop:
                 log.exception("what arrived could not be taken in; the next session starts as usual")
 
     def _announce(self) -> None:
-        """Report the creation times of new and changed jobs to the metrics."""
+        """Report the creation times of new and changed jobs, and the queues' counts of pods, to the metrics."""
+        self._task_counts.update(self._cache.cluster_state, self._scheduler.metrics.queues.tasks)
         seen = self._scheduler.metrics.jobs.seen
         for job in self._cache.cluster_state.touched.values():
             if job.obj is not None:

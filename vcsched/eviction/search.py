@@ -27,7 +27,7 @@ from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
 from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.preemptors import distinct_tasks
-from vcsched.eviction.victims import rows_to_try
+from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.signatures import job_signature, standing, task_signature
@@ -231,7 +231,7 @@ class VictimSearch:
         rows = rows_to_try(ssn, ask, are_all=True)
         if key is not None:
             rows = self._failed.rows_to_repeat(ssn, key, index, ask.queue, rows)
-        found = self._cheapest(ctx, rows, parent)
+        found = any(self._cheapest(ctx, group, parent) for group in by_preference(ssn, rows))
         if not found and key is not None:
             is_local = not ssn.search.state(ask).live.filters  # else pods on other nodes count, too
             self._failed.add(ssn, key, index if is_local else None, ask.queue)

@@ -238,7 +238,14 @@ def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
     failure may only be recorded after all nodes were tried."""
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
-    return rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
+    rows = rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
+    return rows if ssn.preferred_nodes is None else np.concatenate(by_preference(ssn, rows))
+
+
+def by_preference(ssn: Session, rows: IntArray) -> list[IntArray]:
+    """Return the rows in groups that are tried one after the other: with soft sharding, the own shard first."""
+    preferred = ssn.preferred_nodes
+    return [rows] if preferred is None else [rows[preferred[rows]], rows[~preferred[rows]]]
 
 
 def closed_for_good(ssn: Session, task: Task) -> BoolArray:

@@ -39,6 +39,8 @@ def joined(text: str, sentence: str) -> str:
 
 def closed(queue: Queue) -> str:
     """The sentence about a queue that is not open."""
+    if queue.fault:
+        return f"queue {queue.name} is not ready: {queue.fault}"
     return f"queue {queue.name} is {queue.obj.status.state or 'without a state'}; open it"
 
 

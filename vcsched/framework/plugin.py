@@ -28,7 +28,7 @@ can declare this with `shared_by`; it is then called once for all forms with tha
 from __future__ import annotations
 
 from collections.abc import Hashable
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from mypy_extensions import mypyc_attr
 
@@ -48,6 +48,16 @@ if TYPE_CHECKING:
     from vcsched.kube.objects.base import Object
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
+
+
+class PastUse(NamedTuple):
+    """The average amount of a resource that a namespace has held in a queue; "" stands for all namespaces together.
+    What was held `half_life_s` ago counts half."""
+
+    namespace: str
+    resource: str
+    average: float
+    half_life_s: float
 
 
 def compare(a: Any, b: Any) -> int:
@@ -84,6 +94,10 @@ class Plugin:
         a cached answer. It is called for every placement, so it should look up a value that `open` has prepared."""
         return None
 
+    def history(self, queue: Queue) -> list[PastUse]:
+        """Return the past use of a queue that `vcsched queues` and `explain` show. It is called between sessions."""
+        return []
+
     def explain(self, task: Task) -> str:
         """Return a sentence with names and numbers that `vcsched explain` adds about a pod that fits no node, or "". It
         is called between sessions, and only when a user asks."""
@@ -92,6 +106,6 @@ class Plugin:
 
 __all__ = [
     "ABSTAIN", "ALLOCATE", "ERROR", "EVICT", "PERMIT", "PIPELINE", "REJECT", "UNRESOLVABLE", "UNSCHEDULABLE",
-    "Ask", "Fit", "Form", "Ledger", "Node", "Nodes", "OneNode", "OneVerdict", "Op", "Plugin", "Reads",
+    "Ask", "Fit", "Form", "Ledger", "Node", "Nodes", "OneNode", "OneVerdict", "Op", "PastUse", "Plugin", "Reads",
     "Refused", "Shape", "Verdict", "compare", "shared_by",
 ]  # fmt: skip

@@ -15,6 +15,8 @@ from vcsched.cache.devices.reporting import about_devices
 from vcsched.cache.volumes.reporting import about_claims
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.space import PODS
+from vcsched.framework.notices import closed
+from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
@@ -96,6 +98,10 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
         return Why("no queue", f"queue {job.queue_name} does not exist; create it or change spec.queue")
     if job.is_ready() and not job.pending:
         return None
+    if job.gated_count and cache.options.gate_removals and waits_at_gate(job):
+        if not job.queue.is_open(compat.stateless_queue_closed):
+            return Why("queue closed", closed(job.queue))
+        return job.refusal or _at_gate(job)
     if job.gated_count and job.gated_count == len(job.pending):
         for task in job.pending.values():
             if (flaw := cache.refused.get(("Pod", task.key))) is not None:
@@ -106,8 +112,7 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
         gated = f"{job.gated_count} of {len(job.tasks)} pods carry scheduling gates"
         return Why("gated", f"{gated}, {free} of the {job.min_available} needed do not; remove the gates to go on")
     if not job.queue.is_open(compat.stateless_queue_closed):
-        state = job.queue.obj.status.state
-        return Why("queue closed", f"queue {job.queue.name} is {state or 'without a state'}; open it")
+        return Why("queue closed", closed(job.queue))
     if (promised := _promised(cache, job)) is not None:
         return promised
     if job.reserved is not None:
@@ -122,6 +127,13 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
     if job.fit_errors:
         return _does_not_fit(cache, job)
     return None
+
+
+def _at_gate(job: Job) -> Why:
+    have = readiness.valid(job.counts)
+    if job.invalid is not None or have < job.min_available:
+        return _incomplete(job, have)
+    return Why("gated", f"its pods keep the queue allocation gate until queue {job.queue_name} can hold them")
 
 
 def waits_for_volumes(cache: SchedulerCache, job: Job) -> Why | None:

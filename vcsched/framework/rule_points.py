@@ -147,6 +147,7 @@ class VictimPolicyTraits(NamedTuple):
     """Whether a job could lose a pod now, whoever asks. A plugin that gives this never abstains."""
     losers: Callable[[], Iterable[Job]] | None = None  # a superset of those jobs when the session opens
     takes_back: TakesBack | None = None  # of a plugin that weighs queues
+    vetoes: bool = False  # later tiers choose only among the victims that it allows
 
     @classmethod
     def of_shares(cls, spares: Spares, takes_back: TakesBack | None = None) -> VictimPolicyTraits:
@@ -171,6 +172,12 @@ class Victims(Point[VictimFunction]):
         # those who know of whole jobs, by tier; the last tier that votes comes last
         self._objectors: list[list[Callable[[Job], object]]] = []
         self._listed: list[Callable[[], Iterable[Job]]] = []  # who could lose a pod, of tiers where that is known
+        self._protectors: list[Callable[[Any, Sequence[Task]], Sequence[Task]]] = []
+
+    def protect(self, plugin: Named, function: Callable[[Any, Sequence[Task]], Sequence[Task]]) -> None:
+        """`function(evictor, candidates)` returns those that may be put to the vote, whatever the plugin's tier."""
+        if self._opening(plugin) is not None:
+            self._protectors.append(function)
 
     def add(
         self,
@@ -246,6 +253,8 @@ class Victims(Point[VictimFunction]):
     def __call__(self, evictor: Any, candidates: Sequence[Task]) -> list[Task]:
         chosen: list[Task] | None = None
         tier, skip = -1, False
+        for protector in self._protectors:
+            candidates = protector(evictor, candidates)
         for entry in self.registered:
             if entry.tier != tier:
                 if chosen is not None:
@@ -256,6 +265,8 @@ class Victims(Point[VictimFunction]):
             victims, vote = entry.function(evictor, candidates)
             if vote == ABSTAIN:
                 continue
+            if self.traits(entry).vetoes:
+                candidates = victims
             if not victims:
                 if self.traits(entry).is_final:
                     return []

@@ -13,18 +13,21 @@ import uuid
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.cache.writes.evictions import DELETED
+from vcsched.conf.arguments import Arguments
 from vcsched.conf.eviction_policy import EvictionPolicy
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
 from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
 from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
 from vcsched.framework.reporting.node_requests import NodeRequests
 from vcsched.framework.session import Session
+from vcsched.framework.shard_rules import ShardRules
 from vcsched.metrics.metrics import Metrics
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.search import NodeSearch
@@ -39,6 +42,11 @@ log = logging.getLogger(__name__)
 
 
 DEFAULT_SAMPLING = SamplingFlags()
+
+
+def _always(switch: str) -> bool:
+    """The switches of the rules that flags turn on, and that have no entry in the configuration."""
+    return True
 
 
 class Report(NamedTuple):
@@ -72,6 +80,7 @@ class Scheduler:
         self.queue_statuses = QueueStatuses()
         self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
+        self._queue_gates = QueueGates(Arguments())
         self.configure(configuration)
 
     def configure(self, configuration: Configuration) -> None:
@@ -90,6 +99,15 @@ class Scheduler:
                     self._all_built = False
                     continue
                 plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))
+        if self.cache.options.sharding_mode != "none":
+            plugins.insert(0, (Opening(ShardRules.name, -1, _always), ShardRules(Arguments())))
+        if self.cache.options.gate_removals:
+            plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
+        names = {opening.plugin for opening, _ in plugins}
+        for name in self.cache.plugin_state.keys() - names:
+            del self.cache.plugin_state[name]
+        self.metrics.namespaces.show([])
+        self.cache.namespace_queues.has_tree = configuration.is_hierarchical("capacity") and "proportion" not in names
         self.configuration = configuration
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self._usable = Usable(self.cache.cluster_state, configuration)

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.face import ClusterView
     from vcsched.cache.tables import JobSums, NodeSums, QueueSums
-    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
     from vcsched.conf.eviction_policy import EvictionPolicy
@@ -125,6 +125,11 @@ class Session(SessionAliases):
         self.admitted_jobs = admitted_jobs
         self.node_requests = node_requests
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
+        self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task
+        self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
+        self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`
+        self.config_maps = cache.config_maps
+        self.plugin_state = cache.plugin_state
         self._plugins = plugins
         self.refusals = Refusals(self)
         self.topology = Topology(self)
@@ -285,6 +290,8 @@ class Session(SessionAliases):
 
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
+        if job.queue is not None and job.queue.fault:
+            return False
         try:
             job.invalid = self.job_valid(job)
         except FAULTS as error:

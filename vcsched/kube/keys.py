@@ -11,6 +11,7 @@ from __future__ import annotations
 SCHEDULING_GROUP = "scheduling.volcano.sh"
 NODE_INFO_GROUP = "nodeinfo.volcano.sh"
 TOPOLOGY_GROUP = "topology.volcano.sh"
+SHARD_GROUP = "shard.volcano.sh"
 SCHEDULING_API = "scheduling.volcano.sh/v1beta1"
 
 # ---------------------------------------------------------------- membership, roles, queues
@@ -79,6 +80,7 @@ JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"  # PodGroup annot
 
 HIERARCHY = "volcano.sh/hierarchy"  # queue annotation: "root/a/b"
 HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"  # queue annotation: "1/2/4"
+FAIRSHARE_WEIGHT = "volcano.sh/fairshare-weight"  # namespace annotation, ours: its use counts divided by this
 NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"  # queue annotation: JSON, group -> resource -> quantity
 
 # ---------------------------------------------------------------- nodes
@@ -86,6 +88,7 @@ NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"  # queue annotation: 
 OVERSUBSCRIPTION = "volcano.sh/oversubscription"  # node label, informational
 OVERSUBSCRIPTION_CPU = "volcano.sh/oversubscription-cpu"  # node annotation: milli-cores
 OVERSUBSCRIPTION_MEMORY = "volcano.sh/oversubscription-memory"  # node annotation: bytes
+BIND_INTENTS = "volcano.sh/bind-intents"  # node annotation, ours: JSON, pods that a shard is about to bind there
 NODE_GROUP = "volcano.sh/nodegroup-name"  # node label
 OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
 
@@ -177,6 +180,7 @@ POD_CLAIM_NAME = "resource.kubernetes.io/pod-claim-name"
 
 POD_SCHEDULED = "PodScheduled"
 POD_READY = "Ready"
+QUEUE_READY = "Ready"  # condition of NamespaceQueues
 POD_RESIZE_PENDING = "PodResizePending"
 DISRUPTION_TARGET = "DisruptionTarget"
 

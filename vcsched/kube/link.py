@@ -230,6 +230,58 @@ class ReleaseClaim(msgspec.Struct, gc=False, tag=True, tag_field="message_type")
     pods: tuple[tuple[str, str], ...]
 
 
+class RemoveGate(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Remove the queue allocation gate from a pod."""
+
+    no: int
+    namespace: str
+    name: str
+    uid: str
+
+
+class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Set the bind intents of a node to `value`. Ends with status 409 unless they are still `expected`."""
+
+    no: int
+    name: str
+    uid: str
+    resource_version: str
+    expected: str
+    value: str
+
+
+class SetStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Replace some fields in the status of a NodeShard or NamespaceQueue; `kind` says which."""
+
+    no: int
+    kind: str
+    namespace: str
+    name: str
+    uid: str
+    fields: dict[str, Any]
+
+
+class ReadConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Read a ConfigMap. The result has the object, or none if it does not exist."""
+
+    no: int
+    namespace: str
+    name: str
+
+
+class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Set some keys of a ConfigMap. One that does not exist is created with `labels`."""
+
+    no: int
+    namespace: str
+    name: str
+    labels: dict[str, str]
+    data: dict[str, str]
+
+
+FeatureWrite = RemoveGate | SwapIntents | SetStatus | ReadConfigMap | WriteConfigMap
+
+
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Record an Event; unnumbered, aggregated, dropped when the buffer is full (spec 02 §17)."""
 
@@ -250,6 +302,7 @@ Outbound = (
     | SelectNode
     | ReserveClaim
     | ReleaseClaim
+    | FeatureWrite
     | Event
 )
 

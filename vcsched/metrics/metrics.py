@@ -19,6 +19,7 @@ from prometheus_client import CollectorRegistry, Counter, Gauge
 from vcsched.metrics.histograms import Histogram, buckets
 from vcsched.metrics.jobs import JobMetrics
 from vcsched.metrics.kinds import Family, PlainCounter, exposition
+from vcsched.metrics.namespaces import NamespaceMetrics
 from vcsched.metrics.queues import QueueMetrics
 from vcsched.metrics.requests import RequestMetrics
 from vcsched.metrics.waiting import WaitingGangs
@@ -46,6 +47,7 @@ class Metrics:
         self._own()
         self.jobs = JobMetrics(self.registry)
         self.queues = QueueMetrics(self.registry)
+        self.namespaces = NamespaceMetrics()
         self.requests = RequestMetrics()
         self.waiting = WaitingGangs()
 
@@ -53,6 +55,7 @@ class Metrics:
         """What `/metrics` answers, in the Prometheus text format."""
         self.queues.refresh()
         ours = [self.queues.evictions.text(), self.waiting.text(time.time()), self.requests.text()]
+        ours += [self.queues.tasks.text(), self.namespaces.text()]
         return exposition(self.registry, _PLAIN, chain(self.jobs.texts(), ours))
 
     # -- declarations

@@ -49,8 +49,9 @@ class QueueMetrics:
             "queue",
             kind="counter",
         )
-        for name in ("namespace_share", "namespace_weight", "namespace_weighted_share"):
-            self._gauge(name, "Not written; exists for dashboards that name it", "namespace_name")
+        self.tasks = PlainSeries(
+            "volcano_queue_task_count", "Pods of a queue's own jobs when the last session began", "queue_name", "status"
+        )
         self._scalars: dict[str, set[str]] = {}  # queue -> scalar names that any family has shown
         self._scrape = Lock()
         self._latest: Callable[[], None] | None = None
@@ -108,6 +109,7 @@ class QueueMetrics:
         """Remove the series of a deleted queue, and the memory of its scalars. To be told after the next session."""
         for label in ("queue", "for_queue"):
             self.evictions.drop_all(label, queue)
+        self.tasks.drop_all("queue_name", queue)
         self._gone.append(queue)
 
     def _drop(self, queue: str) -> None:

@@ -21,6 +21,7 @@ class Queue:
         "_state",
         "created",
         "departures",
+        "fault",
         "jobs",
         "name",
         "obj",
@@ -35,6 +36,7 @@ class Queue:
         self.name = obj.metadata.name
         self.row = row
         self.jobs: dict[str, Job] = {}
+        self.fault = ""  # why a NamespaceQueue is not ready
         self.departures = 0  # counts jobs that have left it
         self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
         self.replace(obj)

@@ -245,3 +245,8 @@ spec:
   {{- end }}
 {{- end }}
 {{- end }}
+
+{{- /* The value of the scheduler's --feature-gates. */}}
+{{- define "vcsched.featureGates" -}}
+{{- join "," (compact (list .Values.custom.scheduler_feature_gates (ternary "NamespaceQueue=true" "" .Values.custom.namespace_queue_enable))) }}
+{{- end }}

@@ -1,4 +1,4 @@
-{{- /* The rules of deploy/rbac.yaml, without those that only a plugin needs which the configuration does not name. */}}
+{{- /* The rules of deploy/rbac.yaml, without those of plugins and features that are not turned on. */}}
 {{- if .Values.custom.scheduler_enable }}
 {{- $conf := include "vcsched.schedulerConf" . | fromYaml }}
 {{- with $conf.Error }}
@@ -8,13 +8,18 @@
 {{- range $conf.tiers }}{{ range .plugins }}{{ $plugins = append $plugins .name }}{{ end }}{{ end }}
 {{- $plugins = append $plugins (dig "metrics" "type" "" $conf) }}
 {{- $pluginOfGroup := dict "custom.metrics.k8s.io" "prometheus_adaptor" "batch.volcano.sh" "reservation" "nodeinfo.volcano.sh" "numa-aware" }}
+{{- $flags := join " " (concat .Values.custom.scheduler_extra_args (list (include "vcsched.featureGates" .))) }}
+{{- $isSharded := regexMatch "sharding-mode[= ](hard|soft)" $flags }}
+{{- $hasGates := regexMatch "SchedulingGatesQueueAdmission=(t|T|1)" $flags }}
+{{- $hasQueues := regexMatch "NamespaceQueue=(t|T|1)" $flags }}
+{{- $isNeeded := dict "pods patch" $hasGates "namespacequeues watch" $hasQueues "namespacequeues/status update" $hasQueues "nodeshards watch" $isSharded "nodeshards/status update" $isSharded "nodes patch" $isSharded }}
 {{- $rules := .Values.custom.scheduler_extra_rules }}
 {{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- if eq $object.kind "ClusterRole" }}
 {{- range $object.rules }}
 {{- $plugin := get $pluginOfGroup (first .apiGroups) }}
-{{- if or (not $plugin) (has $plugin $plugins) }}{{ $rules = append $rules . }}{{ end }}
+{{- if and (or (not $plugin) (has $plugin $plugins)) (dig (print (first .resources) " " (last .verbs)) true $isNeeded) }}{{ $rules = append $rules . }}{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -23,5 +28,18 @@
 {{- if .Values.custom.leader_elect_enable }}
 {{- $local = include "vcsched.leaseRules" (eq (len $names) 1 | ternary (first $names) "volcano") | fromJsonArray }}
 {{- end }}
+{{- range $conf.tiers }}{{ range .plugins }}
+{{- $arguments := .arguments | default dict }}
+{{- if and (eq .name "fairshare") (eq (lower (toString (get $arguments "fairshare.persistState"))) "true") }}
+{{- $rule := dict "apiGroups" (list "") "resources" (list "configmaps") }}
+{{- $name := get $arguments "fairshare.stateConfigMap" | default "fairshare-usage-state" }}
+{{- $both := list (merge (dict "verbs" (list "create")) $rule) (merge (dict "verbs" (list "get" "update") "resourceNames" (list $name)) $rule) }}
+{{- if eq (get $arguments "fairshare.stateNamespace" | default "volcano-system") $.Release.Namespace }}
+{{- $local = concat $local $both }}
+{{- else }}
+{{- $rules = concat $rules $both }}
+{{- end }}
+{{- end }}
+{{- end }}{{ end }}
 {{ include "vcsched.rbac" (dict "root" . "component" "scheduler" "rules" $rules "localRules" $local "roleSuffix" "-lease") }}
 {{- end }}

@@ -50,10 +50,13 @@ data:
             {{- with $custom.scheduler_gangs_from }}
             - --gangs-from={{ join "," . }}
             {{- end }}
-            {{- range $flag, $key := dict "plugins-dir" "scheduler_plugins_dir" "feature-gates" "scheduler_feature_gates" "ignored-provisioners" "ignored_provisioners" }}
+            {{- range $flag, $key := dict "plugins-dir" "scheduler_plugins_dir" "ignored-provisioners" "ignored_provisioners" }}
             {{- with index $custom $key }}
             - {{ printf "--%s=%s" $flag . | quote }}
             {{- end }}
+            {{- end }}
+            {{- with include "vcsched.featureGates" . }}
+            - {{ print "--feature-gates=" . | quote }}
             {{- end }}
             - -v={{ int $custom.scheduler_log_level }}
             {{- range $custom.scheduler_extra_args }}

@@ -37,6 +37,7 @@ def test_our_own_gates_do_not_depend_on_the_server() -> None:
         "SchedulingGatesQueueAdmission",
         "CSIStorage",
         "UnschedulableJobCache",
+        "NamespaceQueue",
     }
 
 

@@ -10,6 +10,7 @@ from vcsched.cache.status_sums import CHARGED, HOLDS, REQUESTED
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.amounts.reserve import admission_minimum
+from vcsched.model.namespace_queues import queue_name
 from vcsched.model.status import PENDING, RELEASING, STATUSES, SUCCEEDED
 from vcsched.model.subgroups import assignment
 
@@ -118,7 +119,7 @@ def _verify_rules(cluster_state: ClusterState, job: Job) -> None:
     same(who, "policies", job.policies, obj.spec.sub_group_policy)
     same(who, "priority_class", job.priority_class, obj.spec.priority_class_name)
     if obj.spec.queue:
-        same(who, "queue_name", job.queue_name, obj.spec.queue)
+        same(who, "queue_name", job.queue_name, queue_name(obj.spec.queue, job.namespace))
 
 
 def _recompute(cluster_state: ClusterState, job: Job, fresh: Recomputed) -> None:

@@ -14,6 +14,7 @@ import logging
 import math
 from typing import TYPE_CHECKING
 
+from vcsched.cache.writes.bind_intents import BindIntents
 from vcsched.cache.writes.claim_writes import ClaimWrites
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
@@ -71,6 +72,11 @@ class Binder:
         self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
         self._gang = ""  # job whose bind was sent last
+        self.intents: BindIntents | None = None
+
+    def use_intents(self, shard: str, clock: Callable[[], float]) -> None:
+        """From now on, announce every bind on its node before it is sent."""
+        self.intents = BindIntents(shard, self._outbox, self._cluster_state, clock, self._send, self._not_announced)
 
     def bind(self, task: Task, node: Node, annotations: dict[str, str] | None = None) -> None:
         """Make an Allocated task Binding and send its bind.
@@ -96,13 +102,30 @@ class Binder:
             annotations=annotations,
             gang=task.job_key,
         )
+        if self.intents is None:
+            self._send(task, node, message)
+        else:
+            self.intents.hold(task, node, message)
+        self.sent += 1
+        if log.isEnabledFor(_V4):
+            log.log(_V4, "binding pod %s to node %s", task.key, node.name)
+
+    def _send(self, task: Task, node: Node, message: Bind) -> None:
         if self.volume_binds.takes(task):
             self.volume_binds.hold(task, node, message)
         else:
             self._outbox.send(message)
-        self.sent += 1
-        if log.isEnabledFor(_V4):
-            log.log(_V4, "binding pod %s to node %s", task.key, node.name)
+
+    def _not_announced(self, task: Task, message: Bind, wrote: Wrote) -> None:
+        """Take back a bind whose intent was not written. Losing a node to another scheduler is no failure."""
+        if task.status == BINDING and task.write == message.no and self._cluster_state.tasks.get(task.uid) is task:
+            self._revert(task)
+            if wrote.status != 409:
+                self.failed += 1
+                text = f"the bind of pod {task.key} could not be announced on its node: {wrote.reason}"
+                self._tell(task, Why(BIND, text, wrote.reason), text, is_first=True)
+        self._cluster_state.changes += 1
+        self._outbox.abandon(message.no)
 
     def _ended(self, task: Task, wrote: Wrote) -> None:
         job = task.job
@@ -119,6 +142,8 @@ class Binder:
         node = task.node_name
         log.warning("bind of pod %s to node %s failed: %s", task.key, node, wrote.reason)
         self._revert(task)
+        if self.intents is not None and (0 < wrote.status < 500 or not wrote.ended):  # else it may have been bound
+            self.intents.withdraw(task.uid, node)
         if _NAMESPACE_ENDS in wrote.reason:
             self._give_up(task)
             return
@@ -137,6 +162,8 @@ class Binder:
         self.failed += 1
         node, job = task.node_name, task.job
         self._revert(task)
+        if self.intents is not None:
+            self.intents.withdraw(task.uid, node)
         if job is not None:
             job.partially_bound = job.is_partial_gang()
         if not why:

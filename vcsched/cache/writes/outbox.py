@@ -52,6 +52,10 @@ class Outbox:
             when_done, about = waits
             when_done(about, message)
 
+    def abandon(self, number: int) -> None:
+        """Forget a number whose message will never be sent."""
+        self._waiting.pop(number, None)
+
     def detach(self, link: Link) -> None:
         """Send what follows elsewhere; what has not left yet is forgotten."""
         self._link = link

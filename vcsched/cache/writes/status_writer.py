@@ -19,6 +19,7 @@ from vcsched.kube.link import (
     PodStatus,
     QueueStatus,
     Reference,
+    SetStatus,
     Wrote,
 )
 from vcsched.kube.printable import printable
@@ -196,7 +197,11 @@ class StatusWriter:
         """Write what a queue's jobs hold."""
         queue.status_sent = allocated
         number = self._outbox.number(self._queue_written, (queue, queue.obj, allocated))
-        self._outbox.send(QueueStatus(no=number, name=queue.name, allocated=allocated))
+        namespace, _, name = queue.name.rpartition("/")
+        if namespace:
+            self._outbox.send(SetStatus(number, "NamespaceQueue", namespace, name, queue.uid, {"allocated": allocated}))
+        else:
+            self._outbox.send(QueueStatus(no=number, name=name, allocated=allocated))
 
     def _queue_written(self, about: tuple[Queue, QueueObject, dict[str, str]], wrote: Wrote) -> None:
         """The queue is compared once more if the write failed, or if somebody else has written since."""

@@ -108,7 +108,15 @@ def queue(name: str, usage: dict[str, Any] | None) -> list[str]:
     """What a queue holds and may hold, a line for each resource."""
     if usage is None:
         return []
-    return [row("queue", f"{name}  weight {usage['weight']}"), *(row("", _amount(each)) for each in usage["resources"])]
+    lines = [
+        row("queue", f"{name}  weight {usage['weight']}"),
+        *(row("", _amount(each)) for each in usage["resources"]),
+    ]
+    for each in usage.get("history", ()):
+        half_life = f"half-life {each['halfLifeSeconds'] / 3600:.3g}h"
+        lines.append(row("past", f"{each['resource']} {each['average']} on average ({half_life})"))
+        lines += [row("", f"namespace {namespace}: {average}") for namespace, average in each["namespaces"]]
+    return lines
 
 
 def _amount(each: dict[str, str]) -> str:

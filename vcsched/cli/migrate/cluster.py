@@ -13,12 +13,13 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, LoginError
 from vcsched.kube.http.kubeconfig import default_paths
 from vcsched.kube.http.login import Login
+from vcsched.kube.keys import SHARD_GROUP
 
 MOST_WORKLOADS = 5_000
 """Pods and Jobs are only counted, so no more than this many of a kind are read."""
 
 _CUSTOM: dict[str, dict[str, tuple[str, ...]]] = {
-    "volcano": {volcano.GROUP: ("Queue",), "shard.volcano.sh": ("NodeShard",)},
+    "volcano": {volcano.GROUP: ("Queue",), SHARD_GROUP: ("NodeShard",)},
     "kueue": {
         kueue.GROUP: (
             "ClusterQueue", "Cohort", "LocalQueue", "ResourceFlavor", "WorkloadPriorityClass", "AdmissionCheck",

@@ -57,7 +57,8 @@ def translate(sources: Sequence[Source]) -> Migration:
     for source in of_kind(sources, "", "ConfigMap"):
         if "source: ufm" in str(source.at("data", "volcano-controller.conf")):
             migration.note(source, "vcsched's controllers discover HyperNodes from node labels only, not from ufm")
-    migration.note_workloads(sources, lambda each: each.kind == "NodeShard", "ignored; the scheduler uses all nodes")
+    text = "the scheduler follows it, but vcsched has no sharding controller; keep Volcano's, or write it yourself"
+    migration.note_workloads(sources, lambda each: each.kind == "NodeShard", text)
     if "deviceshare" in NOT_YET:
         text = "shared devices are not supported; such pods stay Pending with that reason"
         migration.note_workloads(sources, _needs_devices, text)

@@ -79,7 +79,7 @@ class Course:
         self.evicted = 0
         start = workload.start
         self.cache = SchedulerCache(
-            options=CacheOptions(scheduler_names=workload.schedulers, is_silent=True),
+            options=CacheOptions(scheduler_names=workload.schedulers, is_silent=True, is_live=False),
             clock=lambda: start + self.now_s,
             steady=lambda: self.now_s,
         )

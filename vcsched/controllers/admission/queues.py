@@ -55,7 +55,7 @@ def field_flaws(queue: Obj) -> list[str]:
 def group_flaws(group: Obj, queues: Mapping[str, Obj]) -> list[str]:
     """Return why a new PodGroup is refused. The queue of a vcjob was checked with the job, which may be restarting."""
     found = []
-    if (name := at(group, "spec", "queue")) and not owner_key(group, kinds.JOB):
+    if (name := at(group, "spec", "queue")) and "/" not in name and not owner_key(group, kinds.JOB):
         if name not in queues:
             found.append(f"unable to find queue: {name}")
         elif (state := at(queues[name], "status", "state") or "Open") != "Open":

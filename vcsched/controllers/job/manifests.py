@@ -44,7 +44,7 @@ def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iter
         keys.TASK_SPEC: task.name,
         keys.TASK_INDEX: str(index),
         keys.JOB_NAME: job.name,
-        keys.JOB_QUEUE_NAME: job.spec.queue,
+        keys.JOB_QUEUE_NAME: job.spec.queue.rpartition("/")[2],  # a label cannot hold namespace/<name>
     }
     labels = labels_of(template) | identity | picked(labels_of(job.obj), _COPIED_LABELS)
     labels[keys.JOB_NAMESPACE] = job.namespace

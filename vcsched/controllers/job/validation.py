@@ -60,7 +60,10 @@ def warnings(job: Job) -> list[str]:
 
 
 def queue_flaw(name: str, queue: Obj | None, children: int) -> str:
-    """Return why a queue takes no new job, or "". A queue without a state yet counts as open."""
+    """Return why a queue takes no new job, or "". A queue without a state yet counts as open, and the scheduler
+    judges NamespaceQueues."""
+    if "/" in name:
+        return ""
     if queue is None:
         return f"unable to find job queue `{name}`; create it"
     if (state := at(queue, "status", "state") or "Open") != "Open":

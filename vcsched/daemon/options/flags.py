@@ -97,6 +97,11 @@ class Options:
         return bool(self.ca_cert_file and self.tls_cert_file and self.tls_private_key_file)
 
     @property
+    def is_sharded(self) -> bool:
+        """Whether a NodeShard says which nodes to use."""
+        return self.scheduler_sharding_mode in ("hard", "soft")
+
+    @property
     def lease_namespace(self) -> str:
         """Where the leader lease lies; the deprecated flag wins."""
         return self.lock_object_namespace or self.leader_elect_resource_namespace
@@ -145,12 +150,12 @@ FLAGS: tuple[Flag, ...] = (
     Flag("cache-dumper", BOOL, True, "dump the cache on SIGUSR1 and SIGUSR2"),
     Flag("cache-dump-dir", STRING, "/tmp", "directory of the dumps"),
     Flag("node-worker-threads", UINT32, 20, "accepted, nodes need no workers"),
-    Flag("gate-removal-worker-num", INT, 5, "accepted, without effect"),
+    Flag("gate-removal-worker-num", INT, 5, "queue allocation gates that are removed at a time"),
     Flag("ignored-provisioners", SLICE, (), "provisioners whose volumes do not count for the limits of nodes"),
     Flag("resource-sync-timeout", DURATION, 60.0, "how long to wait for the first lists; 0: not at all"),
     Flag("disable-default-scheduler-config", BOOL, False, "do not start without a good --scheduler-conf"),
-    Flag("scheduler-sharding-mode", STRING, "none", "accepted; hard and soft act as none, with a warning"),
-    Flag("scheduler-sharding-name", STRING, "volcano", "accepted, without effect"),
+    Flag("scheduler-sharding-mode", STRING, "none", "hard: use only the nodes of a NodeShard; soft: prefer them"),
+    Flag("scheduler-sharding-name", STRING, "volcano", "name of that NodeShard"),
     Flag("feature-gates", GATES, (), "Name=true|false, comma separated"),
     Flag("log-flush-frequency", DURATION, 5.0, "accepted, the log is not buffered"),
     Flag("leader-elect", BOOL, True, "run only while holding the leader lease"),
@@ -257,10 +262,8 @@ def doubts(options: Options, environment: Iterable[str] = ()) -> list[str]:
     silent += [f"feature gate {name}" for name in gates.silent(options.feature_gates)]
     if silent:
         found.append(f"without effect here: {', '.join(silent)}")
-    if (mode := options.scheduler_sharding_mode) != "none":
-        found.append(
-            f'--scheduler-sharding-mode is "{mode}", which acts as none: shards are not built, all nodes are used'
-        )
+    if (mode := options.scheduler_sharding_mode) != "none" and not options.is_sharded:
+        found.append(f'--scheduler-sharding-mode is "{mode}", which acts as none; write none, hard or soft')
     for item in options.node_selector:
         key, _, value = item.partition(":")
         if not key.strip() or not value.strip():
@@ -273,7 +276,7 @@ def doubts(options: Options, environment: Iterable[str] = ()) -> list[str]:
                 f"{name} but the lease is the one of every scheduler; give --leader-elect-resource-name if another "
                 "one is to be active beside this one"
             )
-        elif not options.node_selector:
+        elif not options.node_selector and not options.is_sharded:
             found.append(
                 f"{name}, and a scheduler of another name would use the same nodes: two may fill one node at the "
                 "same moment; give each its own with --node-selector"

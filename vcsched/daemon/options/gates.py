@@ -19,6 +19,7 @@ OWN: Mapping[str, bool] = MappingProxyType(
         "PriorityClass": True,  # with --priority-class: watch PriorityClasses
         "ResourceTopology": True,  # watch Numatopologies
         "SchedulingGatesQueueAdmission": False,  # gate manager, capacity reservations
+        "NamespaceQueue": False,  # watch NamespaceQueues
         "UnschedulableJobCache": False,  # the name only; jobs that cannot start are always skipped
         "CSIStorage": False,  # the name only; --csi-storage rules
         "VolcanoJobSupport": True,  # the controllers' gates, the names only
@@ -30,11 +31,13 @@ OWN: Mapping[str, bool] = MappingProxyType(
 
 READ = frozenset(
     {
+        "NamespaceQueue",
         "NodeDeclaredFeatures",
         "DynamicResourceAllocation",
         "PodDisruptionBudgetsSupport",
         "PriorityClass",
         "ResourceTopology",
+        "SchedulingGatesQueueAdmission",
         "StorageCapacityScoring",
         "TaintTolerationComparisonOperators",
         "WorkLoadSupport",

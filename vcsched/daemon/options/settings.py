@@ -18,7 +18,9 @@ from vcsched.kube.objects import (
     CSIStorageCapacity,
     DeviceClass,
     Namespace,
+    NamespaceQueue,
     Node,
+    NodeShard,
     Numatopology,
     Object,
     PersistentVolume,
@@ -74,6 +76,10 @@ def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
         kinds += _DEVICES
     if gates.is_on("WorkLoadSupport"):
         kinds += _WORKLOADS
+    if gates.is_on("NamespaceQueue"):
+        kinds.append(NamespaceQueue)
+    if options.is_sharded:
+        kinds.append(NodeShard)
     return tuple(kinds)
 
 
@@ -91,6 +97,7 @@ def gangs_from(options: Options, member: Member | None = None) -> tuple[str, ...
 def cache_options_of(options: Options, member: Member | None = None) -> CacheOptions:
     """What the cache is told before the server's version is known."""
     gates = FeatureGates(dict(options.feature_gates), 0)
+    workers = options.gate_removal_worker_num if options.gate_removal_worker_num > 0 else 5
     return CacheOptions(
         scheduler_names=options.scheduler_name,
         default_queue=options.default_queue,
@@ -100,6 +107,9 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
         scores_capacity=gates.is_on("StorageCapacityScoring"),
+        sharding_mode=options.scheduler_sharding_mode if options.is_sharded else "none",
+        sharding_name=options.scheduler_sharding_name,
+        gate_removals=workers if gates.is_on("SchedulingGatesQueueAdmission") else 0,
         compares_tolerations=gates.is_on("TaintTolerationComparisonOperators"),
     )
 

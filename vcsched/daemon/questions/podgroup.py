@@ -39,7 +39,9 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         why=reason(obstacle(cache, scheduler.compat, job)),
         nodes=_nodes(scheduler, job),
         reservation=_reservation(job, cache.clock()),
-        queue_usage=usage(cache, scheduler, job.queue) if job.queue is not None else None,
+        queue_usage=usage(cache, scheduler, job.queue, args.get("hidden", ()), job.namespace)
+        if job.queue is not None
+        else None,
         batch_job=_batch_job(job),
     )
 

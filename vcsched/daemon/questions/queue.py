@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.model.amounts import resources
@@ -34,11 +35,13 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         state=found.obj.status.state if found is not None else "",
         jobs=len(jobs),
         waiting=listed(cache, scheduler.compat, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
-        queue_usage=usage(cache, scheduler, found) if found is not None else None,
+        queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
     )
 
 
-def usage(cache: SchedulerCache, scheduler: Scheduler, queue: Queue) -> QueueUsage:
+def usage(
+    cache: SchedulerCache, scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), namespace: str = ""
+) -> QueueUsage:
     """What the queue and those below it hold, what it deserves, and its limits where the Queue has some; amounts as
     quantities."""
     space = cache.cluster_state.space.names
@@ -53,7 +56,7 @@ def usage(cache: SchedulerCache, scheduler: Scheduler, queue: Queue) -> QueueUsa
         )
         for name in names
     ]
-    return QueueUsage(queue.weight, rows)
+    return QueueUsage(queue.weight, rows, history(scheduler, queue, hidden, namespace))
 
 
 def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:

@@ -9,6 +9,7 @@ from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
 from vcsched.model.amounts import resources
@@ -76,4 +77,5 @@ def _amounts(
         "borrowed": held - due if due is not None and held > due else None,
     }
     told = {key: written(given) for key, given in amounts.items() if given and given < math.inf}
-    return {"used": written(held), **told}
+    average = next((each.average for each in history(scheduler, queue) if each.resource == name), "")
+    return {"used": written(held), **told, "average": average}

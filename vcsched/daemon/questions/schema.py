@@ -75,11 +75,22 @@ class Usage(Answer, omit_defaults=True):
     deserved: str = ""
 
 
-class QueueUsage(Answer):
-    """All resources of a queue."""
+class History(Answer):
+    """What a queue has held of a resource on average; what it held a half-life ago counts half. `namespaces` has the
+    same for some of its namespaces, the largest first."""
+
+    resource: str
+    half_life_seconds: int
+    average: str
+    namespaces: list[tuple[str, str]]
+
+
+class QueueUsage(Answer, omit_defaults=True):
+    """All resources of a queue, and its history if a plugin keeps one."""
 
     weight: int
     resources: list[Usage]
+    history: list[History] = []
 
 
 class Outcome(Answer):
@@ -220,6 +231,7 @@ class Share(Answer, omit_defaults=True):
     limit: str = ""
     lent: str = ""
     borrowed: str = ""
+    average: str = ""
 
 
 class Queues(Answer):

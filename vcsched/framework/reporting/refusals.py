@@ -56,8 +56,7 @@ class Refusals:
             self._whys[job.key] = why
 
     def by_queue_gate(self, task: Task) -> None:
-        """Record that a task fits its queue but carries the queue allocation gate, which this scheduler does not
-        remove."""
+        """Record that a task fits its queue but carries the queue allocation gate."""
         if task.job is not None:
             self.of_job(task.job, "gated", f"pod {task.key} carries the gate {QUEUE_ALLOCATION_GATE}")
 

@@ -41,6 +41,7 @@ from vcsched.kube.objects.node import (
 )
 from vcsched.kube.objects.numa import Numatopology, NumatopologySpec
 from vcsched.kube.objects.others import (
+    ConfigMap,
     Lease,
     LeaseSpec,
     PodDisruptionBudget,
@@ -75,8 +76,10 @@ from vcsched.kube.objects.pod import (
 from vcsched.kube.objects.scheduling import (
     ExtendCluster,
     Guarantee,
+    NamespaceQueue,
     NetworkTopology,
     NodeGroupAffinity,
+    NodeShard,
     PodGroup,
     PodGroupCondition,
     PodGroupSpec,
@@ -111,6 +114,7 @@ __all__ = [
     "CSIStorageCapacity",
     "ClaimSpec",
     "ClaimVolume",
+    "ConfigMap",
     "Container",
     "ContainerClaim",
     "ContainerImage",
@@ -127,6 +131,7 @@ __all__ = [
     "LeaseSpec",
     "Meta",
     "Namespace",
+    "NamespaceQueue",
     "NetworkTopology",
     "Node",
     "NodeAffinity",
@@ -135,6 +140,7 @@ __all__ = [
     "NodeSelector",
     "NodeSelectorRequirement",
     "NodeSelectorTerm",
+    "NodeShard",
     "NodeSpec",
     "NodeStatus",
     "Numatopology",

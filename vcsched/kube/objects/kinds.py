@@ -9,12 +9,13 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, TOPOLOGY_GROUP
+from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, SHARD_GROUP, TOPOLOGY_GROUP
 from vcsched.kube.objects.base import Object
 from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from vcsched.kube.objects.node import Namespace, Node
 from vcsched.kube.objects.numa import Numatopology
 from vcsched.kube.objects.others import (
+    ConfigMap,
     Lease,
     PodDisruptionBudget,
     ReplicaSet,
@@ -25,7 +26,7 @@ from vcsched.kube.objects.others import (
     VolcanoJob,
 )
 from vcsched.kube.objects.pod import Pod
-from vcsched.kube.objects.scheduling import PodGroup, PriorityClass, Queue
+from vcsched.kube.objects.scheduling import NamespaceQueue, NodeShard, PodGroup, PriorityClass, Queue
 from vcsched.kube.objects.storage import (
     CSIDriver,
     CSINode,
@@ -63,7 +64,7 @@ class Resource(NamedTuple):
     def missing(self) -> str:
         """What to say when the API server does not know the resource."""
         said = f"{self.full_name} {self.version} is not served by this cluster"
-        is_ours = self.group in (SCHEDULING_GROUP, NODE_INFO_GROUP, TOPOLOGY_GROUP)
+        is_ours = self.group in (SCHEDULING_GROUP, SHARD_GROUP, NODE_INFO_GROUP, TOPOLOGY_GROUP)
         return f"{said}: its CustomResourceDefinition is missing (kubectl apply -k deploy/first)" if is_ours else said
 
     def path(self, namespace: str = "", name: str = "", subresource: str = "") -> str:
@@ -98,6 +99,9 @@ KINDS: dict[type[Object], Resource] = {
     VolumeAttachment: Resource("storage.k8s.io", "v1", "volumeattachments", False, "VolumeAttachment"),
     Numatopology: Resource(NODE_INFO_GROUP, "v1alpha1", "numatopologies", False, "Numatopology"),
     HyperNode: Resource(TOPOLOGY_GROUP, "v1alpha1", "hypernodes", False, "HyperNode"),
+    NamespaceQueue: Resource(SCHEDULING_GROUP, "v1beta1", "namespacequeues", True, "NamespaceQueue"),
+    NodeShard: Resource(SHARD_GROUP, "v1alpha1", "nodeshards", False, "NodeShard"),
+    ConfigMap: Resource("", "v1", "configmaps", True, "ConfigMap"),
     Lease: Resource("coordination.k8s.io", "v1", "leases", True, "Lease"),
     DeviceClass: Resource("resource.k8s.io", "v1", "deviceclasses", False, "DeviceClass"),
     ResourceSlice: Resource("resource.k8s.io", "v1", "resourceslices", False, "ResourceSlice"),

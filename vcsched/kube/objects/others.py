@@ -6,6 +6,8 @@ from __future__ import annotations
 
 from datetime import datetime
 
+import msgspec
+
 from vcsched.kube.objects.base import LabelSelector, Object, Quantities, Wire, part
 
 
@@ -102,3 +104,9 @@ class LeaseSpec(Wire, frozen=True, kw_only=True):
 
 class Lease(Object, frozen=True, kw_only=True):
     spec: LeaseSpec = part(LeaseSpec)
+
+
+class ConfigMap(Object, frozen=True, kw_only=True):
+    """Not watched; plugins keep their state in one."""
+
+    data: dict[str, str] = msgspec.field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""PodGroup and Queue, whole (spec 01 §12.1-12.2), and PriorityClass."""
+"""PodGroup and Queue, whole (spec 01 §12.1-12.2), NamespaceQueue, NodeShard and PriorityClass."""
 
 # ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
 
@@ -123,6 +123,7 @@ class QueueSpec(Wire, frozen=True, kw_only=True):
     type: str = ""
     extend_clusters: tuple[ExtendCluster, ...] = ()
     affinity: QueueAffinity | None = None
+    allowed_namespaces: tuple[str, ...] = ()
 
 
 class Reservation(Wire, frozen=True, kw_only=True):
@@ -146,6 +147,42 @@ class QueueStatus(Wire, frozen=True, kw_only=True):
 class Queue(Object, frozen=True, kw_only=True):
     spec: QueueSpec = part(QueueSpec)
     status: QueueStatus = part(QueueStatus)
+
+
+class QueueCondition(Wire, frozen=True, kw_only=True):
+    type: str = ""
+    status: str = ""
+    reason: str = ""
+    message: str = ""
+    last_transition_time: str = ""
+
+
+class NamespaceQueueStatus(Wire, frozen=True, kw_only=True):
+    state: str = ""
+    conditions: tuple[QueueCondition, ...] = ()
+    allocated: Quantities | None = None
+
+
+class NamespaceQueue(Object, frozen=True, kw_only=True):
+    """`spec.parent` is `cluster/<Queue>`, or the name of a NamespaceQueue in the same namespace (spec 12)."""
+
+    spec: QueueSpec = part(QueueSpec)
+    status: NamespaceQueueStatus = part(NamespaceQueueStatus)
+
+
+class NodeShardSpec(Wire, frozen=True, kw_only=True):
+    nodes_desired: tuple[str, ...] = ()
+
+
+class NodeShardStatus(Wire, frozen=True, kw_only=True):
+    nodes_in_use: tuple[str, ...] = ()
+    nodes_to_add: tuple[str, ...] = ()
+    nodes_to_remove: tuple[str, ...] = ()
+
+
+class NodeShard(Object, frozen=True, kw_only=True):
+    spec: NodeShardSpec = part(NodeShardSpec)
+    status: NodeShardStatus = part(NodeShardStatus)
 
 
 class PriorityClass(Object, frozen=True, kw_only=True):

@@ -21,6 +21,7 @@ from vcsched.kube.link import (
     Bind,
     Event,
     Evict,
+    FeatureWrite,
     GroupConditions,
     PodGroupStatus,
     PodStatus,
@@ -33,6 +34,7 @@ from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, ResourceCl
 from vcsched.kube.probe import PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE, Right
 from vcsched.kube.watch.known import Known
 from vcsched.kube.write import bodies, claims, group_conditions, overlay, storage
+from vcsched.kube.write.features import Conflict, FeatureWriter
 from vcsched.kube.write.lanes import PendingWrite
 from vcsched.kube.write.rights import Verbs
 from vcsched.kube.write.storage import StorageWrite
@@ -77,6 +79,7 @@ class Applier:
         self._known = known
         self._record = record
         self._try_s = try_s
+        self._features = FeatureWriter(client, known, self._fresh, try_s)
         self._pods = KINDS[Pod]
         self._podgroups = KINDS[PodGroup]
         self._queues = KINDS[Queue]
@@ -99,6 +102,11 @@ class Applier:
             return await self._storage(message)
         if isinstance(message, ReserveClaim | ReleaseClaim):
             return await self._claim(message)
+        if isinstance(message, FeatureWrite):
+            try:
+                return Outcome(True, 200, "", await self._features.apply(message))
+            except Conflict as conflict:
+                return Outcome(False, 409, str(conflict))
         return await self._queue_status(job, message)
 
     # ---------------------------------------------------------------- pods

@@ -18,14 +18,20 @@ import msgspec
 from vcsched.kube.link import (
     Bind,
     Evict,
+    FeatureWrite,
     GroupConditions,
     KeepVolume,
     PodGroupStatus,
     PodStatus,
     QueueStatus,
+    ReadConfigMap,
     ReleaseClaim,
+    RemoveGate,
     ReserveClaim,
     SelectNode,
+    SetStatus,
+    SwapIntents,
+    WriteConfigMap,
 )
 
 Write = (
@@ -39,11 +45,13 @@ Write = (
     | SelectNode
     | ReserveClaim
     | ReleaseClaim
+    | FeatureWrite
 )
 
 _LANES: dict[type, int] = {
     Bind: 0, KeepVolume: 0, SelectNode: 0, Evict: 1, PodStatus: 2, PodGroupStatus: 2, QueueStatus: 2,
     ReserveClaim: 0, ReleaseClaim: 0, GroupConditions: 2,
+    RemoveGate: 0, SwapIntents: 0, ReadConfigMap: 0, SetStatus: 2, WriteConfigMap: 2,
 }  # fmt: skip
 
 
@@ -215,10 +223,14 @@ def merge(older: Write, newer: Write) -> Write:
     if isinstance(older, PodGroupStatus) and isinstance(newer, PodGroupStatus):
         annotations = {**(older.annotations or {}), **(newer.annotations or {})} or None
         return msgspec.structs.replace(newer, annotations=annotations)
+    if isinstance(older, SetStatus) and isinstance(newer, SetStatus) and older.uid == newer.uid:
+        return msgspec.structs.replace(newer, fields={**older.fields, **newer.fields})
     return newer
 
 
 def _key(message: Write) -> str:
     if isinstance(message, QueueStatus):
         return f"queue {message.name}"
+    if isinstance(message, FeatureWrite):  # never merged with another type of write of the same object
+        return f"{type(message).__name__} {getattr(message, 'namespace', '')}/{message.name}"
     return message.uid or f"{type(message).__name__} {getattr(message, 'namespace', '')}/{message.name}"

@@ -115,6 +115,7 @@ class Capacity(Plugin):
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits)
         ssn.preemptive.add(self, self.may_reclaim)
+        ssn.within_limit = self.fits
         spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(

@@ -94,6 +94,7 @@ class Proportion(Plugin):
         ssn.overused.add(self, self.is_overused, hint=self.overuse_hint)
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
+        ssn.within_limit = lambda queue, task: self._covers(_cells(self.limit), queue, task)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._allowance, self._lasting[1]
         surplus = Surplus(
@@ -115,8 +116,9 @@ class Proportion(Plugin):
         """Compute what queues deserve and may hold, unless nothing changed."""
         table, n = ssn.queue_table, ssn.queue_table.n
         alive = table.alive[:n]
+        weights = table.weight[:n] if ssn.queue_weights is None else ssn.queue_weights
         inputs = (
-            np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), table.weight[:n],
+            np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
             ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(),
         )  # fmt: skip
         is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))

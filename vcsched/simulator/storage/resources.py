@@ -112,6 +112,15 @@ RESOURCES: tuple[Resource, ...] = (
     Resource("storage.k8s.io", "v1", "CSIStorageCapacity", "csistoragecapacities"),
     Resource("storage.k8s.io", "v1", "StorageClass", "storageclasses", False, short=("sc",)),
     Resource("storage.k8s.io", "v1", "VolumeAttachment", "volumeattachments", False, status=True),
+    Resource("shard.volcano.sh", "v1alpha1", "NodeShard", "nodeshards", False, short=("nsh",), status=True, columns=(
+        Column("AGE", AGE, "date"),
+    )),
+    Resource(_VOLCANO, "v1beta1", "NamespaceQueue", "namespacequeues", short=("nq",), status=True, columns=(
+        Column("PARENT", "spec.parent"),
+        Column("READY", 'status.conditions[?(@.type=="Ready")].status'),
+        Column("AGE", AGE, "date"),
+        Column("REASON", 'status.conditions[?(@.type=="Ready")].message', wide=True),
+    )),
     Resource(_VOLCANO, "v1beta1", "PodGroup", "podgroups", short=("pg", "podgroup-v1beta1"), columns=(
         Column("STATUS", "status.phase"),
         Column("minMember", "spec.minMember", "integer"),

@@ -1,0 +1,20 @@
+"""NamespaceQueues; `cache.namespace_queues` makes queues of them when the next session begins (spec 12)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.kube.objects import NamespaceQueue, key_of
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+
+
+def upsert(cache: SchedulerCache, obj: NamespaceQueue) -> str:
+    key = key_of(obj)
+    cache.namespace_queues.upsert(key, obj)
+    return cache.refused.get(("NamespaceQueue", key), "")  # not judged here, so what was wrong still is
+
+
+def delete(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.namespace_queues.delete(key)

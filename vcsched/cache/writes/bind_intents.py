@@ -1,0 +1,206 @@
+"""Bind intents: how schedulers with NodeShards keep each other from overfilling a node.
+
+Before a pod is bound, its uid is added to an annotation of the node, by a write with the node's resourceVersion. The
+write fails if another scheduler has added pods that we did not know of when we chose the node; the gang is then placed
+again. A scheduler places nothing on a node with intents of others whose pods it has not yet seen bound. So every
+placement takes all earlier ones into account, however far a watch lags behind.
+
+The owner of a node writes intents too, or a borrower could not know of its binds. Intents expire by the wall clock, in
+case their writer has crashed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import lru_cache
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from vcsched.kube.keys import BIND_INTENTS
+from vcsched.kube.link import SwapIntents, Wrote
+from vcsched.kube.objects.bind_intents import Intent, Intents
+from vcsched.model.status import BINDING
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.cache.writes.outbox import Outbox
+    from vcsched.kube.link import Bind
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+LASTS_S: Final = 120.0
+"""Twice the time for which the writer tries a bind."""
+
+_TIDY_S: Final = 1.0
+
+
+@lru_cache(maxsize=256)
+def _decoded(text: str) -> Intents:
+    try:
+        return msgspec.json.decode(text, type=Intents)
+    except msgspec.DecodeError:
+        return Intents(version=1, serial=0, pods={})
+
+
+class _Held:
+    """A bind that waits until the intents of its whole gang are written. `known` are the others' intents at the time
+    of its placement."""
+
+    def __init__(self, task: Task, node: Node, message: Bind, known: set[str]) -> None:
+        self.task = task
+        self.node = node
+        self.message = message
+        self.known = known
+        self.is_written = False
+        self.is_dropped = False
+
+
+class BindIntents:
+    """`release(task, node, message)` lets a bind go on. `refuse(task, message, wrote)` takes it back.
+
+    `contended` has, by node, the intents of other schedulers whose pods have not been seen bound, with their expiry.
+    """
+
+    def __init__(
+        self,
+        shard: str,
+        outbox: Outbox,
+        cluster_state: ClusterState,
+        clock: Callable[[], float],
+        release: Callable[[Task, Node, Bind], None],
+        refuse: Callable[[Task, Bind, Wrote], None],
+    ) -> None:
+        self._shard = shard
+        self._outbox = outbox
+        self._cluster_state = cluster_state
+        self._clock = clock
+        self._release = release
+        self._refuse = refuse
+        self.contended: dict[str, dict[str, float]] = {}
+        self._seen: dict[str, float] = {}  # intents of others whose pods were seen bound, with their expiry
+        self._gangs: dict[str, list[_Held]] = {}
+        self._unsent: dict[str, list[_Held]] = {}  # by node
+        self._withdrawn: dict[str, set[str]] = {}  # by node: our intents whose pods will not be bound there
+        self._writing: set[str] = set()
+        self._written: dict[str, str] = {}  # by node: our last annotation, until the watch shows it
+        self._position = self._epoch = -1
+        self._tidied_at = 0.0
+
+    def hold(self, task: Task, node: Node, message: Bind) -> None:
+        """Keep a bind until `advance` has written its intent."""
+        held = _Held(task, node, message, self._of_others(self._text(node)))
+        self._gangs.setdefault(message.gang, []).append(held)
+        self._unsent.setdefault(node.name, []).append(held)
+
+    def withdraw(self, uid: str, node: str) -> None:
+        """Remove the intent of a pod that will not be bound, so that others need not wait for its expiry."""
+        self._withdrawn.setdefault(node, set()).add(uid)
+
+    def advance(self) -> None:
+        """Follow the intents of others, and write ours. At most one write for each node is under way."""
+        now = self._clock()
+        self._follow(now)
+        names = list(self._unsent)
+        if abs(now - self._tidied_at) >= _TIDY_S:
+            self._tidied_at = now
+            self._seen = {uid: until for uid, until in self._seen.items() if until > now}
+            names += self._withdrawn
+        for name in names:
+            if name not in self._writing:
+                self._write(name, now)
+
+    # ------------------------------------------------------------------ the intents of others
+
+    def _follow(self, now: float) -> None:
+        state = self._cluster_state
+        rows = state.node_log.since(self._position, state.nodes.n) if self._epoch == state.epoch else None
+        self._position, self._epoch = state.node_log.position, state.epoch
+        for node in state.node_at if rows is None else [state.node_at[row] for row in rows]:
+            if node is not None:
+                pods = _decoded(self._text(node)).pods
+                self.contended[node.name] = {uid: its.until for uid, its in pods.items() if its.shard != self._shard}
+        for name, intents in list(self.contended.items()):
+            for uid, until in list(intents.items()):
+                task = state.tasks.get(uid)
+                if task is not None and task.pod.spec.node_name == name:
+                    self._seen[uid] = until
+                if until <= now or uid in self._seen:
+                    del intents[uid]
+            if not intents:
+                del self.contended[name]
+
+    def _of_others(self, text: str) -> set[str]:
+        return {uid for uid, intent in _decoded(text).pods.items() if intent.shard != self._shard}
+
+    def _text(self, node: Node) -> str:
+        """Return the newest annotation that is known of a node."""
+        shown, written = node.obj.metadata.annotations.get(BIND_INTENTS, ""), self._written.get(node.name)
+        if written is not None and _decoded(written).serial > _decoded(shown).serial:
+            return written
+        self._written.pop(node.name, None)
+        return shown
+
+    # ------------------------------------------------------------------ our own
+
+    def _write(self, name: str, now: float) -> None:
+        node = self._cluster_state.nodes_by_name.get(name)
+        text = self._text(node) if node is not None else ""
+        others, waiting = self._of_others(text), self._unsent.pop(name, [])
+        for held in waiting:
+            if held.node is not node or not others <= held.known:
+                self._fail(held, Wrote(0, False, 409))
+        waiting = [held for held in waiting if not held.is_dropped]
+        before, withdrawn = _decoded(text), self._withdrawn.pop(name, set()) - others
+        if node is None or not (waiting or withdrawn.intersection(before.pods)):
+            return
+        pods = {uid: intent for uid, intent in before.pods.items() if intent.until > now and uid not in withdrawn}
+        storage = self._cluster_state.storage
+        for held in waiting:
+            volumes_s = storage.patience_s if held.message.gang in storage.choices.jobs else 0.0
+            pods[held.task.uid] = Intent(shard=self._shard, until=round(now + LASTS_S + volumes_s))
+        value = msgspec.json.encode(Intents(version=1, serial=before.serial + 1, pods=pods)).decode()
+        self._writing.add(name)
+        number, meta = self._outbox.number(self._ended, (name, value, waiting, withdrawn)), node.obj.metadata
+        self._outbox.send(SwapIntents(number, name, meta.uid, meta.resource_version, text, value))
+
+    def _ended(self, about: tuple[str, str, list[_Held], set[str]], wrote: Wrote) -> None:
+        name, value, waiting, withdrawn = about
+        self._writing.discard(name)
+        if not wrote.ok:
+            self._written.pop(name, None)
+            for uid in withdrawn if wrote.status == 409 else set[str]():
+                self.withdraw(uid, name)
+            for held in waiting:
+                self._fail(held, wrote)
+            return
+        self._written[name] = value
+        for held in waiting:
+            held.is_written = True
+            if held.is_dropped:
+                self.withdraw(held.task.uid, name)
+        for gang in {held.message.gang for held in waiting}:
+            if all(held.is_written for held in self._gangs.get(gang, [])):
+                self._let_go(self._gangs.pop(gang, []))
+
+    def _let_go(self, gang: list[_Held]) -> None:
+        if all(self._is_wanted(held) for held in gang):
+            for held in gang:
+                self._release(held.task, held.node, held.message)
+        else:
+            self._take_back(gang, Wrote(0, False, 409))
+
+    def _is_wanted(self, held: _Held) -> bool:
+        task = held.task
+        return task.status == BINDING and task.write == held.message.no and task.node is held.node
+
+    def _fail(self, held: _Held, wrote: Wrote) -> None:
+        if not held.is_dropped:
+            self._take_back(self._gangs.pop(held.message.gang), wrote)
+
+    def _take_back(self, gang: list[_Held], wrote: Wrote) -> None:
+        for held in gang:
+            held.is_dropped = True
+            if held.is_written:
+                self.withdraw(held.task.uid, held.node.name)
+            self._refuse(held.task, held.message, wrote)

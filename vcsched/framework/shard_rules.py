@@ -1,0 +1,77 @@
+"""The filter and score of a scheduler with a NodeShard (spec 03 §17).
+
+Both read only the node, so they compose with any node set, such as a topology domain. In soft mode the score outweighs
+all others: among the nodes with idle resources, and then among those with releasing ones, the shard comes first.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Nodes, Plugin, Verdict, shared_by
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import BoolArray
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+
+OUTSIDE: Final = "node isn't in scheduler node shard"
+CONTENDED: Final = "node(s) to which another scheduler is binding pods"
+_PREFERENCE: Final = float(2**24)
+
+
+def _nothing(_: Form) -> None:
+    """The part of a form that these rules read."""
+
+
+class ShardRules(Plugin):
+    """The scheduler puts this before the configured plugins if `--scheduler-sharding-mode` is hard or soft."""
+
+    name = "node-shard"
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._inside: BoolArray = np.zeros(0, dtype=np.bool_)
+        self._contended: BoolArray = np.zeros(0, dtype=np.bool_)
+        self._made_for: object = None
+        self._is_hard = False
+
+    def open(self, ssn: Session) -> None:
+        cache, shards = ssn.cache, ssn.cache.shards
+        shards.refresh(ssn.steady)
+        missing = "does not exist, so the shard has no nodes; create it, or correct --scheduler-sharding-name"
+        if shards.name not in shards.objects or ("NodeShard", shards.name) in cache.refused:
+            cache.judge("NodeShard", shards.name, "" if shards.name in shards.objects else missing)
+        contended = frozenset(cache.binder.intents.contended if cache.binder.intents is not None else ())
+        if self._made_for != (id(shards.usable), contended, ssn.cluster.node_log.position, ssn.cluster.epoch):
+            self._usable = shards.usable  # keeps its id from being reused
+            self._inside = _replaced(ssn, self._inside, shards.usable)
+            self._contended = _replaced(ssn, self._contended, contended)
+            self._made_for = id(shards.usable), contended, ssn.cluster.node_log.position, ssn.cluster.epoch
+        self._is_hard = ssn.options.sharding_mode == "hard"
+        ssn.predicate.add(self, vector=self.refuse, reads="node")
+        if not self._is_hard:
+            ssn.node_order.add(self, vector=self.score, reads="node")
+            ssn.preferred_nodes = self._inside
+
+    @shared_by(_nothing)
+    def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+        if self._is_hard:
+            verdict.fail(~self._inside[nodes.rows], OUTSIDE, UNRESOLVABLE)
+        verdict.fail(self._contended[nodes.rows], CONTENDED, UNRESOLVABLE)
+
+    @shared_by(_nothing)
+    def score(self, ask: Ask, nodes: Nodes) -> Any:
+        return self._inside[nodes.rows] * _PREFERENCE
+
+
+def _replaced(ssn: Session, before: BoolArray, names: Iterable[str]) -> BoolArray:
+    """Return the mask of these nodes by row, and have the rows reconsidered in which it differs from `before`."""
+    mask = np.zeros(ssn.node_table.n, dtype=np.bool_)
+    mask[[ssn.nodes[name].row for name in names if name in ssn.nodes]] = True
+    n = min(len(before), len(mask))
+    ssn.reconsider_nodes((before[:n] != mask[:n]).nonzero()[0].tolist())
+    return mask

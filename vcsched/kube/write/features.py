@@ -1,0 +1,105 @@
+"""The requests of optional features: scheduling gates, shards, NamespaceQueues and the ConfigMaps of plugins.
+
+Each uses only verbs that Volcano's role has, too (spec 08 §8.1).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any
+
+import msgspec
+
+from vcsched.kube import keys
+from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.link import FeatureWrite, ReadConfigMap, RemoveGate, SetStatus, SwapIntents, WriteConfigMap
+from vcsched.kube.objects import KINDS, ConfigMap, NamespaceQueue, Node, NodeShard, Object, Pod, decode
+from vcsched.kube.watch.known import Known
+
+Fresh = Callable[[type[Object], str, str, str], Awaitable[dict[str, Any]]]
+"""Reads the newest version of an object, given kind, namespace, name and uid."""
+
+_encode = msgspec.json.encode
+
+
+class Conflict(Exception):
+    """Another writer was first, and trying again would not help."""
+
+
+class FeatureWriter:
+    """Makes one attempt at such a request."""
+
+    def __init__(self, client: Client, known: Mapping[type[Object], Known[Any]], fresh: Fresh, try_s: float) -> None:
+        self._client = client
+        self._known = known
+        self._fresh = fresh
+        self._try_s = try_s
+
+    async def apply(self, message: FeatureWrite) -> Object | None:
+        """Return the object that was read, if any. Raises `ApiError` or `Conflict`."""
+        if isinstance(message, ReadConfigMap):
+            raw = await self._config_map(message)
+            return None if raw is None else decode(ConfigMap, raw)
+        if isinstance(message, WriteConfigMap):
+            await self._write_config_map(message)
+        elif isinstance(message, RemoveGate):
+            await self._remove_gate(message)
+        elif isinstance(message, SwapIntents):
+            await self._swap_intents(message)
+        else:
+            await self._set_status(message)
+        return None
+
+    async def _remove_gate(self, write: RemoveGate) -> None:
+        gates = [{"name": keys.QUEUE_ALLOCATION_GATE, "$patch": "delete"}]
+        body = _encode({"metadata": {"uid": write.uid}, "spec": {"schedulingGates": gates}})
+        await self._client.patch(KINDS[Pod].path(write.namespace, write.name), body, STRATEGIC_PATCH, self._try_s)
+
+    async def _swap_intents(self, write: SwapIntents) -> None:
+        """Patch the node with its resourceVersion. A conflict that is due to another field, as after a heartbeat, is
+        no reason to give up."""
+        known = self._known.get(Node)
+        version = (
+            write.resource_version if known is None else known.newest(write.name, write.uid, write.resource_version)
+        )
+        try:
+            await self._patch_intents(write, version)
+        except ApiError as error:
+            if error.status != 409:
+                raise
+            meta = (await self._fresh(Node, "", write.name, write.uid))["metadata"]
+            found = (meta.get("annotations") or {}).get(keys.BIND_INTENTS, "")
+            if found == write.expected:
+                await self._patch_intents(write, meta["resourceVersion"])
+            elif found != write.value:  # otherwise an earlier attempt succeeded, and its answer was lost
+                raise Conflict(f"another scheduler binds pods to node {write.name}") from None
+
+    async def _patch_intents(self, write: SwapIntents, version: str) -> None:
+        body = _encode({"metadata": {"resourceVersion": version, "annotations": {keys.BIND_INTENTS: write.value}}})
+        await self._client.patch(KINDS[Node].path("", write.name), body, MERGE_PATCH, self._try_s)
+
+    async def _set_status(self, write: SetStatus) -> None:
+        kind = NodeShard if write.kind == KINDS[NodeShard].kind else NamespaceQueue
+        raw = await self._fresh(kind, write.namespace, write.name, write.uid)
+        raw["status"] = {**(raw.get("status") or {}), **write.fields}
+        await self._client.put(KINDS[kind].path(write.namespace, write.name, "status"), _encode(raw), self._try_s)
+
+    async def _config_map(self, message: ReadConfigMap | WriteConfigMap) -> bytes | None:
+        try:
+            return await self._client.get(KINDS[ConfigMap].path(message.namespace, message.name), None, self._try_s)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+            return None
+
+    async def _write_config_map(self, write: WriteConfigMap) -> None:
+        resource, found = KINDS[ConfigMap], await self._config_map(write)
+        if found is None:
+            meta = {"name": write.name, "namespace": write.namespace, "labels": write.labels}
+            body = _encode({"apiVersion": "v1", "kind": resource.kind, "metadata": meta, "data": write.data})
+            await self._client.create(resource.path(write.namespace), body, self._try_s)
+        else:
+            raw = msgspec.json.decode(found)
+            raw["data"] = {**(raw.get("data") or {}), **write.data}
+            await self._client.put(resource.path(write.namespace, write.name), _encode(raw), self._try_s)

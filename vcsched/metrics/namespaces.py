@@ -1,0 +1,47 @@
+"""Metrics of namespaces, which the fairshare plugin writes (spec 02 §20, 11 A8)."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from vcsched.metrics.series import PlainSeries
+
+
+class NamespaceUse(NamedTuple):
+    """One namespace in one queue. `share` and `used` are in Volcano's units; `fraction` is of the cluster."""
+
+    namespace: str
+    queue: str
+    resource: str
+    share: float
+    used: float
+    fraction: float
+    weight: float
+
+
+class NamespaceMetrics:
+    """The series are those of the last call of `show`."""
+
+    def __init__(self) -> None:
+        self._uses: list[NamespaceUse] = []
+
+    def show(self, uses: list[NamespaceUse]) -> None:
+        self._uses = uses
+
+    def text(self) -> str:
+        """What a scrape sees; called in the thread that serves it."""
+        labels = "namespace_name", "queue", "resource"
+        share = PlainSeries("volcano_namespace_share", "Max-min share of a namespace in a queue", *labels)
+        used = PlainSeries("volcano_namespace_decayed_usage", "Its use in resource-seconds, with decay", *labels)
+        weight = PlainSeries("volcano_namespace_weight", "Weight of a namespace", labels[0])
+        weighted = PlainSeries(
+            "volcano_namespace_weighted_share", "Part of the cluster that it used of late, over its weight", labels[0]
+        )
+        fractions: dict[str, float] = {}
+        for each in self._uses:
+            share.set((each.namespace, each.queue, each.resource), each.share)
+            used.set((each.namespace, each.queue, each.resource), each.used)
+            weight.set((each.namespace,), each.weight)
+            fraction = fractions[each.namespace] = fractions.get(each.namespace, 0.0) + each.fraction
+            weighted.set((each.namespace,), fraction / each.weight if each.weight else float("inf"))
+        return "".join([series.text() for series in (share, used, weight, weighted)])

@@ -1,0 +1,60 @@
+"""The calls of one session to an extender, between `onSessionOpen` and `onSessionClose` (spec 06 §8.3)."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping, Sequence
+from typing import TYPE_CHECKING, TypeVar
+
+from vcsched.framework.documents import Documents
+from vcsched.plugins.extender.endpoint import Body, Endpoint, NoAnswer
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+
+T = TypeVar("T")
+
+
+class Conversation:
+    """`verbs` has the path of each configured verb. `was_refused` is set when a job waits because of the extender."""
+
+    def __init__(self, ssn: Session, endpoint: Endpoint, verbs: Mapping[str, str], *, is_ignorable: bool) -> None:
+        self.ssn = ssn
+        self.endpoint = endpoint
+        self.verbs = verbs
+        self.is_ignorable = is_ignorable
+        self.documents = Documents(ssn)
+        self.evicts = any(name.endswith(("preempt", "reclaim")) for name in ssn.configuration.actions)
+        self.was_refused = False
+        self.has_begun = self.has_ended = self._is_announced = False
+
+    def ignores(self, missing: NoAnswer) -> bool:
+        """Return whether to go on as if the extender were not configured."""
+        return self.is_ignorable and not missing.is_pending
+
+    def begin(self) -> None:
+        """Send `onSessionOpen` once. An extender that has not yet answered earlier calls is not sent another
+        cluster."""
+        if not self.has_begun:
+            self.has_begun, self._is_announced = True, not self.endpoint.is_behind
+            if self._is_announced and "onSessionOpen" in self.verbs:
+                self.endpoint.tell(self.verbs["onSessionOpen"], None, self.documents.session)
+
+    def end(self) -> None:
+        """Send `onSessionClose` if the session was announced."""
+        self.has_ended = True
+        if self._is_announced and "onSessionClose" in self.verbs:
+            self.endpoint.tell(self.verbs["onSessionClose"], None, dict)
+
+    def ask(self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
+        self.begin()
+        return self.endpoint.ask(self.verbs[verb], shape, questions)
+
+    def ask_one(self, verb: str, shape: type[T], key: Hashable, body: Body) -> T | NoAnswer:
+        return self.ask(verb, shape, [(key, body)])[0]
+
+    def tell(self, verb: str, shape: type[T] | None, body: Body) -> T | NoAnswer | None:
+        """Send a notice, if the verb is configured. What is undone after the session's end is not reported."""
+        if verb not in self.verbs or self.has_ended:
+            return None
+        self.begin()
+        return self.endpoint.tell(self.verbs[verb], shape, body)

@@ -1,0 +1,119 @@
+"""History between queues: weights for `proportion`, an order for `capacity`, and the minimum runtime (spec 11 B).
+
+A queue's history is the largest fraction of the cluster that it has used of a followed resource.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from vcsched.columns.space import MEMORY, PODS
+from vcsched.framework.plugin import Plugin, compare
+from vcsched.framework.points import EvictionContext
+from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger
+from vcsched.plugins.fairshare.shares import max_min, with_history
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.plugins.fairshare.settings import Settings
+
+_REFRESH_S = 60.0  # new weights make proportion divide the cluster again
+
+
+class QueueHistory:
+    """`fractions` and `weights` are by row of the queue table."""
+
+    _ssn: Session
+
+    def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
+        self._settings = settings
+        self._ledger = ledger
+        self._given: FloatArray = np.zeros(0)  # the weights of the queues with jobs
+        self._refreshed: tuple[float, int, bool] = -math.inf, -1, False
+        self.fractions: FloatArray = np.zeros(0)
+        self.weights: FloatArray = np.zeros(0)
+        self._plain: dict[int, dict[int, float]] = {}  # by column and row: shares without history, in this session
+
+    def open(self, plugin: Plugin, ssn: Session, *, is_loading: bool) -> None:
+        self._ssn, self._plain = ssn, {}
+        table, n = ssn.queue_table, ssn.queue_table.n
+        given = np.where(table.alive[:n] & (table.jobs[:n] > 0), np.maximum(table.weight[:n], 0.0), 0.0)
+        at, *basis = self._refreshed
+        if (
+            at + _REFRESH_S <= ssn.steady
+            or basis != [ssn.cluster.global_version, is_loading]
+            or not np.array_equal(given, self._given)
+        ):
+            self._refreshed, self._given = (ssn.steady, ssn.cluster.global_version, is_loading), given
+            self._refresh(ssn)
+        if any(entry.name == "proportion" for entry in ssn.configuration.entries()):
+            ssn.queue_weights = self.weights
+            ssn.reclaimable.protect(plugin, self.old_enough)
+            ssn.unified_evictable.protect(plugin, self.old_enough)
+        else:
+            ssn.queue_order.add(plugin, self.first)
+
+    def _refresh(self, ssn: Session) -> None:
+        self.fractions = np.zeros(len(self._given))
+        for name, queue in ssn.queues.items():
+            keys = [(name, WHOLE_QUEUE, resource) for resource in self._settings.resources]
+            self.fractions[queue.row] = max(self._ledger.fraction(key, ssn.now) for key in keys)
+        before, self.weights = self.weights, with_history(self._given, self.fractions, self._settings.history_weight)
+        if len(before) == len(self.weights) and not np.allclose(before, self.weights):
+            ssn.committed()  # reclaim remembers its failures until something changes
+
+    def first(self, a: Queue, b: Queue) -> int:
+        """Of two queues of one priority that both hold what they deserve, the one that has used less for its weight
+        borrows first."""
+        if a.priority != b.priority or self._is_owed(a) or self._is_owed(b):
+            return 0
+        return compare(self.fractions[a.row] * b.weight, self.fractions[b.row] * a.weight)
+
+    def _is_owed(self, queue: Queue) -> bool:
+        table, row = self._ssn.queue_table.cells, queue.row
+        due = [
+            max(deserved[row], guarantee[row])
+            for deserved, guarantee in zip(table.deserved, table.guarantee, strict=True)
+        ]
+        return any(due) and all(held[row] < amount for held, amount in zip(table.charged, due, strict=True) if amount)
+
+    def old_enough(self, evictor: Any, candidates: Sequence[Task]) -> Sequence[Task]:
+        """Return the candidates that have had their minimum runtime, and those that their queue would also lose without
+        history."""
+        if isinstance(evictor, EvictionContext) and not evictor.kind.endswith("reclaim"):
+            return candidates
+        ssn, allowed = self._ssn, []
+        taken: dict[tuple[int, int], float] = {}
+        for task in candidates:
+            queue = task.job.queue if task.job is not None else None
+            if queue is None:
+                continue
+            started = task.pod.status.start_time
+            until = (ssn.now if started is None else started.timestamp()) + self._settings.min_runtime_s
+            asked = [(column, amount) for column, amount in task.request.items if amount > 0 and column != PODS]
+            if until > ssn.now and not any(
+                self._surplus(column, queue) > taken.get((column, queue.row), 0.0) for column, _ in asked
+            ):
+                ssn.wake_at(until)
+                continue
+            allowed.append(task)
+            for column, amount in asked:
+                taken[column, queue.row] = taken.get((column, queue.row), 0.0) + amount
+        return allowed
+
+    def _surplus(self, column: int, queue: Queue) -> float:
+        """Return how much of a resource a queue holds beyond what its weight alone would give it."""
+        ssn, table = self._ssn, self._ssn.queue_table
+        if column not in self._plain:
+            rows, limits = self._given.nonzero()[0].tolist(), table.capability[column]
+            limits = np.where((limits <= 0) & (column <= MEMORY), np.inf, limits)
+            needs = {row: min(table.requested[column, row], limits[row]) for row in rows}
+            self._plain[column] = max_min(ssn.total[column], needs, {row: self._given[row] for row in rows})
+        return float(table.charged[column, queue.row] - self._plain[column].get(queue.row, 0.0)) - 0.1

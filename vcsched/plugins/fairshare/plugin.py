@@ -1,0 +1,207 @@
+"""The fairshare plugin: the order of namespaces inside a queue, and the gate at admission (spec 11 A).
+
+The ledger and its storage outlast a reload of the configuration. `between_queues` uses the same ledger for queues.
+"""
+
+from __future__ import annotations
+
+import logging
+import math
+from typing import TYPE_CHECKING
+
+from vcsched.framework.plugin import ABSTAIN, REJECT, Fit, PastUse, Plugin, compare
+from vcsched.kube.keys import FAIRSHARE_WEIGHT
+from vcsched.metrics.namespaces import NamespaceUse
+from vcsched.model.amounts import resources
+from vcsched.plugins.fairshare.between_queues import QueueHistory
+from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger
+from vcsched.plugins.fairshare.settings import Settings
+from vcsched.plugins.fairshare.shares import max_min
+from vcsched.plugins.fairshare.storage import Storage
+from vcsched.plugins.fairshare.tenants import Tenants
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.kube.objects import Namespace
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+log = logging.getLogger(__name__)
+
+_EQUAL = 1.0  # uses that differ by no more count as equal
+_GAUGES_S = 5.0
+
+
+class FairShare(Plugin):
+    name = "fairshare"
+
+    _ssn: Session
+    _storage: Storage
+    _tenants: Tenants
+    _queues: QueueHistory
+    _namespaces: Mapping[str, Namespace]
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._settings = Settings(args)
+        self.ledger = UsageLedger(self._settings.half_life_s, 0.0)
+        self._has_begun = False
+        self._now = 0.0
+        self._gauges_at = -math.inf
+        self._uses: dict[tuple[str, str], float] = {}  # by queue and namespace, as of the start of this session
+        self._shares: dict[str, dict[str, float]] = {}  # the same of max-min shares
+        self._bad_weights: dict[str, str] = {}  # by namespace, as last reported
+
+    def open(self, ssn: Session) -> None:
+        settings = self._settings
+        self._ssn, self._now, self._uses, self._shares = ssn, ssn.now, {}, {}
+        if not self._has_begun:
+            self._begin(ssn)
+        self._tenants.begin(ssn)
+        for resource in settings.resources:
+            self.ledger.set_capacity(resource, self._total(resource), ssn.now)
+        is_loading = False
+        if settings.persists and ssn.options.is_live:
+            self._storage.load(ssn, settings)
+            is_loading = self._storage.is_awaited(ssn, settings)
+        if is_loading:
+            ssn.pre_predicate.add(self, self.awaits_history)
+        if self._tenants.contested:  # otherwise jobs keep their cached order
+            ssn.job_order.add(self, self.less_used_first)
+        if settings.has_gate:
+            ssn.job_enqueueable.add(self, self.vote)
+        if self._tenants.contested or settings.has_gate:
+            ssn.ledgers.add(self, self._tenants)
+        if settings.history_weight:
+            self._queues.open(self, ssn, is_loading=is_loading)
+
+    def _begin(self, ssn: Session) -> None:
+        self._has_begun, self._namespaces, self.ledger.began = True, ssn.cluster.namespaces, ssn.now
+        self.ledger, self._storage = ssn.plugin_state.setdefault(self.name, (self.ledger, Storage(self.ledger)))
+        self.ledger.restart(self._settings.half_life_s, ssn.now)
+        self._tenants = Tenants(self._settings, self.ledger)
+        self._queues = QueueHistory(self._settings, self.ledger)
+
+    def close(self, ssn: Session) -> None:
+        if self._settings.persists and ssn.options.is_live:
+            self._storage.save(ssn, self._settings)
+        if self._gauges_at + _GAUGES_S <= ssn.steady:
+            self._gauges_at = ssn.steady
+            self.ledger.prune(ssn.now)
+            queues = [queue for name, queue in ssn.queues.items() if self._settings.covers(name)]
+            ssn.metrics.namespaces.show([each for queue in queues for each in self._gauges(queue)])
+
+    def awaits_history(self, task: Task) -> Fit:
+        """Hold every pod for the moment that it takes to read the history, so that a restart changes no order."""
+        return Fit.error("the scheduler is reading the fairshare history")
+
+    # ------------------------------------------------------------------ order
+
+    def less_used_first(self, a: Job, b: Job) -> int:
+        """Inside a queue, the namespace that has used less comes first, and then the one that holds less now."""
+        queue = a.queue_name
+        if a.namespace == b.namespace or queue != b.queue_name or queue not in self._tenants.contested:
+            return 0
+        one, other = self._use(queue, a.namespace), self._use(queue, b.namespace)
+        if abs(one - other) > _EQUAL:
+            return compare(one, other)
+        return compare(self._held(queue, a.namespace), self._held(queue, b.namespace))
+
+    def _use(self, queue: str, namespace: str) -> float:
+        use = self._uses.get((queue, namespace))
+        if use is None:
+            factors, weight = self._settings.weights_of(queue).items(), self._weight(namespace)
+            use = sum(self.ledger.used((queue, namespace, name), self._now) * factor for name, factor in factors)
+            use = self._uses[queue, namespace] = use / weight if weight else math.inf
+        return use
+
+    def _held(self, queue: str, namespace: str) -> float:
+        tenant = self._tenants.of[queue].get(namespace)
+        if tenant is None:
+            return 0.0
+        held = sum(tenant.held[name] * factor for name, factor in self._settings.weights_of(queue).items())
+        return held / (self._weight(namespace) or 1.0)
+
+    def _weight(self, namespace: str) -> float:
+        obj = self._namespaces.get(namespace)
+        text = obj.metadata.annotations.get(FAIRSHARE_WEIGHT, "1") if obj is not None else "1"
+        try:
+            weight = float(text)
+        except ValueError:
+            weight = -1.0
+        if 0 <= weight < math.inf:
+            return weight
+        if self._bad_weights.get(namespace) != text:
+            self._bad_weights[namespace] = text
+            way_out = "write a number of 0 or more; the default 1 is used"
+            log.warning("plugin fairshare: Namespace %s: %s is %r; %s", namespace, FAIRSHARE_WEIGHT, text[:60], way_out)
+        return 1.0
+
+    # ------------------------------------------------------------------ admission
+
+    def vote(self, job: Job) -> int:
+        """Reject a job that asks for the queue's resource while its namespace holds its share of it."""
+        queue, ssn = job.queue, self._ssn
+        if queue is None or not self._settings.covers(queue.name):
+            return ABSTAIN
+        name, share = self._settings.key_of(queue.name), self.shares(queue).get(job.namespace)
+        asks = (
+            any(task.request.get(name) for task in job.tasks.values())
+            if job.tasks
+            else (job.min_resources or {}).get(name)
+        )
+        if share is None or not asks or (held := self._tenants.of[queue.name][job.namespace].held[name]) < share:
+            return ABSTAIN
+        amounts = f"holds {name} {resources.human(name, held)} in queue {queue.name}"
+        ssn.refusals.of_job(
+            job,
+            "plugin",
+            f"namespace {job.namespace} {amounts}, and its fair share is {resources.human(name, round(share))}",
+        )
+        ssn.retry_on(job, None)
+        return REJECT
+
+    def shares(self, queue: Queue) -> dict[str, float]:
+        """Return the max-min shares of the namespaces in a queue: of its own capability, or else of the cluster."""
+        if queue.name not in self._shares:
+            name, ssn = self._settings.key_of(queue.name), self._ssn
+            column = ssn.space.index.get(name)
+            limit = 0.0 if column is None else float(ssn.queue_table.capability[column, queue.row])
+            needs = {namespace: tenant.need for namespace, tenant in self._tenants.of.get(queue.name, {}).items()}
+            weights = {namespace: self._weight(namespace) for namespace in needs}
+            self._shares[queue.name] = max_min(limit if 0 < limit < math.inf else self._total(name), needs, weights)
+        return self._shares[queue.name]
+
+    def _total(self, resource: str) -> float:
+        column = self._ssn.space.index.get(resource)
+        return 0.0 if column is None else float(self._ssn.total[column])
+
+    # ------------------------------------------------------------------ reports
+
+    def history(self, queue: Queue) -> list[PastUse]:
+        ledger, now = self.ledger, self._now
+        return [
+            PastUse(namespace, resource, ledger.value(account, now) / ledger.horizon_s, ledger.half_life_s)
+            for namespace, accounts in ledger.accounts.get(queue.name, {}).items()
+            for resource, account in accounts.items()
+        ]
+
+    def _gauges(self, queue: Queue) -> list[NamespaceUse]:
+        name, shares = self._settings.key_of(queue.name), self.shares(queue)
+        scale = resources.scale(name)
+        return [
+            NamespaceUse(
+                namespace,
+                queue.name,
+                name,
+                shares.get(namespace, 0.0) * scale,
+                self.ledger.used((queue.name, namespace, name), self._now) * scale,
+                self.ledger.fraction((queue.name, namespace, name), self._now),
+                self._weight(namespace),
+            )
+            for namespace in {*shares, *self.ledger.accounts.get(queue.name, ())} - {WHOLE_QUEUE}
+        ]

@@ -1,0 +1,106 @@
+"""What each namespace holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from vcsched.columns.change_log import Cursor
+from vcsched.framework.plugin import EVICT, Ledger, Op
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.plugins.fairshare.ledger import UsageLedger
+    from vcsched.plugins.fairshare.settings import Settings
+
+
+class Tenant:
+    """A namespace with jobs in a queue. `held` follows the operations of a session; `need` is what it holds and asks
+    for of the queue's resource when the session opens."""
+
+    __slots__ = ("held", "jobs", "need")
+
+    def __init__(self, resources: tuple[str, ...]) -> None:
+        self.jobs = 0
+        self.need = 0.0
+        self.held = dict.fromkeys(resources, 0.0)
+
+
+class _Counted(NamedTuple):
+    queue: str
+    held: tuple[float, ...]  # of `Settings.resources`
+    need: float
+
+
+class Tenants(Ledger):
+    """`of[queue][namespace]`. `contested` are the covered queues with jobs of several namespaces."""
+
+    def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
+        self._settings = settings
+        self._ledger = ledger
+        self._cursor: Cursor[Job] = Cursor()
+        self._counted: dict[Job, _Counted] = {}
+        self._moved: dict[tuple[Tenant, str], float] = {}  # by the operations of this session
+        self.of: dict[str, dict[str, Tenant]] = {}
+        self.contested: set[str] = set()
+
+    def begin(self, ssn: Session) -> None:
+        """Count the jobs that have changed, and tell the ledger."""
+        changed = self._cursor.take(ssn.cluster.job_log)
+        columns = [ssn.space.index.get(name) for name in self._settings.resources]
+        cells = ssn.job_table.cells
+        for job in [*self._counted, *ssn.jobs.values()] if changed is None else changed:
+            old, new = self._counted.pop(job, None), None
+            if job.queue is not None:
+                held = tuple([0.0 if column is None else cells.alloc[column][job.row] for column in columns])
+                key = self._settings.key_of(job.queue_name)
+                column = ssn.space.index.get(key)
+                need = 0.0 if column is None else cells.requested[column][job.row]
+                if not job.tasks and job.pending_phase:
+                    need = (job.min_resources or {}).get(key, 0.0)
+                new = self._counted[job] = _Counted(job.queue_name, held, need)
+            if old != new:
+                self._count(job.namespace, new, 1, ssn.now)
+                self._count(job.namespace, old, -1, ssn.now)
+
+    def _count(self, namespace: str, counted: _Counted | None, sign: int, now: float) -> None:
+        if counted is None:
+            return
+        queue, resources = counted.queue, self._settings.resources
+        tenants = self.of.setdefault(queue, {})
+        tenant = tenants.get(namespace) or tenants.setdefault(namespace, Tenant(resources))
+        tenant.jobs += sign
+        tenant.need += sign * counted.need
+        for resource, amount in zip(resources, counted.held, strict=True):
+            if amount:
+                tenant.held[resource] += sign * amount
+                self._ledger.hold((queue, namespace, resource), sign * amount, now)
+        if not tenant.jobs:
+            del tenants[namespace]
+        if len(tenants) > 1 and self._settings.covers(queue):
+            self.contested.add(queue)
+        else:
+            self.contested.discard(queue)
+        if not tenants:
+            del self.of[queue]
+
+    def apply(self, op: Op, again: Any = None) -> None:
+        self._move(op.task, -1.0 if op.kind == EVICT else 1.0)
+
+    def undo(self, op: Op, token: Any) -> None:
+        self._move(op.task, 1.0 if op.kind == EVICT else -1.0)
+
+    def reset(self) -> None:
+        for (tenant, resource), amount in self._moved.items():
+            tenant.held[resource] -= amount
+        self._moved.clear()
+
+    def _move(self, task: Task, sign: float) -> None:
+        job = task.job
+        tenant = self.of.get(job.queue_name, {}).get(job.namespace) if job is not None else None
+        if tenant is not None:
+            for resource in tenant.held:
+                amount = sign * task.request.get(resource)
+                tenant.held[resource] += amount
+                self._moved[tenant, resource] = self._moved.get((tenant, resource), 0.0) + amount

@@ -11,6 +11,7 @@ from benchmarks.measures import (
     atonce,
     binds,
     decode,
+    devices,
     divided,
     endtoend,
     hopeless,
@@ -46,6 +47,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "reclaim": victims.reclaim,
         "numa": numa.numa,
         "volumes": volumes.volumes,
+        "devices": devices.devices,
         "decode": decode.decode,
         "binds": binds.binds,
         "campus": campus.small,
@@ -98,7 +100,12 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     },
     "trace": {"waiting": waiting.waiting},
     "replay": {"openb": replay.openb, "month": replay.month},
-    "e2e": {"at-once": atonce.at_once, "vcjobs": vcjobs.vcjobs, **endtoend.SCENARIOS},
+    "e2e": {
+        "at-once": atonce.at_once,
+        "vcjobs": vcjobs.vcjobs,
+        "devices-real": devices.beside_kube_scheduler,
+        **endtoend.SCENARIOS,
+    },
 }
 LONG = {"packing-all", "vcjobs"}  # run only if asked for
 

@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 AT_A_TIME = 48
 PROTECTED = {"PersistentVolume", "PersistentVolumeClaim"}  # by finalizers that a controller would take off
-STATUS_APART = {"PersistentVolume", "PersistentVolumeClaim", "Queue", "VolumeAttachment"}
+STATUS_APART = {"PersistentVolume", "PersistentVolumeClaim", "Queue", "ResourceClaim", "VolumeAttachment"}
 
 
 class Resource(NamedTuple):
@@ -51,6 +51,10 @@ RESOURCES = {
     "VolumeAttachment": Resource("apis/storage.k8s.io/v1", "volumeattachments", namespaced=False),
     "PersistentVolume": Resource("api/v1", "persistentvolumes", namespaced=False),
     "PersistentVolumeClaim": Resource("api/v1", "persistentvolumeclaims"),
+    "DeviceClass": Resource("apis/resource.k8s.io/v1", "deviceclasses", namespaced=False),
+    "ResourceSlice": Resource("apis/resource.k8s.io/v1", "resourceslices", namespaced=False),
+    "ResourceClaimTemplate": Resource("apis/resource.k8s.io/v1", "resourceclaimtemplates"),
+    "ResourceClaim": Resource("apis/resource.k8s.io/v1", "resourceclaims"),
     "StatefulSet": Resource("apis/apps/v1", "statefulsets"),
     "PodGroup": Resource("apis/scheduling.volcano.sh/v1beta1", "podgroups"),
     "Pod": Resource("api/v1", "pods"),
@@ -218,7 +222,7 @@ class Api:
         kind, meta = obj["kind"], obj["metadata"]
         where = path(kind, meta.get("namespace", ""), meta["name"])
         try:
-            if kind in PROTECTED:
+            if kind in PROTECTED or kind == "ResourceClaim":
                 await self.request("PATCH", where, {"metadata": {"finalizers": None}})
             await self.request("DELETE", where, query={"gracePeriodSeconds": "0"})
         except ApiError as error:

@@ -15,7 +15,7 @@ from typing import Any
 
 from tests.e2e.api import Api, ApiError
 from tests.e2e.kubelet import Kubelet
-from vcsched.kube.keys import JOB_NAME
+from vcsched.kube.keys import JOB_NAME, POD_CLAIM_NAME
 from vcsched.simulator.fragments import number
 from vcsched.simulator.world import World
 
@@ -24,6 +24,7 @@ Obj = dict[str, Any]
 PATIENCE_S = 120.0
 LEASE, SYSTEM = "volcano", "volcano-system"
 KEPT_QUEUES = ("root", "default")
+DEVICES = ("ResourceClaim", "ResourceClaimTemplate", "ResourceSlice", "DeviceClass")
 STORAGE = ("StatefulSet", "PersistentVolumeClaim", "PersistentVolume", "StorageClass", "CSINode", "VolumeAttachment")
 
 
@@ -40,7 +41,8 @@ class Cluster(World):
         """Create what was built since the last time; the server's version of each object."""
         new = self.objects(self._submitted)
         self._submitted = len(self)
-        return self.api.create(new)
+        # Claims from templates are left to their controller, since the pods get other uids here.
+        return self.api.create(obj for obj in new if POD_CLAIM_NAME not in obj["metadata"].get("annotations", {}))
 
     def wait(self, until: Callable[[], object], timeout_s: float = PATIENCE_S) -> None:
         """Wait until it is true; fails with the state of all gangs when that takes too long."""
@@ -143,6 +145,9 @@ class Cluster(World):
             self.api.delete("PriorityClass", made["metadata"]["name"])
         if any(self.of("StorageClass")) or any(self.of("PersistentVolume")):
             for kind in STORAGE:
+                self.api.remove({**made, "kind": kind} for made in self.api.list(kind))
+        if any(self.of("DeviceClass")) or any(self.of("ResourceSlice")):
+            for kind in DEVICES:
                 self.api.remove({**made, "kind": kind} for made in self.api.list(kind))
         # A daemon that was killed still holds its lease, and the next one would wait for it to run out.
         self.api.delete("Lease", LEASE, SYSTEM)

@@ -22,18 +22,19 @@ KINDS = {
     "PersistentVolumeClaim": "v1",
     "Pod": "v1",
 }
+ADMIN_ACCESS = {"resource.kubernetes.io/admin-access": "true"}  # for resource claims
 
 
 @contextmanager
-def staged(api: Api, situation: Situation) -> Iterator[list[Obj]]:
+def staged(api: Api, situation: Situation, kinds: dict[str, str] = KINDS) -> Iterator[list[Obj]]:
     """The objects of the situation as the server returns them."""
     namespace = situation.pods[0]["metadata"]["namespace"]
-    api.create([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}])
+    api.create([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace, "labels": ADMIN_ACCESS}}])
     try:
         api.create(situation.objects)
         for doomed in situation.doomed:
             meta = doomed["metadata"]
             api.delete(doomed["kind"], meta["name"], meta.get("namespace", ""))
-        yield [obj | {"kind": kind, "apiVersion": version} for kind, version in KINDS.items() for obj in api.list(kind)]
+        yield [obj | {"kind": kind, "apiVersion": version} for kind, version in kinds.items() for obj in api.list(kind)]
     finally:
         api.remove(situation.objects)

@@ -1,0 +1,202 @@
+"""Pods with resource claims, from the claim to its deallocation: the rows of spec 08 §10.9, and failures."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.e2e.conftest import OUR_ACCOUNT, REFERENCE_ACCOUNT
+from tests.e2e.evicting import CAPACITY, PREEMPT
+from vcsched.kube.keys import CLAIM_FINALIZER
+from vcsched.simulator.devices import DRIVER
+
+pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz, pytest.mark.usefixtures("claim_controller")]
+
+GPUS, CORES = f"deviceclass/{DRIVER}", f"cores.deviceclass/{DRIVER}"
+CONDITIONS = {"bindingConditions": ["Attached"], "bindingFailureConditions": ["Broken"]}
+
+
+def gpu_nodes(cluster, count, gpus, **options):
+    cluster.device_class(extended_resource="example.com/gpu")
+    for node in cluster.nodes(count, cpu=32):
+        cluster.devices(node["metadata"]["name"], gpus, **options)
+    cluster.claim_template("one")
+
+
+def claims(cluster):
+    return cluster.api.list("ResourceClaim", cluster.default_namespace)
+
+
+def allocated(cluster):
+    return [claim for claim in claims(cluster) if "allocation" in claim.get("status", {})]
+
+
+def results(cluster):
+    return [each for claim in allocated(cluster) for each in claim["status"]["allocation"]["devices"]["results"]]
+
+
+def succeeded(cluster):
+    return sum(pod["status"]["phase"] == "Succeeded" for pod in cluster.pods())
+
+
+def report(cluster, claim, condition):
+    """Write a condition for the claim's device, as its driver does."""
+    device = {key: claim["status"]["allocation"]["devices"]["results"][0][key] for key in ("driver", "pool", "device")}
+    told = {
+        "type": condition,
+        "status": "True",
+        "reason": "Told",
+        "message": "",
+        "lastTransitionTime": "2026-01-01T00:00:00Z",
+    }
+    status = {"status": {"devices": [{**device, "conditions": [told]}]}}
+    cluster.api.merge("ResourceClaim", f"{claim['metadata']['name']}/status", status, cluster.default_namespace)
+
+
+@pytest.mark.parametrize("account", [OUR_ACCOUNT, REFERENCE_ACCOUNT])
+def test_claims_of_every_kind_are_allocated_and_freed_when_their_pods_end(cluster, daemon, account):
+    gpu_nodes(cluster, 2, 4)
+    config = [{"opaque": {"driver": DRIVER, "parameters": {"sharing": {"strategy": "TimeSlicing"}}}}]
+    cluster.resource_claim("external", config=config)
+    cluster.gang("generated", pods=2, cpu=1, devices={"gpu": "one"})
+    cluster.gang("sharing", pods=3, cpu=1, devices=["external"])
+    spec = cluster.gang("containers", cpu=1, devices={"a": "one", "b": "one"}).pods[0]["spec"]
+    spec["initContainers"] = [{"name": "init", "image": "pause", "resources": {"claims": [{"name": "a"}]}}]
+    spec["containers"].append({"name": "second", "image": "pause", "resources": {"claims": [{"name": "b"}]}})
+    resources = cluster.gang("extended", cpu=1).pods[0]["spec"]["containers"][0]["resources"]
+    resources["requests"]["example.com/gpu"] = "2"
+    resources["limits"] = {"example.com/gpu": "2"}
+    cluster.submit()
+
+    daemon(account=account)
+
+    cluster.wait(lambda: cluster.bound() == 7)
+    external = cluster.api.get("ResourceClaim", "external", cluster.default_namespace)
+    assert len({(each["pool"], each["device"]) for each in results(cluster)}) == len(results(cluster)) == 7
+    assert (len(external["status"]["reservedFor"]), external["metadata"]["finalizers"]) == (3, [CLAIM_FINALIZER])
+    assert external["status"]["allocation"]["devices"]["config"] == [{"source": "FromClaim", **config[0]}]
+    assert cluster.pods("extended")[0]["status"]["extendedResourceClaimStatus"]["requestMappings"]
+    cluster.api.delete_all("Pod", cluster.default_namespace, gracePeriodSeconds="0")
+    cluster.wait(lambda: not allocated(cluster) and len(claims(cluster)) == 1)
+
+
+def test_ten_pods_use_one_device_one_after_the_other(cluster, daemon):
+    gpu_nodes(cluster, 1, 1)
+    for index in range(10):
+        cluster.pod(f"p{index}", cpu=1, devices={"gpu": "one"}, run_seconds=0.05)
+    cluster.submit()
+
+    daemon()
+
+    cluster.wait(lambda: len(allocated(cluster)) > 1 or succeeded(cluster) == 10)
+    assert succeeded(cluster) == 10
+
+
+def test_a_pod_is_retried_when_its_class_is_created_and_when_it_changes(cluster, daemon):
+    cluster.nodes(1)
+    cluster.devices("n-0")
+    cluster.resource_claim("c")
+    cluster.gang("g", cpu=1, devices=["c"])
+    cluster.submit()
+    daemon()
+    cluster.wait(lambda: "does not exist" in cluster.condition("g-0").get("message", ""))
+    assert cluster.condition("g-0")["reason"] == "Unschedulable"
+
+    cluster.device_class(selector="false")
+    cluster.submit()
+    cluster.wait(lambda: "selector `false`" in cluster.why("g"))
+    cluster.api.merge("DeviceClass", DRIVER, {"spec": {"selectors": None}})
+    cluster.wait(lambda: cluster.bound("g"))
+
+
+def test_a_pod_whose_generated_claim_is_null_runs(cluster, daemon):
+    cluster.nodes(1)
+    cluster.gang("g", cpu=1, devices={"gpu": "absent"})
+    cluster.submit()
+    status = {"status": {"resourceClaimStatuses": [{"name": "gpu"}]}}
+    cluster.api.merge("Pod", "g-0/status", status, cluster.default_namespace)
+
+    daemon()
+
+    cluster.wait(lambda: cluster.bound("g"))
+
+
+def test_the_preferred_alternative_comes_first_and_all_nodes_are_used(cluster, daemon):
+    gpu_nodes(cluster, 4, 1)
+    wanted = [{"cel": {"expression": f'device.attributes["{DRIVER}"].uuid == "n-2-0"'}}]
+    options = [{"name": "preferred", "selectors": wanted}, {"name": "any"}]
+    request = {"name": "my-request", "firstAvailable": [each | {"deviceClassName": DRIVER} for each in options]}
+    cluster.claim_template("ranked", requests=[request])
+    cluster.gang("first", cpu=1, devices={"gpu": "ranked"})
+    cluster.submit()
+    daemon()
+    cluster.wait(lambda: cluster.bound("first"))
+    assert [(each["request"], each["pool"]) for each in results(cluster)] == [("my-request/preferred", "n-2")]
+
+    cluster.gang("rest", pods=3, cpu=1, devices={"gpu": "ranked"})
+    cluster.submit()
+    cluster.wait(lambda: len({pod["spec"].get("nodeName") for pod in cluster.pods()} - {None}) == 4)
+
+
+def test_a_queue_counts_devices_and_their_capacity_against_its_quota(cluster, daemon):
+    gpu_nodes(cluster, 1, 8, capacity={"cores": 1000}, fields={"allowMultipleAllocations": True})
+    cluster.queue("q", capability={GPUS: 4, CORES: 400})
+    cluster.resource_claim("common", capacity={"cores": 100})
+    for name, options in (("small", {"capacity": {"cores": 200}}), ("many", {"count": 3})):
+        cluster.claim_template(name, **options)
+    cluster.gang("sharing", pods=2, queue="q", cpu=1, devices=["common"])
+    cluster.gang("first", queue="q", cpu=1, devices={"gpu": "small"})
+    cluster.submit()
+    daemon(configuration=CAPACITY)
+    cluster.wait(lambda: [cluster.allocated("q").get(name) for name in (GPUS, CORES)] == ["2", "300"])
+
+    cluster.gang("many", queue="q", cpu=1, devices={"gpu": "many"})
+    cluster.gang("second", queue="q", cpu=1, devices={"gpu": "small"})
+    cluster.submit()
+    cluster.wait(lambda: f"may use {GPUS} 4" in cluster.why("many") and f"may use {CORES} 400" in cluster.why("second"))
+    assert (cluster.phase("many"), cluster.bound()) == ("Inqueue", 3)
+    cluster.api.delete("Pod", "first-0", cluster.default_namespace)
+    cluster.wait(lambda: cluster.bound("many") + cluster.bound("second") == 1)
+
+
+def test_a_preemptor_gets_the_device_of_its_victim(cluster, daemon):
+    gpu_nodes(cluster, 1, 2)
+    cluster.priority_class("high", 100)
+    cluster.gang("low", pods=2, min_member=0, cpu=1, devices={"gpu": "one"})
+    cluster.submit()
+    daemon(configuration=PREEMPT)
+    cluster.wait(lambda: cluster.bound("low") == 2)
+
+    cluster.gang("high", cpu=1, priority_class="high", devices={"gpu": "one"})
+    cluster.submit()
+    cluster.wait(lambda: cluster.bound("high"))
+    assert (cluster.bound("low"), len({each["device"] for each in results(cluster)})) == (1, 2)
+
+
+def test_a_failed_binding_is_deallocated_and_the_next_attempt_keeps_the_status_of_the_driver(cluster, daemon):
+    gpu_nodes(cluster, 1, 1, fields=CONDITIONS)
+    cluster.gang("g", cpu=1, devices={"gpu": "one"})
+    cluster.submit()
+    daemon()
+    cluster.wait(lambda: allocated(cluster))
+
+    report(cluster, allocated(cluster)[0], "Broken")
+    cluster.wait(lambda: any("devices" not in claim["status"] for claim in allocated(cluster)))
+    assert not cluster.bound("g")
+    report(cluster, allocated(cluster)[0], "Attached")
+    cluster.wait(lambda: cluster.bound("g"))
+    assert allocated(cluster)[0]["status"]["devices"][0]["conditions"][0]["type"] == "Attached"
+
+
+def test_a_daemon_killed_between_allocation_and_bind_leaks_no_device(cluster, daemon):
+    gpu_nodes(cluster, 1, 2, fields=CONDITIONS)  # the conditions hold the binds back until the daemon is killed
+    cluster.gang("g", pods=2, cpu=1, devices={"gpu": "one"})
+    cluster.submit()
+    first = daemon()
+    cluster.wait(lambda: len(allocated(cluster)) == 2)
+    first.kill()
+    cluster.api.merge("Node", "n-0", {"spec": {"unschedulable": True}})
+
+    daemon()
+
+    cluster.wait(lambda: not allocated(cluster))
+    assert not cluster.bound("g")

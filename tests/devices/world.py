@@ -35,6 +35,11 @@ class DeviceWorld(SessionWorld):
         self._answered = set(map(id, self.writes))
         super().restart()
 
+    def remove(self, kind, name, namespace=None):
+        self.sync()
+        self._sent -= 1
+        return super().remove(kind, name, namespace)
+
     def unanswered(self):
         self.cache.drain()
         self.writes.extend(self.cache.link.take())

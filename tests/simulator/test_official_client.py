@@ -81,7 +81,7 @@ def test_leases_are_taken_once(api: client.ApiClient) -> None:
 
 
 def test_discovery_and_definitions(api: client.ApiClient) -> None:
-    assert client.VersionApi(api).get_code().minor == "32"
+    assert client.VersionApi(api).get_code().minor == "34"
     definitions = client.ApiextensionsV1Api(api).list_custom_resource_definition()
     assert {each.spec.names.kind for each in definitions.items} == {"HyperNode", "Numatopology", "PodGroup", "Queue"}
     served = client.CustomObjectsApi(api).get_api_resources(*VOLCANO).resources

@@ -96,6 +96,7 @@ class _Drawing:
                 device["consumesCounters"] = [{"counterSet": "card", "counters": {"units": {"value": pick("1124")}}}]
         if kind == "partitioned":
             counters = self.second_slice(made, 0)
+            del counters["devices"]
             counters["sharedCounters"] = [{"name": "card", "counters": {"units": {"value": pick("45")}}}]
         elif self.chance(0.05):
             spec["pool"]["resourceSliceCount"] = 2

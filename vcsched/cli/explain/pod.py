@@ -26,6 +26,9 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
             shown.append(words.row("", f"this pod alone would fit, for example on {answer['fitsOn']}"))
     elif answer["status"] == "Bound":
         shown.append(words.row("why", f"scheduled, but not started by the kubelet yet; {words.ASK_THE_KUBELET}"))
+    for claim in answer.get("claims", ()):
+        devices = ", ".join(claim["devices"]) or "not allocated"
+        shown.append(words.row("claim", f"{claim['claim']}  class {', '.join(claim['classes']) or '?'}  {devices}"))
     if group is None:
         return [*shown, words.row("", "another scheduler has placed it")]
     if answer["status"] == "Pending":

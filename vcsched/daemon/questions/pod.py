@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.podgroup import examined, podgroup
-from vcsched.daemon.questions.schema import AboutPod, Reason
+from vcsched.daemon.questions.schema import AboutPod, PodClaim, Reason
 from vcsched.daemon.questions.waiting import age
 from vcsched.model.status import NAMES, PENDING
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.rules.devices.claims import ResourceClaim
     from vcsched.model.task import Task
 
 
@@ -35,7 +36,14 @@ def pod(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) ->
         nodes=examined(scheduler, task, fit) if waits and fit is not None else None,
         fits_on=task.attempt.node.name if waits and task.attempt is not None and task.attempt.node else None,
         group=group,
+        claims=[_claim(claim) for claim in task.devices.claims] if task.devices is not None else [],
     )
+
+
+def _claim(claim: ResourceClaim) -> PodClaim:
+    classes = sorted({option.class_name for option in claim.spec.options}) if claim.spec is not None else []
+    results = claim.status.allocation.devices.results if claim.status.allocation is not None else ()
+    return PodClaim(claim.name, classes, [f"{r.driver}/{r.pool}/{r.device}" for r in results], len(claim.users))
 
 
 def _own(task: Task) -> Reason | None:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
 from vcsched.daemon.questions.waiting import listed, waiting_of
+from vcsched.framework.queues.statuses import charged_devices
 from vcsched.model.amounts import resources
 
 if TYPE_CHECKING:
@@ -46,6 +47,8 @@ def usage(
     quantities."""
     space = cache.cluster_state.space.names
     held = {name: amount for name, amount in zip(space, scheduler.queue_statuses.held(queue), strict=False) if amount}
+    for name, amount in charged_devices(cache.cluster_state, queue).items():
+        held[name] = held.get(name, 0.0) + amount
     limit, due = resources.amounts(queue.obj.spec.capability or {}), deserved(scheduler, queue)
     names = resources.in_order({"cpu", "memory", *held, *limit, *due} - {"pods"})
     rows = [

@@ -139,7 +139,16 @@ class AboutPodGroup(Answer):
     warnings: list[str] = []
 
 
-class AboutPod(Answer):
+class PodClaim(Answer):
+    """A resource claim of a pod: its classes, its devices as `driver/pool/device`, and how many pods use it."""
+
+    claim: str
+    classes: list[str]
+    devices: list[str]
+    pods: int
+
+
+class AboutPod(Answer, omit_defaults=True):
     """`explain` of a pod. `fitsOn`: a node where it alone would fit."""
 
     pod: str
@@ -151,6 +160,7 @@ class AboutPod(Answer):
     nodes: Examined | None
     fits_on: str | None
     group: AboutPodGroup | None
+    claims: list[PodClaim] = []
 
 
 class Waiting(Answer, omit_defaults=True):

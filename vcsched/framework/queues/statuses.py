@@ -26,6 +26,7 @@ from vcsched.model.rules.devices import amounts as device_amounts
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
 
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
 
@@ -99,15 +100,6 @@ class QueueStatuses:
         status = self._at[queue.row] if queue.row < len(self._at) else None
         return self._sums.total[queue.row].tolist() if status is not None and status.queue is queue else []
 
-    def _charged(self, ssn: Session, queue: Queue) -> dict[str, int]:
-        """Return the devices that a queue and those below it hold beyond the requests of their pods."""
-        found: dict[str, int] = {}
-        for other, sums in ssn.cluster_state.devices.charges.of.items():
-            if queue.row in _way(ssn.queues, other):
-                for name, amount in sums.items():
-                    found[name] = found.get(name, 0) + amount
-        return found
-
     def _write(self, ssn: Session, status: _Status) -> None:
         queue = status.queue
         said = queue.obj.status.allocated if queue.status_sent is None else queue.status_sent
@@ -121,7 +113,7 @@ class QueueStatuses:
             amount = self._sums.at(queue.row, column)
             if amount != 0.0 or column <= MEMORY:
                 news[name] = render(amount, unit)
-        charged = self._charged(ssn, queue)
+        charged = charged_devices(ssn.cluster_state, queue)
         for name, more in charged.items():
             held = self._sums.at(queue.row, ssn.space.index[name]) if name in ssn.space.index else 0.0
             news[name] = device_amounts.text(int(held) + more)
@@ -131,6 +123,16 @@ class QueueStatuses:
         status.written, status.has_moved, status.rests_until = news, False, ssn.steady + REST_S
         self._resting.append(status)
         ssn.cache.status_writer.queue_status(queue, news)
+
+
+def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
+    """Return the devices that a queue and those below it hold beyond the requests of their pods."""
+    found: dict[str, int] = {}
+    for other, sums in cluster_state.devices.charges.of.items():
+        if queue.row in _way(cluster_state.queues, other):
+            for name, amount in sums.items():
+                found[name] = found.get(name, 0) + amount
+    return found
 
 
 def _way(queues: Mapping[str, Queue], queue: Queue) -> list[int]:

@@ -16,7 +16,7 @@ from enum import Enum
 from functools import lru_cache
 
 from vcsched.kube.keys import CPU as CPU
-from vcsched.kube.keys import EPHEMERAL_STORAGE, HUGEPAGES_PREFIX, PODS
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX, EPHEMERAL_STORAGE, HUGEPAGES_PREFIX, PODS
 from vcsched.kube.keys import MEMORY as MEMORY
 from vcsched.kube.objects import Quantity
 from vcsched.model.amounts import quantity_text
@@ -118,6 +118,8 @@ def units(names: Iterable[str]) -> list[tuple[str, Unit]]:
 @lru_cache(maxsize=1024)  # all who wait are told the same few amounts
 def human(name: str, amount: float) -> str:
     """One amount as people write it: `4`, `500m`, `2Gi`."""
+    if f".{DEVICE_CLASS_PREFIX}" in name and amount and not amount % (1000 << 20):  # a device capacity in bytes
+        return quantity_text.human(amount / 1000, Unit.BYTES)
     return quantity_text.human(amount, Unit.BYTES if column(name) is Kind.BYTES else _unit(name))
 
 

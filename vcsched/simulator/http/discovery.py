@@ -27,8 +27,8 @@ _REVIEWS = {
 _AUTHORIZATION = ("authorization.k8s.io", "v1")
 VERSION = {
     "major": "1",
-    "minor": "32",
-    "gitVersion": "v1.32.0+simulator",
+    "minor": "34",
+    "gitVersion": "v1.34.0+simulator",
     "gitCommit": "",
     "gitTreeState": "clean",
     "buildDate": "2026-01-01T00:00:00Z",

@@ -101,6 +101,15 @@ def test_after_a_restart_a_pod_that_no_longer_fits_its_node_gives_up_the_device(
     assert (world.given("g-0"), world.taken(), len(world.of_type(ReleaseClaim))) == (["m-0/gpu-0"], 1, 1)
 
 
+def test_a_standby_does_not_deallocate_what_the_leader_has_reserved(world):
+    gang(world, 1, fields=CONDITIONS)
+    world.run()
+    world.restart()
+    world.now += 10 * STRANDED_S
+
+    assert world.unanswered() == []
+
+
 def test_a_refused_bind_leaves_no_device_allocated(world):
     gang(world, 1)
     world.session()

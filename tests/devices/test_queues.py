@@ -78,6 +78,7 @@ def test_consumable_capacity_has_a_quota():
     [
         ("{name: capacity, arguments: {capacity.DynamicResourceAllocationEnable: false}}", {GPUS: 1}),
         ("capacity", {GPUS: 0}),
+        ("capacity", {GPUS: "1e400"}),
         ("capacity", {"deviceclass/other": 1}),
     ],
 )

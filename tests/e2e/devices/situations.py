@@ -50,6 +50,7 @@ class _Drawing:
         self.world = World(namespace=namespace)
         self.nodes = [f"{namespace}-{index}" for index in range(3)]
         self.allocated = []
+        self.has_partitions = False
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -96,6 +97,7 @@ class _Drawing:
                 device["consumesCounters"] = [{"counterSet": "card", "counters": {"units": {"value": pick("1124")}}}]
         if kind == "partitioned":
             counters = self.second_slice(made, 0)
+            self.has_partitions = True
             del counters["devices"]
             counters["sharedCounters"] = [{"name": "card", "counters": {"units": {"value": pick("45")}}}]
         elif self.chance(0.05):
@@ -189,7 +191,9 @@ class _Drawing:
     def request(self):
         of = self.random.choices(("gpu", "nic", "absent"), (75, 24, 1))[0]
         request = {"deviceClassName": f"{self.name}-{of}"}
-        request |= {"allocationMode": "All"} if self.chance(0.1) else {"count": self.random.choice((1, 1, 1, 2, 2, 3))}
+        # kube-scheduler 1.36 crashes on a request for all devices if one of them consumes counters.
+        is_all = self.chance(0.2) and not (self.has_partitions and of == "gpu")
+        request |= {"allocationMode": "All"} if is_all else {"count": self.random.choice((1, 1, 1, 2, 2, 3))}
         if of == "gpu" and self.chance(0.45):
             request["selectors"] = [{"cel": {"expression": self.random.choice(SELECTORS)}}]
         if of == "gpu" and self.chance(0.25):

@@ -59,6 +59,7 @@ class Devices:
         self.outdated: dict[str, Task] = {}
         self.changed: dict[ResourceClaim, None] = {}
         self.is_simulated = False
+        self._is_deciding = False
         self.is_in_use = False  # some pod has had claims
         self.classes_version = 0  # of the inventory, when the pods were last read
         self.reports: WeakKeyDictionary[Spec, tuple[int, str]] = WeakKeyDictionary()  # see `reporting`
@@ -81,6 +82,18 @@ class Devices:
         """Return whether a pod may be placed before its claims are created: in a simulation, or as the placeholder of a
         gang's lost pod."""
         return self.is_simulated or _is_placeholder(task.uid)
+
+    def begin_session(self) -> None:
+        """Start to look after reserved claims with the first session. A standby must leave them to the leader."""
+        self.allocations.expire()
+        if not self._is_deciding:
+            self._is_deciding = True
+            for claim in self.claims.values():
+                self._note(claim)
+
+    def _note(self, claim: ResourceClaim) -> None:
+        if self._is_deciding and not self.is_simulated:
+            self.changed[claim] = None
 
     def simulate(self) -> None:
         """Assume from now on that claims are created and deallocated at once."""
@@ -204,7 +217,7 @@ class Devices:
         if task.status == PENDING:
             for claim in own.claims:
                 if claim.status.reserved_for:
-                    self.changed[claim] = None
+                    self._note(claim)
 
     def _seat(self, task: Task, own: PodClaims, *, has_ended: bool) -> None:
         was_placed, seat = own.seat != OFF, seat_of(task)
@@ -286,7 +299,7 @@ class Devices:
             claim.choice = None
         self.allocations.sync(claim)
         if status.reserved_for or claim.holders:
-            self.changed[claim] = None
+            self._note(claim)
         self.retry(claim.users.values())
         if claim.visible and not claim.holders:
             self._check_devices(next(iter(claim.users.values())))
@@ -303,7 +316,7 @@ class Devices:
         claim.exists, claim.is_leaving, claim.spec, claim.choice = False, False, None, None
         claim.status, claim.allocated = NO_STATUS, ()
         self.allocations.sync(claim)
-        self.changed[claim] = None
+        self._note(claim)
         self._reread(claim)
         self.retry(claim.users.values())
         self.drop_if_unused(claim)

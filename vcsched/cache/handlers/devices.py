@@ -76,11 +76,11 @@ def settle(cache: SchedulerCache) -> None:
 
 
 def begin_session(cache: SchedulerCache) -> None:
-    """Follow the jobs that have changed their queue, and forget claims whose deallocation is no longer expected."""
+    """Follow the jobs that have changed their queue."""
     state = cache.cluster_state
     devices = state.devices
     settle(cache)
-    devices.allocations.expire()
+    devices.begin_session()
     if devices.users:
         for job in state.touched.values():
             for task in job.tasks.values():

@@ -51,12 +51,16 @@ class ClaimWrites(PreBindStep):
         return task.job_key in self._devices.allocations.jobs
 
     def begin(self, task: Task, node: Node) -> None:
+        if self._devices.is_simulated:
+            return
         for claim in self._devices.allocations.claims_of(task):
             if claim.is_extended or not claim.is_reserved_for(task.uid):
                 self._unsent.setdefault(claim, {})[task.uid] = task
                 self._unanswered.setdefault(task.uid, set()).add(claim)
 
     def end(self, task: Task, *, has_failed: bool) -> None:
+        if self._devices.is_simulated:
+            return  # nothing is written, so the pod keeps what was chosen until it ends
         for claim in self._devices.allocations.claims_of(task):
             self._unsent.get(claim, {}).pop(task.uid, None)
             if has_failed:

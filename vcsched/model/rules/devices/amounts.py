@@ -7,16 +7,18 @@ from functools import lru_cache
 
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX
 from vcsched.kube.objects import Quantity
-from vcsched.model.amounts.quantity import BINARY, exact
+from vcsched.model.amounts.quantity import BINARY, MAX_INT, exact
 
 ONE = 1000
 """The amount of one device, or one unit of a capacity."""
 
+_MOST = MAX_INT * ONE  # Kubernetes caps quantities there too
+
 
 @lru_cache(maxsize=4096)
 def amount(quantity: Quantity) -> int:
-    """Return a quantity in thousandths, rounded up and unbounded. Raises `QuantityError`."""
-    return math.ceil(exact(quantity) * ONE)
+    """Return a quantity in thousandths, rounded up. Raises `QuantityError`."""
+    return max(-_MOST, min(_MOST, math.ceil(exact(quantity) * ONE)))
 
 
 def text(thousandths: int) -> str:

@@ -159,4 +159,4 @@ def test_an_argument_that_the_reference_reads_and_we_do_not_is_said() -> None:
     text = conf("{name: predicates, arguments: {predicate.DynamicResourceAllocationEnable: true}}")
     done = click.testing.CliRunner().invoke(check_conf, ["-"], input=text)
 
-    assert "DynamicResourceAllocationEnable has no effect: pods with resource claims wait" in done.output
+    assert "DynamicResourceAllocationEnable has no effect: the feature gate" in done.output

@@ -71,13 +71,20 @@ def test_a_queue_at_its_limit_lets_one_gang_in_and_tells_the_other_why(submit: S
     assert running(api, "waits-") == 0
 
 
+def test_a_gang_gets_its_devices(submit: Submit) -> None:
+    api = submit("devices.yaml")
+    eventually(lambda: running(api, "train-on-gpus") == 2)
+    claims = api.list("ResourceClaim")
+    assert len({r["device"] for claim in claims for r in claim["status"]["allocation"]["devices"]["results"]}) == 4
+
+
 def test_every_example_is_in_the_list_and_has_a_test() -> None:
     listed = (FOLDER / "README.md").read_text()
     files = [path.name for path in FOLDER.rglob("*.*") if path.suffix in (".yaml", ".py")]
 
     assert [name for name in files if f"{name})" not in listed] == []
     assert {name for name in files if name.endswith(".yaml")} == {
-        "gang.yaml", "job.yaml", "two-queues.yaml", "limited-queue.yaml", "numa.yaml",
+        "gang.yaml", "job.yaml", "two-queues.yaml", "limited-queue.yaml", "numa.yaml", "devices.yaml",
         "vcjob.yaml",  # in tests/e2e/controllers
         "pytorch.yaml", "ray.yaml", "spark.yaml", "mpi.yaml", "argo.yaml", "serving.yaml",  # in tests/e2e/embedded
     }  # fmt: skip

@@ -10,6 +10,7 @@ import pytest
 from tests.harness import SessionWorld
 from tests.plugins.configuring import conf, entry, warnings_in
 from tests.stub_server import serving
+from vcsched.simulator.world import role
 
 
 @contextmanager
@@ -213,3 +214,13 @@ def test_a_trial_makes_no_calls():
         world.cache.detach()
         world.session()
     assert (world.bound("job"), world.calls) == (1, [])
+
+
+def test_its_refusals_hold_when_a_gang_of_unequal_pods_is_rearranged():
+    def predicate(body):
+        return {"status": "only b", "code": 3} if body["node"]["Name"] != "b" else {}
+
+    with extended({"predicate": predicate}, compatibility={"extenderBlocks": True}) as world:
+        world.gang("job", roles={"small": role(1, cpu=1), "large": role(1, cpu=2)})
+        world.session(2)
+    assert world.binds() == {}

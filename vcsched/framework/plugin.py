@@ -32,6 +32,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from mypy_extensions import mypyc_attr
 
+from vcsched.cache.writes.config_maps import ConfigMaps
 from vcsched.columns.journal import ALLOCATE, EVICT, PIPELINE, Ledger, Op, Refused
 from vcsched.framework.combining import ABSTAIN, PERMIT, REJECT
 from vcsched.model.form import Form, Shape
@@ -78,6 +79,10 @@ class Plugin:
     def __init__(self, args: Arguments) -> None:
         self.args = args
 
+    def prefetch_state(self, config_maps: ConfigMaps, state: dict[str, Any], steady: float) -> None:
+        """Start to read stored state, before the first session of a daemon or a new configuration. `state` is
+        `ssn.plugin_state`. It is not called in trials and replays."""
+
     def open(self, ssn: Session) -> None:
         """Register functions for this session, in the configured order. Must not loop over all jobs."""
 
@@ -94,7 +99,7 @@ class Plugin:
         a cached answer. It is called for every placement, so it should look up a value that `open` has prepared."""
         return None
 
-    def history(self, queue: Queue) -> list[PastUse]:
+    def past_use(self, queue: Queue) -> list[PastUse]:
         """Return the past use of a queue that `vcsched queues` and `explain` show. It is called between sessions."""
         return []
 
@@ -106,6 +111,7 @@ class Plugin:
 
 __all__ = [
     "ABSTAIN", "ALLOCATE", "ERROR", "EVICT", "PERMIT", "PIPELINE", "REJECT", "UNRESOLVABLE", "UNSCHEDULABLE",
-    "Ask", "Fit", "Form", "Ledger", "Node", "Nodes", "OneNode", "OneVerdict", "Op", "PastUse", "Plugin", "Reads",
+    "Ask", "ConfigMaps", "Fit", "Form", "Ledger", "Node", "Nodes", "OneNode", "OneVerdict", "Op",
+    "PastUse", "Plugin", "Reads",
     "Refused", "Shape", "Verdict", "compare", "shared_by",
 ]  # fmt: skip

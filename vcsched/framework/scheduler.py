@@ -107,6 +107,11 @@ class Scheduler:
         for name in self.cache.plugin_state.keys() - names:
             del self.cache.plugin_state[name]
         self.metrics.namespaces.show([])
+        for opening, plugin in plugins if self.cache.options.is_live else []:
+            try:
+                plugin.prefetch_state(self.cache.config_maps, self.cache.plugin_state, self.cache.steady())
+            except FAULTS:
+                log.exception("plugin %s could not ask for its state", opening.plugin)
         self.cache.namespace_queues.has_tree = configuration.is_hierarchical("capacity") and "proportion" not in names
         self.configuration = configuration
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)

@@ -46,11 +46,10 @@ class ShardRules(Plugin):
         if shards.name not in shards.objects or ("NodeShard", shards.name) in cache.refused:
             cache.judge("NodeShard", shards.name, "" if shards.name in shards.objects else missing)
         contended = frozenset(cache.binder.intents.contended if cache.binder.intents is not None else ())
-        if self._made_for != (id(shards.usable), contended, ssn.cluster.node_log.position, ssn.cluster.epoch):
-            self._usable = shards.usable  # keeps its id from being reused
+        if self._made_for != (shards.usable, contended, ssn.cluster.node_log.position, ssn.cluster.epoch):
             self._inside = _replaced(ssn, self._inside, shards.usable)
             self._contended = _replaced(ssn, self._contended, contended)
-            self._made_for = id(shards.usable), contended, ssn.cluster.node_log.position, ssn.cluster.epoch
+            self._made_for = shards.usable, contended, ssn.cluster.node_log.position, ssn.cluster.epoch
         self._is_hard = ssn.options.sharding_mode == "hard"
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         if not self._is_hard:

@@ -317,3 +317,11 @@ def test_a_bad_argument_gives_one_warning_and_the_default(arguments, caplog):
 def test_the_configuration_check_says_that_it_belongs_before_drf():
     (finding,) = parse(conf(["drf", "fairshare"])).findings
     assert finding.message == "plugin fairshare has little effect after drf; list it before"
+
+
+def test_the_history_is_asked_for_before_the_first_session():
+    world = fair(persistState=True)
+    world.scheduler.cache.drain()
+    world.writes += world.cache.link.take()
+    answer_read(world, {"vcsched.json": OWN})
+    assert winner(world) == "b"

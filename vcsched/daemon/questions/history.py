@@ -17,7 +17,7 @@ SHOWN = 5
 
 def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), namespace: str = "") -> list[History]:
     """Return the history of each resource, with the namespaces that used most and are not `hidden`, and `namespace`."""
-    uses = [use for _, plugin in scheduler.plugins for use in plugin.history(queue)]
+    uses = [use for _, plugin in scheduler.plugins for use in plugin.past_use(queue)]
     uses.sort(key=lambda use: (-use.average, use.namespace))
     found = []
     for whole in sorted((use for use in uses if not use.namespace), key=lambda use: resources.rank(use.resource)):

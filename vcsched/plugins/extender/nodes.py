@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
@@ -28,23 +28,31 @@ ENOUGH = 100
 _NOT_ASKED = Fit(UNRESOLVABLE, "node(s) that the extender was not asked about")
 
 
+class _Answers(NamedTuple):
+    """What the extender has said about one pod. `fits` is by row, and None if the filter accepts all nodes. `could_fit`
+    marks the rows that nothing else refused; where no node passes, only these are said not to have been asked about."""
+
+    fits: dict[int, Fit | None] | None
+    could_fit: BoolArray
+    scores: dict[str, float]
+
+
 class NodeAnswers:
-    """The answers for the pod that was examined last. Any other pod passes the filter and scores 0."""
+    """The latest answers for the pods that this session has examined. Any other pod passes the filter and scores 0."""
 
     def __init__(self) -> None:
-        self._uid = ""
-        self._fits: dict[int, Fit | None] | None = None  # by row; None: the filter accepts all
-        self._scores: dict[str, float] = {}
-        self._is_open: BoolArray = np.zeros(0, dtype=np.bool_)  # by row: not refused for another reason
+        self._of: dict[str, _Answers] = {}  # by uid
         self._version = 0
 
     def clear(self) -> None:
-        self._uid, self._fits, self._scores = "", None, {}
+        self._of.clear()
         self._version += 1
 
     def examine(self, talk: Conversation, task: Task) -> NoAnswer | None:
         """Ask the extender about a task. Returns why the task has to wait, if it has."""
-        self.clear()
+        self._of.pop(task.uid, None)
+        self._version += 1
+        scores: dict[str, float] = {}
         search, nodes = talk.ssn.search, talk.ssn.cluster.node_at
         ask = search.ask(task)
         state = search.state(ask)
@@ -64,11 +72,10 @@ class NodeAnswers:
             rows = [row for row in rows if fits is None or fits.get(row, _NOT_ASKED) is None]
         if "prioritize" in talk.verbs and len(rows) > 1:
             candidates = [node for row in rows[:enough] if (node := nodes[row]) is not None]
-            missing = self._prioritize(talk, task, candidates)
+            missing = self._prioritize(talk, task, candidates, scores)
             if missing is not None and not talk.ignores(missing):
                 return missing
-        self._uid, self._fits = task.uid, fits
-        self._is_open = allowed if talk.evicts else with_room
+        self._of[task.uid] = _Answers(fits, allowed if talk.evicts else with_room, scores)
         self._version += 1
         return None
 
@@ -110,7 +117,9 @@ class NodeAnswers:
             talk.was_refused = True
         return pending
 
-    def _prioritize(self, talk: Conversation, task: Task, nodes: list[Node]) -> NoAnswer | None:
+    def _prioritize(
+        self, talk: Conversation, task: Task, nodes: list[Node], scores: dict[str, float]
+    ) -> NoAnswer | None:
         def body() -> Any:
             return {"task": talk.documents.task(task), "nodes": [talk.documents.node(node) for node in nodes]}
 
@@ -119,7 +128,7 @@ class NodeAnswers:
             return answer
         if answer.error_message:
             return NoAnswer(f"the extender cannot score nodes: {printable(answer.error_message[:200])}")
-        self._scores = answer.node_score or {}
+        scores.update(answer.node_score or {})
         return None
 
     # ------------------------------------------------------------------ in the search
@@ -130,18 +139,20 @@ class NodeAnswers:
     def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Refuse what the extender has refused. A node that it was not asked about is refused too, so that no pod is
         evicted for a node that it would then refuse."""
-        if self._fits is None or ask.task.uid != self._uid:
+        answers = self._of.get(ask.task.uid)
+        if answers is None or answers.fits is None:
             return
-        masks = {_NOT_ASKED: self._is_open.copy()}
-        masks[_NOT_ASKED][list(self._fits)] = False
-        for row, fit in self._fits.items():
+        accepts_some = None in answers.fits.values()
+        masks = {_NOT_ASKED: np.ones_like(answers.could_fit) if accepts_some else answers.could_fit.copy()}
+        masks[_NOT_ASKED][list(answers.fits)] = False
+        for row, fit in answers.fits.items():
             if fit is not None:
                 masks.setdefault(fit, np.zeros(nodes.table.n, dtype=np.bool_))[row] = True
         for fit, mask in masks.items():
             verdict.fail(mask[nodes.rows], fit.reason, fit.code)
 
     def score(self, task: Task, nodes: list[Node]) -> dict[str, float]:
-        return self._scores if task.uid == self._uid else {}
+        return self._of[task.uid].scores if task.uid in self._of else {}
 
 
 def _pair(talk: Conversation, task: Task, node: Node) -> Any:

@@ -112,6 +112,7 @@ class Extender(Plugin):
 
     def close(self, ssn: Session) -> None:
         self._talk.end()
+        self._answers.clear()
         self._changes = ssn.cluster.changes
         if self._talk.was_refused and self._retry_at is None:
             self._retry_at = ssn.steady + RETRY_S

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import logging
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from vcsched.framework.plugin import ABSTAIN, REJECT, Fit, PastUse, Plugin, compare
+from vcsched.framework.plugin import ABSTAIN, REJECT, ConfigMaps, Fit, PastUse, Plugin, compare
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
 from vcsched.metrics.namespaces import NamespaceUse
 from vcsched.model.amounts import resources
@@ -56,6 +56,15 @@ class FairShare(Plugin):
         self._shares: dict[str, dict[str, float]] = {}  # the same of max-min shares
         self._bad_weights: dict[str, str] = {}  # by namespace, as last reported
 
+    def prefetch_state(self, config_maps: ConfigMaps, state: dict[str, Any], steady: float) -> None:
+        self._adopt(state)
+        if self._settings.persists:
+            self._storage.request(config_maps, self._settings, steady)
+
+    def _adopt(self, state: dict[str, Any]) -> None:
+        """Continue with the ledger of the previous configuration, if it had one."""
+        self.ledger, self._storage = state.setdefault(self.name, (self.ledger, Storage(self.ledger)))
+
     def open(self, ssn: Session) -> None:
         settings = self._settings
         self._ssn, self._now, self._uses, self._shares = ssn, ssn.now, {}, {}
@@ -80,8 +89,9 @@ class FairShare(Plugin):
             self._queues.open(self, ssn, is_loading=is_loading)
 
     def _begin(self, ssn: Session) -> None:
-        self._has_begun, self._namespaces, self.ledger.began = True, ssn.cluster.namespaces, ssn.now
-        self.ledger, self._storage = ssn.plugin_state.setdefault(self.name, (self.ledger, Storage(self.ledger)))
+        self._has_begun, self._namespaces = True, ssn.cluster.namespaces
+        self._adopt(ssn.plugin_state)
+        self.ledger.began = self.ledger.began or ssn.now
         self.ledger.restart(self._settings.half_life_s, ssn.now)
         self._tenants = Tenants(self._settings, self.ledger)
         self._queues = QueueHistory(self._settings, self.ledger)
@@ -96,7 +106,7 @@ class FairShare(Plugin):
             ssn.metrics.namespaces.show([each for queue in queues for each in self._gauges(queue)])
 
     def awaits_history(self, task: Task) -> Fit:
-        """Hold every pod for the moment that it takes to read the history, so that a restart changes no order."""
+        """Hold every pod if the history arrives later than the first lists, so that a restart changes no order."""
         return Fit.error("the scheduler is reading the fairshare history")
 
     # ------------------------------------------------------------------ order
@@ -182,7 +192,7 @@ class FairShare(Plugin):
 
     # ------------------------------------------------------------------ reports
 
-    def history(self, queue: Queue) -> list[PastUse]:
+    def past_use(self, queue: Queue) -> list[PastUse]:
         ledger, now = self.ledger, self._now
         return [
             PastUse(namespace, resource, ledger.value(account, now) / ledger.horizon_s, ledger.half_life_s)

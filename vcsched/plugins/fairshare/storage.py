@@ -18,6 +18,7 @@ from vcsched.model.status import HOLDING
 from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, Key, UsageLedger
 
 if TYPE_CHECKING:
+    from vcsched.framework.plugin import ConfigMaps
     from vcsched.framework.session import Session
     from vcsched.plugins.fairshare.settings import Settings
 
@@ -69,19 +70,23 @@ class Storage:
         return left_s > 0
 
     def load(self, ssn: Session, settings: Settings) -> None:
-        """Ask for the ConfigMap, or take in what has arrived."""
-        self._name = f"{settings.namespace}/{settings.config_map}"
+        """Take in the ConfigMap if it has arrived, or ask for it again."""
         if self._data is not None:
             data, self._data, self._is_loaded, self._next_at = self._data, None, True, -math.inf
             self._take(ssn, settings, data)
-        elif not self._is_loaded and self._begins(ssn, settings):
-            self._first_read_at = ssn.steady if self._first_read_at is None else self._first_read_at
-            ssn.config_maps.read(settings.namespace, settings.config_map, self._was_read)
+        self.request(ssn.config_maps, settings, ssn.steady)
+
+    def request(self, config_maps: ConfigMaps, settings: Settings, steady: float) -> None:
+        """Ask for the ConfigMap, unless it has been read or it is too early for another attempt."""
+        self._name = f"{settings.namespace}/{settings.config_map}"
+        if not self._is_loaded and self._data is None and self._begins(steady, settings):
+            self._first_read_at = steady if self._first_read_at is None else self._first_read_at
+            config_maps.read(settings.namespace, settings.config_map, self._was_read)
 
     def save(self, ssn: Session, settings: Settings) -> None:
         """Write the ledger if it is time. Decay alone needs no write."""
         ledger = self._ledger
-        if not self._is_loaded or not self._begins(ssn, settings):
+        if not self._is_loaded or not self._begins(ssn.steady, settings):
             return
         accounts = [(key, account) for key, account in ledger.entries() if key[1] != WHOLE_QUEUE]
         if self._written_version == ledger.version and not any(account.amount for _, account in accounts):
@@ -101,11 +106,11 @@ class Storage:
         self._written_version = ledger.version
         ssn.config_maps.write(settings.namespace, settings.config_map, _LABELS, data, self._was_written)
 
-    def _begins(self, ssn: Session, settings: Settings) -> bool:
+    def _begins(self, steady: float, settings: Settings) -> bool:
         """Return whether a request is due, and note that it begins."""
-        if self._is_busy or ssn.steady < self._next_at:
+        if self._is_busy or steady < self._next_at:
             return False
-        self._is_busy, self._next_at = True, ssn.steady + settings.flush_s
+        self._is_busy, self._next_at = True, steady + settings.flush_s
         return True
 
     def _was_read(self, data: dict[str, str], error: str) -> None:

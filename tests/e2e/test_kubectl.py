@@ -29,6 +29,10 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
     rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
     granted = [obj for name, obj in rendered.items() if "vcsched-user" in name or "vcsched-questions" in name]
+    meta = {"name": "q", "namespace": "volcano-system", "labels": {"kubernetes.io/service-name": "vcsched-questions"}}
+    granted.append(
+        {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": meta, "addressType": "IPv4"}
+    )
     (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
     kubectl("create", "serviceaccount", "user", "-n", home)
     kubectl("apply", "-f", str(tmp_path / "grant.yaml"))

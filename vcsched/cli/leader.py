@@ -18,6 +18,7 @@ from vcsched.cli.options import checked_name, given
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
 from vcsched.kube.keys import TOKEN_HEADER
+from vcsched.kube.printable import printable
 
 PORT = 11251
 SERVICE = "vcsched-questions"
@@ -117,7 +118,7 @@ def _proxied(login: Login, home: str, token: str, request: Request) -> tuple[int
             except ApiError as error:
                 if error.reason in ("Forbidden", "NotFound"):  # from the API server; the scheduler gives no reason
                     step = "ask an administrator to add you to the chart's value user_access"
-                    raise click.ClickException(f"you cannot reach the scheduler in namespace {home}; {step}") from None
+                    raise click.ClickException(printable(f"the scheduler cannot be reached: {error}; {step}")) from None
                 if not error.status:
                     raise
                 if not (left and error.message.startswith(STANDBY)):

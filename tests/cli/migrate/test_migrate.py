@@ -180,12 +180,18 @@ def test_admission_accepts_the_queues_in_their_order(system):
         known[queue["metadata"]["name"]] = queue
 
 
+def test_a_swap_from_volcano_derives_no_gangs(tmp_path):
+    migrated("-f", HERE / "volcano.yaml", "--out", tmp_path)
+
+    assert yaml.safe_load((tmp_path / "values.yaml").read_text())["custom"]["scheduler_gangs_from"] == []
+
+
 def test_files_are_written_and_not_overwritten(tmp_path):
     answer = migrated("-f", HERE / "kueue.yaml", "--out", tmp_path)
 
     assert list(yaml.safe_load_all((tmp_path / "queues.yaml").read_text())) == answer["queues"]
     values = yaml.safe_load((tmp_path / "values.yaml").read_text())
-    assert values["custom"].get("scheduler_gangs_from", []) == []
+    assert "scheduler_gangs_from" not in values["custom"]
     assert values["custom"]["scheduler_config_override"] == (tmp_path / "scheduler.conf").read_text()
     again = invoke("-f", HERE / "kai.yaml", "--out", tmp_path)
     assert (again.exit_code, "--force" in again.output) == (2, True)

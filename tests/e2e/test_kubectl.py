@@ -29,10 +29,8 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
     subjects = [{"kind": "ServiceAccount", "name": "user", "namespace": home}]
     rendered = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
     granted = [obj for name, obj in rendered.items() if "vcsched-user" in name or "vcsched-questions" in name]
-    meta = {"name": "q", "namespace": "volcano-system", "labels": {"kubernetes.io/service-name": "vcsched-questions"}}
-    granted.append(
-        {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "metadata": meta, "addressType": "IPv4"}
-    )
+    meta = {"name": "vcsched-questions", "namespace": "volcano-system"}
+    granted.append({"apiVersion": "v1", "kind": "Endpoints", "metadata": meta})  # no controller makes it here
     (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
     kubectl("create", "serviceaccount", "user", "-n", home)
     kubectl("apply", "-f", str(tmp_path / "grant.yaml"))
@@ -64,5 +62,5 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
         assert run("queue create q --guarantee cpu=1 --weight 2", installed.admin).exit_code == 0
         assert run("queue close q", installed.admin).output == "queue/q is Closed\n"
     finally:
-        kubectl("delete", "-f", str(tmp_path / "grant.yaml"))
+        kubectl("delete", "--ignore-not-found", "-f", str(tmp_path / "grant.yaml"))
         kubectl("delete", "pod/theirs-0", "podgroups.scheduling.volcano.sh/theirs", "-n", "default")

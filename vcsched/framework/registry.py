@@ -15,6 +15,7 @@ import logging
 import pkgutil
 import sys
 from collections.abc import Callable, Mapping
+from functools import cache
 from importlib.metadata import EntryPoint, entry_points
 from pathlib import Path
 from types import ModuleType
@@ -99,6 +100,7 @@ class Registry:
         return built_in
 
 
+@cache
 def _modules_of(package: str) -> frozenset[str]:
     path = importlib.import_module(package).__path__
     names = [module.name for module in pkgutil.iter_modules(path)]

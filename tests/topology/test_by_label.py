@@ -3,6 +3,7 @@
 import pytest
 
 from vcsched.kube import keys
+from vcsched.model.load import NodeLoad
 
 from .racks import (
     BLOCK,
@@ -310,3 +311,41 @@ def test_waiting_gangs_are_not_tried_again_until_a_rack_could_hold_one(world):
     world.delete(world.get("Pod", "on-a0-0"))
     world.session()
     assert all(world.job(f"g{number}").blocked is blocked[number] for number in range(3))
+
+
+@pytest.mark.parametrize(
+    ("pods", "asked", "drained"),
+    [(4, IN_ONE_RACK, "B"), (8, {keys.SEGMENT_SIZE: "4", keys.SEGMENT_TOPOLOGY_REQUIRED: RACK}, "BC")],
+    ids=["gang", "segments"],
+)
+def test_a_reservation_drains_the_rack_that_is_free_soonest(pods, asked, drained):
+    world = racks(first="  - name: reservation")
+    for node, estimate in (("A0", "9h"), ("B0", "1h"), ("B1", "1h"), ("C0", "2h")):
+        busy(world, node, annotations={keys.RUNNING_ESTIMATE: estimate})
+        world.get("Pod", f"on-{node.lower()}-0")["status"]["startTime"] = "2027-01-15T08:00:00Z"
+    train(world, pods, asked)
+    settle(world, 2)
+    world.now += 60
+    settle(world, 2)
+    assert sorted(world.job("train").reserved.nodes) == [f"{rack}{number}" for rack in drained for number in range(4)]
+
+    world.gang("small", pods=4, min_member=1, **WHOLE_NODE)
+    settle(world, 1)
+    for node in ("b0", "b1", "c0"):
+        world.delete(world.get("Pod", f"on-{node}-0"))
+    settle(world, 2)
+    assert "".join(sorted(set(racks_of(world, "train")))) == drained
+
+
+def test_rescheduling_moves_no_pod_to_another_rack():
+    params = "{thresholds: {cpu: 30, memory: 100}, targetThresholds: {cpu: 60, memory: 100}}"
+    arguments = f"{{interval: 1m, strategies: [{{name: lowNodeUtilization, params: {params}}}]}}"
+    world = racks("allocate, shuffle", f"  - name: rescheduling\n    arguments: {arguments}")
+    for name, node, asked in (("tied", "A0", IN_ONE_RACK), ("free", "A1", {})):
+        world.running(name, on=node, cpu=1, memory="1Gi", annotations=asked)
+    world.session()
+    world.now += 60
+    loads = {"A0": 90.0, "A1": 90.0, "B0": 1.0}
+    world.cache.cluster_state.loads.update({node: NodeLoad(load, 20.0, world.now) for node, load in loads.items()})
+    world.session()
+    assert world.evicted() == ["default/free-0"]

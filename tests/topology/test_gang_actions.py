@@ -198,3 +198,20 @@ def test_a_pod_that_holds_a_host_port_goes_although_resources_suffice():
     start(world, "listener", 1, 1, ports=[80])
     start(world, "job", 1, 1, priority_class="high", ports=[80])
     assert running(world) == {"other": 1, "job": 1}
+
+
+def test_workers_with_affinity_to_their_pending_master_evict():
+    world = empty(ACTIONS, shares="capacity")
+    add_node(world, "n0", cpu="3100m")
+    start(world, "v", 3, 3)
+    master = {"labelSelector": {"matchLabels": {keys.TASK_SPEC: "a-master"}}, "topologyKey": keys.HOSTNAME}
+    near = {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [master]}}
+    start(
+        world,
+        "job",
+        0,
+        3,
+        roles={"a-master": role(1, priority=9), "worker": role(2, affinity=near, priority=1)},
+        priority_class="high",
+    )
+    assert running(world) == {"job": 3}

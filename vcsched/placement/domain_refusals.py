@@ -87,7 +87,7 @@ def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
     if miss.tried is not None:
         cause = f": {miss.fit.summary[1]}" if miss.fit is not None and miss.fit.counts else ""
         if best is not None:
-            return f"does not fit in {level} {best.label}, where its other pods run{cause}"
+            return f"does not fit in {constraint.name_of(best)}, where its other pods run{cause}"
         return f"does not fit in one {level}; the best is {miss.tried.label}{cause}"
     fitting = demand.fitting()
     best = best or tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -fitting[allowed]))[0]])]
@@ -99,7 +99,7 @@ def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
     else:
         needs, verb = _needs(ssn, pods.ask.request, count, best)
     if miss.home is not None:
-        return f"needs {needs} in {level} {best.label}, where its other pods run; it {verb} {has:,}"
+        return f"needs {needs} in {constraint.name_of(best)}, where its other pods run; it {verb} {has:,}"
     return f"needs {needs} in one {level}; the best, {best.label}, {verb} {has:,}"
 
 

@@ -25,7 +25,7 @@ from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.demand import Demand
 from vcsched.placement.domain_choice import candidates
 from vcsched.placement.hypernodes import required_sub_jobs
-from vcsched.placement.packing import Packer, fill_order, order_by_rank
+from vcsched.placement.packing import Packer, by_rank, fill_order, order_by_rank
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -223,6 +223,8 @@ class DomainSearch:
             job.fit_errors = {}  # of another domain
         self._runner.forget(sub)
         is_gang = not part.title
+        if demand is not None and len(demand.shapes) == 1 and wanted >= len(tasks):
+            tasks = sorted(tasks, key=by_rank)  # usually leaves nothing to exchange afterwards
         statement = self._runner.run(job, sub, deque(tasks), nodes, "", packer, 0 if is_gang else wanted)
         if statement is None and (is_gang or wanted == len(tasks)):
             statement = self._backtracking.after_failure(job, tasks, nodes, 0 if is_gang else wanted)

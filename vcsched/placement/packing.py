@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from itertools import groupby
 from typing import TYPE_CHECKING
 
-from vcsched.model.topology.ranks import rank_of
+from vcsched.model.topology.ranks import Rank, rank_of
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.framework.statement import PlannedOp, Statement
     from vcsched.model.form import Shape
+    from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain, DomainTree
     from vcsched.search.rules import Ask, Choice
 
@@ -61,23 +63,29 @@ class Packer:
         return None
 
 
+def by_rank(task: Task) -> tuple[str, Rank]:
+    """Return the sort key of a pod: its role, and its rank in the role."""
+    return task.role, rank_of(task.pod.metadata) or (0, 0)
+
+
 def order_by_rank(statement: Statement, tree: DomainTree) -> None:
     """Exchange nodes between the equal pods of a statement, so that their ranks follow the order of the tree.
 
     Pods with neighbouring ranks exchange the most data, so a ring then crosses few domain borders (spec 13 §4). A pod
     keeps its nominated node.
     """
-    equal: dict[tuple[Shape, str], list[tuple[tuple[str, tuple[int, int]], int]]] = {}
-    for number, op in enumerate(statement.ops if len(statement.ops) > 1 else []):
-        rank = rank_of(op.task.pod.metadata)
-        if rank is not None and not op.task.nominated:
-            equal.setdefault((op.task.shape, op.kind), []).append(((op.task.role, rank), number))
-    positions = [int(tree.position[op.node.row]) for op in statement.ops]
+    ops = statement.ops
+    equal: dict[tuple[Shape, str], list[int]] = {}
+    for number, op in enumerate(ops):
+        if not op.task.nominated:
+            equal.setdefault((op.task.shape, op.kind), []).append(number)
     moves: dict[int, int] = {}  # operation -> the operation whose node it takes
-    for ranked in equal.values():
-        numbers = [number for _, number in sorted(ranked)]
-        moves.update(zip(numbers, sorted(numbers, key=positions.__getitem__), strict=True))
-    if all(positions[number] == positions[other] for number, other in moves.items()):
+    for numbers in equal.values():
+        numbers.sort(key=lambda number: by_rank(ops[number].task))
+        if not _is_in_order([ops[number].node.row for number in numbers], tree):
+            by_node = sorted(numbers, key=lambda number: int(tree.position[ops[number].node.row]))
+            moves.update(zip(numbers, by_node, strict=True))
+    if not moves:
         return
     plan = statement.plan()
     exchanged: list[PlannedOp] = [
@@ -85,3 +93,10 @@ def order_by_rank(statement: Statement, tree: DomainTree) -> None:
     ]
     if statement.replay(tuple(exchanged)):
         statement.replay(plan)
+
+
+def _is_in_order(rows: list[int], tree: DomainTree) -> bool:
+    """Return whether a sequence of nodes follows the order of their domains, and returns to no node."""
+    visited = [row for row, _ in groupby(rows)]
+    leaves = tree.leaf[visited].tolist()
+    return len(set(visited)) == len(visited) and leaves == sorted(leaves)

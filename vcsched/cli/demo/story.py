@@ -2,8 +2,9 @@
 
 Sizes are in proportion to the number of nodes, so the result looks the same with 50 nodes and with 3,000: two queues
 of weight 2 and 1 that together ask for a sixth more than the cluster has, a queue whose limit admits half of its
-gangs, a gang that fits no node, one with a new disk for each pod, and pods without a PodGroup. The total is below what
-admission allows (1.2 times the cluster), so the weights decide the shares and not the order of arrival.
+gangs, a gang that fits no node, one that must stay in one rack, one with a new disk for each pod, and pods without a
+PodGroup. The total is below what admission allows (1.2 times the cluster), so the weights decide the shares and not the
+order of arrival.
 """
 
 from __future__ import annotations
@@ -12,13 +13,17 @@ import math
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.simulator.fragments import ClaimOptions, Obj
 from vcsched.simulator.world import World
 
 SET = "demo.vcsched.io/set"
 """Label of every pod of the demo: the set it belongs to."""
 
+RACK = "demo.vcsched.io/rack"
+
 NODE_CPU = 8
+RACK_NODES = 10
 LEAST_NODES = 50
 
 RESEARCH, BATCH, CAPPED, DEFAULT = "research", "batch", "capped", "default"
@@ -46,13 +51,14 @@ class Story:
 
     def __init__(self, nodes: int) -> None:
         world = World(start=datetime.now(UTC))
-        self.nodes: list[Obj] = world.nodes(nodes, cpu=NODE_CPU)
+        racks = [f"r{number // RACK_NODES}" for number in range(nodes)]
+        self.nodes: list[Obj] = world.nodes(nodes, cpu=NODE_CPU, labels={RACK: racks})
         self.sets: dict[str, Set] = {}
         room = nodes * NODE_CPU
         gang = room // 48  # pods of a gang in the two big queues
         small = gang // 2
-        bare = disks = 5
-        left = room - 2 * small - small - bare - disks  # for the two big queues, by weight
+        bare = disks = near = 5
+        left = room - 2 * small - small - bare - disks - near  # for the two big queues, by weight
         world.queue(RESEARCH, weight=2, state=None)
         world.queue(BATCH, weight=1, state=None)
         world.queue(CAPPED, capability={"cpu": 2 * small}, state=None)
@@ -62,6 +68,7 @@ class Story:
             self._add(Set(name, queue, gangs, gang, math.floor(fits) - 1, math.ceil(fits), shows))
         self._add(Set("limited", CAPPED, 4, small, 2, 2, "2, the queue's limit"))
         self._add(Set("giant", DEFAULT, 1, 2, 0, 0, "0, larger than a node"))
+        self._add(Set("racked", DEFAULT, 1, near, 1, 1, "all, in one rack"))
         self._add(Set("database", DEFAULT, 1, disks, 1, 1, "all, a disk for each pod"))
         self._add(Set("web", DEFAULT, small, 1, small, small, "all, a ReplicaSet"))
         self._add(Set("bare", DEFAULT, bare, 1, bare, bare, "all, no PodGroup"))
@@ -72,6 +79,8 @@ class Story:
         self.sets[each.name] = each
 
     def _build(self, world: World) -> None:
+        in_one_rack = {TOPOLOGY_REQUIRED: RACK}
+        world.gang("racked-0", pods=self.sets["racked"].size, cpu=1, labels={SET: "racked"}, annotations=in_one_rack)
         for name in ("train", "crunch", "limited"):
             each = self.sets[name]
             for number in range(each.gangs):

@@ -29,12 +29,15 @@ Freed = dict[int, dict[int, float]]
 class PendingPods:
     """The pending pods of one shape. `usable` marks the nodes that evictions could open for them."""
 
-    def __init__(self, ssn: Session, ask: Ask) -> None:
+    def __init__(self, ssn: Session, ask: Ask, *, is_alone: bool) -> None:
         self.ask = ask
         self.count = 0
         self.needs = [(column, amount) for column, amount in ask.request.items if amount > 0]
         self.usable: BoolArray = np.zeros(ssn.node_table.n, dtype=np.bool_)
-        self.usable[ssn.search.openable(ask)] = True
+        if is_alone:
+            self.usable[ssn.search.openable(ask)] = True
+        else:  # its pod affinity may be met by the gang's other pods
+            self.usable = ~ssn.search.state(ask).node.refused
 
     def slots(self, free: FloatArray) -> FloatArray:
         """Return how many such pods fit each node, given its free amounts."""
@@ -44,11 +47,12 @@ class PendingPods:
 
 def wanted_pods(ssn: Session, tasks: list[Task]) -> list[PendingPods]:
     """Group pending pods by shape."""
+    asks = [ssn.search.ask(task) for task in tasks]
+    is_alone = all(ask.shape is asks[0].shape for ask in asks)
     by_shape: dict[Shape, PendingPods] = {}
-    for task in tasks:
-        ask = ssn.search.ask(task)
+    for ask in asks:
         if ask.shape not in by_shape:
-            by_shape[ask.shape] = PendingPods(ssn, ask)
+            by_shape[ask.shape] = PendingPods(ssn, ask, is_alone=is_alone)
         by_shape[ask.shape].count += 1
     return list(by_shape.values())
 

@@ -58,6 +58,10 @@ class Constraint:
         """What messages call a domain at the limit, such as "rack"."""
         return self.tree.tier_name(self.limit) or f"HyperNode of tier {self.limit}"
 
+    def name_of(self, domain: Domain) -> str:
+        """Return what messages call one domain, such as "rack r14"."""
+        return f"{self.tree.tier_name(domain.tier) or 'HyperNode'} {domain.label}"
+
     def widest(self, domain: Domain) -> Domain | None:
         """Return the widest allowed domain that contains this one, or None if this one is not allowed."""
         allowed, widest = self.allowed, None

@@ -95,9 +95,11 @@ class DomainTree:
         for domain in sorted(self.domains[1:], key=_widest_first):
             self.leaf[domain.rows] = domain.index
         self.position: IntArray = self.leaf * n + np.arange(n)
-        self._members: IntArray = np.concatenate([domain.rows for domain in self.domains])
-        self._occupied: IntArray = self.sizes.nonzero()[0]
-        self._starts: IntArray = (np.cumsum(self.sizes) - self.sizes)[self._occupied]
+        self._ends: IntArray = np.array([domain.end for domain in self.domains], dtype=np.int64)
+        self._overlaps = False  # whether a node is in two domains of which neither contains the other
+        exists = np.zeros(n)
+        exists[self.root.rows] = 1.0
+        self._overlaps = bool((self.sums(exists) != self.sizes).any())
         self._within: dict[tuple[int, bool], BoolArray] = {}
 
     @property
@@ -107,9 +109,11 @@ class DomainTree:
 
     def sums(self, by_row: Any) -> FloatArray:
         """Return, for each domain, the sum of an array over its nodes."""
-        sums: FloatArray = np.zeros(len(self.domains))
-        if len(self._members):
-            sums[self._occupied] = np.add.reduceat(by_row.take(self._members), self._starts)
+        if self._overlaps:
+            return np.array([by_row[domain.rows].sum() for domain in self.domains], dtype=np.float64)
+        before = np.zeros(len(self.domains) + 1)  # a domain and its descendants are neighbours in depth-first order
+        np.cumsum(np.bincount(self.leaf, by_row[: len(self.leaf)], len(self.domains)), out=before[1:])
+        sums: FloatArray = before[self._ends] - before[:-1]
         return sums
 
     def within(self, tier: int, *, is_exact: bool) -> BoolArray:
@@ -129,6 +133,10 @@ class DomainTree:
         distinct = set(rows)
         if not distinct:
             return None
+        if not self._overlaps:
+            leaves: list[int] = self.leaf[list(distinct)].tolist()
+            last = self.domains[max(leaves)]
+            return next(domain for domain in self.domains[min(leaves)].upwards() if domain.contains(last))
         chosen = np.zeros(len(self.leaf))
         chosen[list(distinct)] = 1.0
         holding = (self.sums(chosen) == len(distinct)).nonzero()[0].tolist()

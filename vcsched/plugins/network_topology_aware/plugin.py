@@ -57,8 +57,10 @@ class NetworkTopologyAware(Plugin):
         ssn.gradient_for_job.add(self, gradients.of_job)
         ssn.gradient_for_sub_job.add(self, gradients.of_sub_job)
         ssn.hyper_node_order.add(self, self._scores.of_domains)
-        if ssn.compat.volcano_topology or (self._packs and topology.has_domains and not topology.tree.is_flat):
-            ssn.batch_node_order.add(self, vector=self._scores.of_nodes, reads="candidates")
+        if ssn.compat.volcano_topology:
+            ssn.batch_node_order.add(self, vector=self._scores.as_volcano, reads="candidates")
+        elif self._packs and topology.has_domains and not topology.tree.is_flat:
+            ssn.batch_node_order.add(self, vector=self._scores.of_nodes, reads="node", version=self._scores.version)
         for job in ssn.touched.values():
             if job.topology is not None or job.policies:
                 topology.locate(job)

@@ -7,16 +7,23 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from vcsched.framework.plugin import shared_by
 from vcsched.model.status import PENDING
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
-    from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.plugin import Ask, Form, Nodes
     from vcsched.framework.session import Session
     from vcsched.model.subjob import SubJob
+    from vcsched.model.task import Request
     from vcsched.model.topology.tree import DomainTree
 
 _MOST_TIERS = 1_000  # a wider range of tier numbers adds nothing to a score
+_NODES_A_CHANGE = 8
+
+
+def _request(form: Form) -> Request:
+    return form.request
 
 
 class DomainScores:
@@ -44,17 +51,24 @@ class DomainScores:
         scores = self._with_bonus(self._fill(tree, asked)[indexes], sub, indexes)
         return dict(zip(names, (scores * self._factor).tolist(), strict=True))
 
+    @shared_by(_request)
     def of_nodes(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score nodes by how full their domains are or, under Volcano's search, by how close they are to the pods of
-        a sub-job with a topology. The default search chooses the domain for such pods before it scores nodes."""
-        topology, sub = self._ssn.topology, ask.task.subjob
-        if sub is None or ask.job is None or topology.layout(ask.job) is not None:
-            return np.zeros(nodes.k)
-        tree = topology.tree
-        leaves = tree.leaf[nodes.rows]
-        if sub.topology is not None:
-            return self._closeness(tree, sub, ask.task.hypernode, leaves) * self._factor
-        return self._packing(tree, ask.request.by_name)[leaves] * self._factor
+        """Score nodes by how full their domains are."""
+        tree = self._ssn.topology.tree
+        return self._packing(tree, ask.request.by_name)[tree.leaf[nodes.rows]] * self._factor
+
+    def version(self, ask: Ask) -> object:
+        """Return a value that changes when `of_nodes` is due again. One pod hardly changes how full a large domain is,
+        so that is after a number of changes that grows with the cluster."""
+        ssn = self._ssn
+        return ssn.topology.tree, ssn.cluster.room_log.position // max(1, ssn.node_table.n // _NODES_A_CHANGE)
+
+    def as_volcano(self, ask: Ask, nodes: Nodes) -> Any:
+        """Return `of_nodes`, or for a sub-job with a topology a score by how close the nodes are to its pods."""
+        tree, sub = self._ssn.topology.tree, ask.task.subjob
+        if sub is None or sub.topology is None:
+            return self.of_nodes(ask, nodes)
+        return self._closeness(tree, sub, ask.task.hypernode, tree.leaf[nodes.rows]) * self._factor
 
     def _fill(self, tree: DomainTree, asked: Mapping[str, float]) -> FloatArray:
         """Return the weighted fraction of each domain that would be in use; 0 where the request does not fit."""

@@ -19,6 +19,7 @@ from vcsched.model.job import Reserved
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.plugins.reservation import budget
+from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import Kept
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.trial import queue_would_allow
@@ -279,6 +280,8 @@ class Upkeep:
         try:
             if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
                 return None
+            if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
+                return plan_in_domains(ssn, layout.gang, tasks, taken, partial(self._expected_ends, job), among)
             if among is not None:
                 return make_plan(ssn, tasks, taken, partial(self._expected_ends, job), among)
             return self._plan_anywhere(job, tasks, taken)

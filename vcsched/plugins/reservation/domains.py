@@ -1,0 +1,74 @@
+"""Plans a reservation for a gang with a hard topology: the nodes of each of its parts are in one domain."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.plugins.reservation.plan import DOMAINS, EndsOf, Plan, make_plan
+from vcsched.search.slots import slots_in
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.topology.layout import Part
+    from vcsched.model.task import Task
+
+
+def plan_in_domains(
+    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None
+) -> Plan | None:
+    """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does. Up to `DOMAINS`
+    plans are compared, in the domains that have the most free slots now."""
+    best: Plan | None = None
+    plans = 0
+    for rows in _domains(ssn, part, tasks, taken, among):
+        plan = _plan_parts(ssn, part, tasks, taken, ends_of, rows)
+        if plan is not None:
+            plans += 1
+            best = plan if best is None or plan.at < best.at else best
+        if plans == DOMAINS:
+            break
+    return best
+
+
+def _plan_parts(
+    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, rows: list[int] | None
+) -> Plan | None:
+    """Plan the inner parts one after another, on different nodes."""
+    if not any(
+        each.constraint is not None and each.constraint.is_hard for inner in part.parts for each in inner.walk()
+    ):
+        return make_plan(ssn, tasks, taken, ends_of, rows)
+    whole, wanted = Plan(0.0, {}), set(tasks)
+    for inner in part.parts:
+        own = [task for task in inner.tasks if task in wanted]
+        if not own:
+            continue
+        plan = plan_in_domains(ssn, inner, own, {*taken, *whole.parts}, ends_of, rows)
+        if plan is None:
+            return None
+        whole = Plan(max(whole.at, plan.at), whole.parts | plan.parts)
+    return whole
+
+
+def _domains(
+    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], among: list[int] | None
+) -> list[list[int] | None]:
+    """Return the rows of each widest allowed domain whose empty nodes would hold the tasks, within `among`."""
+    constraint, table = part.constraint, ssn.node_table
+    if constraint is None or not constraint.is_hard:
+        return [among]
+    tree, home = constraint.tree, part.home()
+    usable = np.ones(table.n) if among is None else np.isin(np.arange(table.n), among).astype(np.float64)
+    usable[[ssn.nodes[name].row for name in taken if name in ssn.nodes]] = 0.0
+    possible, free = constraint.allowed & ~constraint.allowed[tree.parent_of], np.zeros(len(tree.domains))
+    for request in {task.request: None for task in tasks}:
+        count = sum([task.request is request for task in tasks])
+        possible &= tree.sums(slots_in(table.alloc[:, : table.n], request.items) * usable) >= count
+        free += np.minimum(tree.sums(slots_in(table.future[:, : table.n], request.items) * usable), count)
+    domains = [tree.domains[index] for index in np.argsort(-free, kind="stable").tolist() if possible[index]]
+    return [
+        domain.rows[usable[domain.rows] > 0].tolist() for domain in domains if home is None or domain.contains(home)
+    ]

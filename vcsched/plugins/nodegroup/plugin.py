@@ -60,7 +60,7 @@ class NodeGroup(Plugin):
             self._usage = GroupUsage(frozenset(self._limits))
             self._warn()
         ssn.predicate.add(self, vector=self.refuse, reads="node")
-        ssn.predicate.add(self, vector=self.refuse_full, reads="pods", applies=self.has_limits, version=self.full)
+        ssn.predicate.add(self, vector=self.refuse_full, reads="pods", applies=self.has_limits, version=self.version)
         ssn.node_order.add(self, vector=self.score, reads="node")
         if self._limits:
             self._usage.begin(ssn)
@@ -91,6 +91,9 @@ class NodeGroup(Plugin):
         """Return the groups in which the pod would take its queue over a limit."""
         queue = self._rule(ask).limited
         return [group for group in self._limits.get(queue, ()) if self._excess(queue, group, ask.task)]
+
+    def version(self, ask: Ask) -> object:
+        return self._nodes_version, self.full(ask)
 
     def refuse_full(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
         """Refuse the nodes of those groups."""

@@ -23,6 +23,7 @@ from tests.controlplane.beside import kube_scheduler
 from tests.controlplane.kubectl import install
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
+from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.devices import DRIVER
 from vcsched.simulator.world import World
 
@@ -57,9 +58,9 @@ def _world(name: str) -> World:
     world.queue("default")
     world.claim_template("gpu", selector=SELECTOR)
     for number in range(GANGS):
-        asked = {WHOLE: {"gpu": 1}, CLAIMED: {"devices": {"gpu": "gpu"}}}.get(name, {})
+        asked = {WHOLE: {"requests": {NVIDIA_GPU: 1}}, CLAIMED: {"devices": {"gpu": "gpu"}}}.get(name, {})
         world.gang(f"g{number}", pods=PODS, cpu=1, memory="1Gi", **asked)
-    world.nodes(NODES, cpu=clusters.CPU, memory=clusters.MEMORY, **({"gpu": GPUS} if name == WHOLE else {}))
+    world.nodes(NODES, cpu=clusters.CPU, memory=clusters.MEMORY, resources={NVIDIA_GPU: GPUS} if name == WHOLE else {})
     if name in (CLAIMED, BESIDE):
         _publish(world, NODES)
     return world

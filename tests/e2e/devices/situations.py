@@ -94,6 +94,7 @@ class _Drawing:
                 if policy := pick(POLICIES):
                     device["capacity"]["memory"]["requestPolicy"] = policy
             if kind == "partitioned":
+                device.pop("taints", None)  # kube-scheduler 1.36 keeps the counters of a device whose taint it refuses
                 device["consumesCounters"] = [{"counterSet": "card", "counters": {"units": {"value": pick("1124")}}}]
         if kind == "partitioned":
             counters = self.second_slice(made, 0)
@@ -183,6 +184,10 @@ class _Drawing:
         constraints = []
         if self.chance(0.3):
             kind = self.random.choice(("matchAttribute", "matchAttribute", "distinctAttribute"))
+            if any(
+                one.get("count") != 1 for each in requests for one in each.get("firstAvailable") or [each["exactly"]]
+            ):
+                kind = "matchAttribute"  # kube-scheduler 1.36 compares only the last device of each request
             scope = {"requests": ["r0"]} if self.chance(0.3) else {}
             constraints.append({kind: self.random.choice((NUMA, NUMA, f"{GPU}/model")), **scope})
         self.world.resource_claim(name, requests=requests, constraints=constraints)

@@ -9,6 +9,7 @@ from benchmarks.campus import memory, questions, restricted
 from benchmarks.figures import Figure
 from benchmarks.measures import (
     atonce,
+    beside,
     binds,
     decode,
     devices,
@@ -103,6 +104,8 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     "e2e": {
         "at-once": atonce.at_once,
         "vcjobs": vcjobs.vcjobs,
+        "beside": beside.plain,
+        "topology-real": beside.in_racks,
         "devices-real": devices.beside_kube_scheduler,
         **endtoend.SCENARIOS,
     },

@@ -20,7 +20,7 @@ CONTROLLERS = (
 
 
 @contextmanager
-def kube_scheduler(folder: Path, kubeconfig: Path, name: str, *, percent: int = 100) -> Iterator[int]:
+def kube_scheduler(folder: Path, kubeconfig: Path, name: str, *flags: str, percent: int = 100) -> Iterator[int]:
     """kube-scheduler for the pods that carry this name; yields its pid. It tries again soon, and looks at `percent` of
     the nodes; 0 is its default."""
     configuration = {
@@ -35,7 +35,7 @@ def kube_scheduler(folder: Path, kubeconfig: Path, name: str, *, percent: int = 
     }
     file = folder / "kube-scheduler.json"
     file.write_text(json.dumps(configuration))
-    with _running("kube-scheduler", folder, f"--config={file}", "--secure-port=0") as pid:
+    with _running("kube-scheduler", folder, f"--config={file}", "--secure-port=0", *flags) as pid:
         yield pid
 
 

@@ -138,6 +138,8 @@ class Cluster(World):
         self.api.delete_all("Pod", self.default_namespace, **at_once)
         self.api.delete_all("PodGroup", self.default_namespace)
         self.api.delete_all("Node")
+        if any(self.of("HyperNode")):
+            self.api.delete_all("HyperNode")
         for queue in self.api.list("Queue"):
             if queue["metadata"]["name"] not in KEPT_QUEUES:
                 self.api.delete("Queue", queue["metadata"]["name"])

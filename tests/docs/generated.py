@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from vcsched.conf.action_arguments import DECLARE
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import SWITCHES, CompatibilitySwitch
 from vcsched.daemon.options.flags import SILENT_VARIABLES, Options
@@ -160,9 +161,13 @@ def plugin_arguments() -> str:
             "nested map. A `duration` is written like `90s` or `1h30m`; `names` are a list, or one string with commas.",
             "A value of the wrong type gives a warning, and the default is used. `vcsched check-conf FILE` finds such",
             "values and misspelt keys, and `-o wide` lists the arguments of the plugins in the file, custom ones too.",
+            "The arguments of actions, at the end of this page, go under `configurations:`.",
         ),
         _filled(f"Plugins without arguments: {_ticked(name for name, each in declared.items() if not each)}.").rstrip(),
     ]
+    for action, declare in DECLARE.items():
+        declare(args := Arguments())
+        declared[f"action {action}"] = args.declared()
     for name, arguments in declared.items():
         if arguments:
             rows += ["", f"## {name}", "", "| argument | type | default | meaning |", "|---|---|---|---|"]

@@ -349,3 +349,24 @@ def test_rescheduling_moves_no_pod_to_another_rack():
     world.cache.cluster_state.loads.update({node: NodeLoad(load, 20.0, world.now) for node, load in loads.items()})
     world.session()
     assert world.evicted() == ["default/free-0"]
+
+
+def test_a_gang_that_waits_for_its_victims_starts_in_a_rack_that_becomes_free():
+    world = racks("enqueue, allocate, gangpreempt")
+    busy(world, "A0", priority_class="low")
+    busy(world, "B0", "C0", priority_class="high")
+    train(world, 4, priority_class="middle")
+    world.session(2)
+    assert world.evicted() == ["default/on-a0-0"]
+    assert not world.binds()
+
+    world.delete(world.get("Pod", "on-c0-0"))
+    world.session()
+    assert racks_of(world, "train") == "CCCC"
+
+
+def test_a_pod_that_kueue_has_admitted_follows_its_node_selector(world):
+    asked = {keys.KUEUE_TOPOLOGY_REQUIRED: RACK, keys.KUEUE_WORKLOAD: "job-train-1a2b3"}
+    train(world, 6, asked, node_selector={BLOCK: "1"})
+    world.session()
+    assert set(racks_of(world, "train")) == {"A", "B"}

@@ -2,6 +2,7 @@
 
 import pytest
 
+from vcsched.conf.reader import parse
 from vcsched.kube import keys
 from vcsched.simulator.world import role
 
@@ -215,3 +216,11 @@ def test_workers_with_affinity_to_their_pending_master_evict():
         priority_class="high",
     )
     assert running(world) == {"job": 3}
+
+
+def test_a_misspelt_or_wrong_argument_of_an_action_is_reported():
+    text = "actions: allocate\nconfigurations: [{name: preempt, arguments: {wholeGang: true, maxDomains: 0}}]"
+    assert [finding.message.partition(": ")[2] or finding.message for finding in parse(text).findings] == [
+        "argument maxDomains is 0, not an integer of at least 1; the default 8 is used",
+        "action preempt has no argument wholeGang (did you mean wholeGangs?)",
+    ]

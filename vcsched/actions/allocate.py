@@ -49,11 +49,11 @@ class Allocate:
         untried = [job for job in retry_candidates.untried if job.placeable and is_due(ssn, job)]
         first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
-        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
         self._nodes = ssn.nodes_of(ROOT)
         self._ssn, self._placement, self._backtracking = ssn, PlacementRun(ssn), Backtracking(ssn)
         self._trials = DomainTrials(ssn, self._placement)
         self._domains = DomainSearch(ssn, self._placement, self._backtracking)
+        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work), self._domains)
         done = set(first).difference(work)
         if partially_bound := _to_complete(ssn, work):
             self._complete(

@@ -38,8 +38,8 @@ class Backfill:
     def _tasks(self, ssn: Session) -> list[Task]:
         """Return all tasks to place, in queue, job and task order. The order is fixed before any is placed."""
         waiting: dict[Job, list[Task]] = {}
-        promised = reopen_best_effort(ssn)
-        for job in {**ssn.cluster_state.best_effort, **promised}.values():
+        reopened = reopen_best_effort(ssn)
+        for job in {**ssn.cluster_state.best_effort, **reopened}.values():
             queue = job.queue
             for task in job.pending.values():
                 if task.best_effort:

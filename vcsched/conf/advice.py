@@ -12,6 +12,7 @@ from itertools import chain
 from typing import TYPE_CHECKING
 
 from vcsched.conf import load_source
+from vcsched.conf.action_arguments import DECLARE
 from vcsched.conf.findings import NOT_YET, SKIPPED, Finding, did_you_mean
 
 if TYPE_CHECKING:
@@ -33,6 +34,7 @@ def advise(
         _queue_plugins(configuration),
         _reservation(configuration),
         _eviction(configuration),
+        _action_arguments(configuration),
         _load_source(configuration),
         _fairshare(configuration),
     )
@@ -142,3 +144,18 @@ def _fairshare(conf: Configuration) -> Iterator[Finding]:
                     *_at(entry), "warning", f"plugin fairshare has little effect after {name}; list it before"
                 )
         earlier.add(entry.name)
+
+
+def _action_arguments(conf: Configuration) -> Iterator[Finding]:
+    messages: list[str] = []
+
+    def report(_key: str, sentence: str) -> None:
+        messages.append(sentence)
+
+    for action in filter(DECLARE.__contains__, conf.configurations):
+        args = conf.arguments_of(action).reported_to(report)
+        DECLARE[action](args)
+        for key in args.unasked():
+            report(key, f"action {action} has no argument {key}{did_you_mean(key, args.asked())}")
+    for message in messages:
+        yield Finding(*conf.places.get("configurations", (1, 1)), "warning", message)

@@ -55,7 +55,8 @@ def parse(
     return Configuration(
         configuration.actions,
         tuple(Tier(tuple(t)) for t in _without_repetition(configuration.tiers)),
-        configuration.configurations,
+        # Actions read their arguments in every session. Wrong values are among the findings, and reported once.
+        {name: arguments.reported_to(lambda *_: None) for name, arguments in configuration.configurations.items()},
         configuration.metrics,
         configuration.compatibility,
         text,

@@ -1,8 +1,8 @@
-"""Notices: when those who wait are told why, so that neither the API server nor the reader is flooded.
+"""When the reason of a pending job is reported, so that neither the API server nor the reader is flooded.
 
-A job is told its first obstacle at once, and another one when it has held for some seconds. Beside short jobs the room
-of a cluster changes all the time, and with it every number in what can be said; new numbers alone are told rarely, and
-on the PodGroup only. What counts as the same obstacle is decided by `Why.obstacle`. Design-notes §7 row 2.
+A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
+reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Why.obstacle` decides
+what counts as the same obstacle.
 """
 
 from __future__ import annotations
@@ -23,29 +23,29 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 REPEAT_S = 600.0
-"""After this time what was said about a waiting job is said again, with the numbers of then."""
+"""The reason of a pending job is repeated after this time, with current numbers."""
 
 HOLDS_S = 5.0
-"""So long another obstacle must hold before it is told."""
+"""How long a different obstacle must last before it is reported."""
 
 INCOMPLETE_S = 60.0
-"""So long a gang may lack pods before that is told: controllers make them one by one, some only after admission."""
+"""How long a gang may lack pods before that is reported. Controllers create pods one by one, some after admission."""
 
 
 def joined(text: str, sentence: str) -> str:
-    """Volcano's text, then our sentence."""
+    """Return Volcano's text followed by our sentence."""
     return f"{text}{DASH}{printable(sentence)}" if sentence else text
 
 
 def closed(queue: Queue) -> str:
-    """The sentence about a queue that is not open."""
+    """Return the sentence about a queue that is not open."""
     if queue.fault:
         return f"queue {queue.name} is not ready: {queue.fault}"
     return f"queue {queue.name} is {queue.obj.status.state or 'without a state'}; open it"
 
 
 class Reminders:
-    """Waiting jobs that are to be looked at again though nothing changes: there may be something to tell by then."""
+    """The times at which pending jobs are examined again without a change, because a report may be due by then."""
 
     def __init__(self) -> None:
         self._due: list[tuple[float, int, str, Said]] = []
@@ -55,8 +55,8 @@ class Reminders:
         heappush(self._due, (when, next(self._numbers), job.key, said))
 
     def collect(self, ssn: Session) -> None:
-        """Touch the jobs whose time has come, unless they have been told something else since. They are tried again
-        even if nothing has loosened, so that the numbers told are those of now."""
+        """Mark the jobs whose reminder is due, unless a newer report has replaced it. They are also retried, so that
+        the reported numbers are current."""
         while self._due and self._due[0][0] <= ssn.steady:
             _, _, key, said = heappop(self._due)
             job = ssn.cluster_state.jobs.get(key)
@@ -66,8 +66,8 @@ class Reminders:
 
 
 def is_due(ssn: Session, job: Job, why: Why, *, is_setback: bool = False) -> bool:
-    """Whether the job is to be told why it waits; if so, it counts as told. `is_setback`: its PodGroup still says that
-    it is scheduled, so the obstacle is news even if it was told before."""
+    """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
+    PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
     said, now, obstacle = job.verdict, ssn.steady, why.obstacle
     if said is None:
         said = job.verdict = Said("", now)
@@ -91,8 +91,8 @@ def is_due(ssn: Session, job: Job, why: Why, *, is_setback: bool = False) -> boo
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:
-    """Whether a pod that was told that it fits does not fit now, and has not for long enough to be told. Autoscalers
-    read that reason. A pod that fits now hears nothing new: it waits for its gang as before."""
+    """Return whether to delay a change of a pod's reason, which autoscalers read. A pod that was reported as
+    schedulable keeps that reason until it has not fitted for `HOLDS_S`, and no pod changes to that reason."""
     marked: Mark | None = task.marked
     said = task.job.verdict if task.job is not None else None
     if said is None or marked is None or marked.reason == reason:

@@ -42,7 +42,7 @@ class Order(Point[Callable[[T, T], int]], Generic[T]):
     def __init__(self, turn: Turn, *switches: str) -> None:
         super().__init__(turn, *switches)
         self.keys: dict[str, Callable[[T], Any]] = {}
-        self._key: Callable[[T], tuple[Any, ...]] | None = None  # of the whole order, once somebody has asked
+        self._key: Callable[[T], tuple[Any, ...]] | None = None  # of the whole order, built on first use
         self._lasting: set[str] = set()
         self._tie_breakers: set[str] = set()
         self._waiting: dict[str, Callable[[Collection[T]], Waiting[T] | None]] = {}

@@ -12,7 +12,7 @@ takes an `Ask` and `Nodes`, and answers for all rows at once; what it reads deci
                         `nodes.maths` and never `if` (see `columns.maths`)
     reads="pods"        pods anywhere in the cluster; kept while `version(ask)` stays the same
     reads="storage"     (filters) free volumes, for pods whose claims have none; kept like "pods"
-    reads="job"         (filters) the room of one node and who asks for it; for arrays and floats, kept like "pods",
+    reads="job"         (filters) the free resources of one node, and the job; for arrays and floats, kept like "pods",
                         and it fails nodes as Unschedulable only
     reads="candidates"  (scores) the set of nodes that are being compared; never kept
     reads="any"         anything else; never kept, always right (the default)

@@ -4,10 +4,10 @@ A plugin registers with `ssn.<point>.add(self, function)` while it is opened; ca
 A plugin entry whose switch for a point is off is not heard there. Ways to combine:
 
     Order        first non-zero comparison decides (negative: left first), else a default order
-    All          no at the first no; yes when nobody registered
-    Any          yes at the first yes; no when nobody registered
+    All          no at the first no; yes without a plugin
+    Any          yes at the first yes; no without a plugin
     Vote         a Reject ends it with no; a tier with a Permit ends it with yes; else the next tier; end: yes
-    TierAll      the first tier in which somebody registered decides, all of it must agree; nobody: no
+    TierAll      the first tier with a plugin decides, and all its plugins must agree; no without a plugin
     Victims      intersection inside a tier, the first tier with an answer decides (§7.4)
     Union        union inside a tier, the first tier with a victim decides
     FirstFailure the first non-None answer ends the walk and is returned

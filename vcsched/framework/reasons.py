@@ -1,9 +1,9 @@
 """Why a job waits: the first obstacle in this order, with what can be done about it (ux.md).
 
     object invalid → gated → queue missing or closed → queue limit → admission → gang incomplete
-    → does not fit → waits for room being freed
+    → does not fit → waits for pods to terminate
 
-A job for which nodes are kept is told so instead. What refusals of amounts come to is found in `refusals`.
+A job with a reservation reports that instead. `reporting.refusals` chooses among the obstacles that concern amounts.
 """
 
 from __future__ import annotations
@@ -34,7 +34,8 @@ FLAW = " pre-predicates failed "
 
 
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
-    """The first obstacle of a job that is not ready, or None; between sessions, as of the last session."""
+    """Return the first obstacle of a job that is not ready, or None. Between sessions it is that of the last
+    session."""
     found = _with_hold(cache, job, with_devices(cache, job, _obstacle(cache, compat, job)))
     return _with_pause(cache, compat, job, in_shard(cache, found))
 
@@ -137,14 +138,14 @@ def _at_gate(job: Job) -> Why:
 
 
 def waits_for_volumes(cache: SchedulerCache, job: Job) -> Why | None:
-    """The job has its nodes, and is bound when its volumes are there."""
+    """Return the reason of a job that has nodes and is bound once its volumes exist, or None."""
     told = cache.binder.volume_binds.told(job.key)
     return Why("volumes", told) if told else None
 
 
 def _promised(cache: SchedulerCache, job: Job) -> Why | None:
-    """The gang is promised all the room it lacks, and waits for other pods to end. During a session statements hold
-    these promises, between sessions nominated nodes do."""
+    """Return the reason of a gang whose missing pods are all pipelined and wait for other pods to terminate, or None.
+    Between sessions, nominated nodes show that."""
     nodes: list[Node] = []
     for task in job.tasks.values():
         node = task.node if task.status == PIPELINED else None
@@ -167,7 +168,7 @@ def _leaving(cache: SchedulerCache, node: Node) -> int:
 
 
 def _incomplete(job: Job, have: int) -> Why:
-    """The gang has too few pods: in total, of a role, or of a sub-group."""
+    """Return the reason of a gang that has too few pods in total, of a role, or of a sub-group."""
     if have < job.min_available:
         leaving = job.counts[RELEASING]
         if leaving:
@@ -187,7 +188,8 @@ def _incomplete(job: Job, have: int) -> Why:
 
 
 def _does_not_fit(cache: SchedulerCache, job: Job) -> Why:
-    """How many pods of the gang fit, and why the others do not, though there is room enough in sum."""
+    """Return how many pods of a gang fit and why the nodes refuse the others, although the free resources suffice in
+    sum."""
     first = first_unfit(job)
     fit = job.fit_errors[first.uid] if first is not None else None
     placed = readiness.ready(job.counts) + sum(1 for t in job.pending.values() if t.attempt is not None)

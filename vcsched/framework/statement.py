@@ -192,7 +192,7 @@ class Statement:
                 ssn.bind(task)
             elif op.kind == PIPELINE:
                 if task.job is not None:
-                    ssn.blocked_jobs.lift(task.job)  # it has a promise to keep, and is to be asked for it
+                    ssn.blocked_jobs.lift(task.job)  # so that it is placed on its nominated nodes
             elif op.kind == EVICT:
                 ssn.cache.evictor.evict(task, op.reason, self.beneficiary)
                 if op.node is not None:

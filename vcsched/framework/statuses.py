@@ -30,7 +30,7 @@ _MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in 
 
 
 def write_statuses(ssn: Session) -> None:
-    """Write what changed about touched jobs."""
+    """Write the phases, conditions and events of the jobs that changed in this session."""
     if ssn.cache.options.is_silent:
         _keep(ssn)
         return
@@ -66,7 +66,8 @@ def _mark_again(ssn: Session, key: str) -> None:
 
 
 def _keep(ssn: Session) -> None:
-    """Only what later sessions go by: the phases of jobs, and which nodes their pods were promised."""
+    """Update only what later sessions depend on, the phases of jobs and the nominated nodes of pods. This is for a
+    scheduler that reports nothing, as in a replay."""
     for job in list(ssn.touched.values()):
         if job.queue is None:
             continue
@@ -112,8 +113,8 @@ def _write_job(ssn: Session, job: Job) -> None:
 
 
 def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
-    """Give the job its phase. One that has lost pods and was refused others in this session waits like one that
-    never ran, and keeps its minimum from nobody."""
+    """Set and return the phase of a job. If that changes the phase of a job that allocate has refused, its minimum is
+    no longer reserved."""
     phase = phase_of(job, _is_stuck(found), ssn.compat)
     if phase != job.phase:
         ssn.accounting.set_phase(job, phase)
@@ -125,7 +126,7 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
 
 
 def _tell(ssn: Session, job: Job, why: Why) -> None:
-    """An event on the PodGroup, and where Volcano writes another one about the same, that too."""
+    """Record an event that says why a PodGroup waits. Under `wholeTexts`, also record Volcano's second event."""
     whole = ssn.compat.whole_texts
     text = texts.gang_message(job.counts[PENDING], job, whole=whole)
     if whole and why.text:
@@ -141,8 +142,12 @@ def _is_stuck(conditions: Listed) -> bool:
 
 
 def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
-    """The phase of spec 03 §16.1; `stuck`: gang said Unschedulable in this session. What has ended stays so while
-    it has no other pods than ended ones, and what has run stays admitted while it has a pod left."""
+    """Return the phase of a job (spec 03 §16.1). `stuck` says that the gang plugin found it unschedulable in this
+    session.
+
+    A completed job stays completed until it gets a new pod, and a job that has run stays admitted while it has a pod
+    left.
+    """
     if job.counts[RUNNING] > 0 and stuck:
         return "Unknown"
     scheduled = job.already_scheduled
@@ -160,21 +165,22 @@ def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
 
 
 def _has_lost_all(job: Job) -> bool:
-    """Whether a job has run, and none of its pods has a node now, is about to get one, or has succeeded."""
+    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded."""
     has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
     return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED]
 
 
 def _was_stopped(job: Job) -> bool:
-    """Whether its pods have ended because they were told to, as in an eviction. Others will take their place."""
+    """Return whether all pods of a job have ended because they were deleted, as in an eviction, so that replacements
+    are expected."""
     return bool(job.tasks) and all(podflags.was_stopped(task.pod) for task in job.tasks.values())
 
 
 def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
-    """Write on each waiting pod why it waits. Gated pods keep the API server's own condition. While another obstacle
-    has not held for long enough to be told, only pods that know nothing yet hear of it.
+    """Write the reason on each pending pod. Gated pods keep the API server's own condition. Until a new obstacle has
+    lasted long enough to be reported, only pods without any reason get it.
 
-    Autoscalers add nodes for the set of `Unschedulable` pods. So all pods of a gang that lacks nodes are in it, also
+    Autoscalers add nodes for the set of `Unschedulable` pods. So that set has all pods of a gang that lacks nodes, also
     those that would fit, and no more pods than their queue could hold.
     """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts

@@ -214,6 +214,7 @@ KUEUE_TOPOLOGY_PREFERRED = "kueue.x-k8s.io/podset-preferred-topology"
 KUEUE_SLICE_SIZE = "kueue.x-k8s.io/podset-slice-size"
 KUEUE_SLICE_TOPOLOGY_REQUIRED = "kueue.x-k8s.io/podset-slice-required-topology"
 KUEUE_PODSET_GROUP = "kueue.x-k8s.io/podset-group-name"
+KUEUE_WORKLOAD = "kueue.x-k8s.io/workload"  # pod annotation: Kueue has admitted the pod and chosen its domain
 KAI_TOPOLOGY_REQUIRED = "kai.scheduler/topology-required-placement"
 KAI_TOPOLOGY_PREFERRED = "kai.scheduler/topology-preferred-placement"
 KAI_SEGMENT_SIZE = "kai.scheduler/segment-size"

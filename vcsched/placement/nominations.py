@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
+    from vcsched.placement.domain_search import DomainSearch
     from vcsched.placement.hypernodes import Work
     from vcsched.search.rules import Ask
 
@@ -137,7 +138,9 @@ def _node_at(ssn: Session, row: int) -> Node | None:
     return ssn.cluster_state.node_at[row]
 
 
-def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_bound: list[Job]) -> None:
+def place_on_nominated_nodes(
+    ssn: Session, work: dict[Job, Work], partially_bound: list[Job], domains: DomainSearch
+) -> None:
     """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
     before jobs of equal or lower priority.
 
@@ -154,8 +157,8 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
             return -1 if ssn.queue_less(a.queue, b.queue) else 1
         return -1 if ssn.job_less(a, b) else 1
 
-    promised = [job for job, parts in work.items() if any(is_nominated(t) for tasks in parts.values() for t in tasks)]
-    order = sorted(promised, key=cmp_to_key(compare))
+    nominated = [job for job, parts in work.items() if any(is_nominated(t) for tasks in parts.values() for t in tasks)]
+    order = sorted(nominated, key=cmp_to_key(compare))
     for gang in reversed(partially_bound):
         if gang in order:
             order.remove(gang)
@@ -177,7 +180,7 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, Work], partially_boun
         else:
             waiting.append((job, statement))
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
-        if not ssn.compat.first_choice_stands and _move_to_idle_nodes(ssn, job, statement):
+        if not ssn.compat.first_choice_stands and _move(ssn, job, statement, domains):
             _start(job, statement, work)
         else:
             del work[job]  # the statement is left open until the session ends
@@ -192,12 +195,30 @@ def _start(job: Job, statement: Statement, work: dict[Job, Work]) -> None:
         del work[job]
 
 
+def _move(ssn: Session, job: Job, statement: Statement, domains: DomainSearch) -> bool:
+    """Replace a statement that pipelines a job by one that starts it now, if there is one."""
+    layout = ssn.topology.layout(job)
+    if layout is None:
+        return job.topology is None and _move_to_idle_nodes(ssn, job, statement)
+    attempts = [(op.task, op.task.attempt) for op in statement.ops]
+    plan = statement.plan()
+    found = domains.place(job, layout, [task for task, _ in attempts])
+    ssn.refusals.withdraw(job)
+    if found is not None and ssn.job_ready(job):
+        statement.absorb(found)
+        return True
+    if found is not None:
+        found.rollback()
+    statement.replay(plan)
+    for task, attempt in attempts:
+        task.attempt = attempt
+    return False
+
+
 def _move_to_idle_nodes(ssn: Session, job: Job, statement: Statement) -> bool:
     """Allocate the pipelined tasks of a statement on nodes that are idle now, if that lets the job start. Otherwise
     the statement stays as it is."""
     if job.policies or ssn.cache.binder.refusing or job in ssn.cache.successors.expected:
-        return False
-    if job.topology is not None or ssn.topology.layout(job) is not None:
         return False
     pipelined = [op.task for op in statement.ops if op.kind == PIPELINE]
     if not pipelined or _idle_node(ssn, pipelined[0]) is None:

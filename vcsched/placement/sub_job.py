@@ -75,7 +75,7 @@ class PlacementRun:
                 nodes, packer = NodeSet(rows), None
         statement = ssn.statement()
         queue = job.queue
-        promised: set[Shape] = set()
+        pipelined: set[Shape] = set()
         errors = RoleErrors() if self._keeps_errors else None
         refused_share: set[Form] = set()
         is_scored = sub.topology is not None and ssn.topology.follows_gradients
@@ -102,8 +102,8 @@ class PlacementRun:
                 continue
             ask = search.ask(task)
             if (
-                promised
-                and ask.shape in promised
+                pipelined
+                and ask.shape in pipelined
                 and len(statement.ops) >= wanted
                 and self._has_enough_pipelined(job, sub)
             ):
@@ -131,7 +131,7 @@ class PlacementRun:
                 continue
             self._take(statement, task, choice)
             if not choice.idle:
-                promised.add(ask.shape)
+                pipelined.add(ask.shape)
             if is_ready(ssn, job, sub) and len(statement.ops) >= wanted:
                 return statement
         if len(statement.ops) >= wanted if wanted else is_ready(ssn, job, sub) or is_pipelined(ssn, job, sub):

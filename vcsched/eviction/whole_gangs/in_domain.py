@@ -78,8 +78,21 @@ class InDomain:
         if placed is None:
             self._slots_decide = False
             further = [offer for offer in offers if offer not in taken and not offer.is_refused]
-            placed = self._evict_further(further[: MOST_FURTHER + 8 * self._minimum], statement)
+            most, mark = MOST_FURTHER + 8 * self._minimum, statement.mark()
+            placed = self._evict_further(further[:most], statement)
+            if placed is None and len(further) > most:  # a filter, such as that of devices, may need whole nodes
+                statement.rollback(mark)
+                placed = self._evict_further(self._by_node(further)[:most], statement)
         return self._conclude(statement, placed)
+
+    def _by_node(self, offers: list[Offer]) -> list[Offer]:
+        """Return the offers on nodes that the pods could use, node by node, in the order of the cheapest of each."""
+        on_row: dict[int, list[Offer]] = {}
+        for offer in offers:
+            for row in freed_by(offer.tasks):
+                if row in self._nodes and any(pods.usable[row] for pods in self._shapes):
+                    on_row.setdefault(row, []).append(offer)
+        return list(dict.fromkeys([offer for some in on_row.values() for offer in some]))
 
     def _evict_further(self, offers: list[Offer], statement: Statement) -> Statement | None:
         """Evict the fewest of these offers, from the first on, with which the pods can be placed. Their number is

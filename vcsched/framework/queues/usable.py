@@ -2,7 +2,7 @@
 
 Idle resources of a cordoned or tainted node count only as far as pending pods could use them. Pending pods count only
 if some node could take them, and their gang could reach its minimum. Otherwise one queue would deserve resources that
-nobody can have, or resources would idle for a queue that cannot use them.
+no job can have, or resources would idle for a queue that cannot use them.
 
 Pending pods are classified when their job changes, and all of them when a node or queue changes. In a cluster without
 taints whose pods all fit somewhere, nothing is stored.

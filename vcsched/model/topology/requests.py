@@ -38,7 +38,10 @@ class PodRequest(NamedTuple):
 
 
 def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
-    """Return the request in the annotations of a pod. Those of its group apply where the pod has none."""
+    """Return the request in the annotations of a pod. Those of its group apply where the pod has none. A pod that
+    Kueue manages requests nothing, because its node selector names its domain."""
+    if keys.KUEUE_WORKLOAD in pod:
+        pod = group = {}
     return _read(tuple([pod.get(key, group.get(key)) for key in keys.TOPOLOGY_ANNOTATIONS]))
 
 

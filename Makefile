@@ -43,7 +43,7 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 	rm -rf build/compiled build/wheel build/lib.* build/bdist.*
 	VCSCHED_COMPILE=1 LDFLAGS=-s $(BIN)/pip wheel --quiet --no-deps --no-build-isolation --wheel-dir build/wheel .
 	$(BIN)/pip install --quiet --no-deps --no-index --target build/compiled build/wheel/vcsched-*.whl
-	ln -s ../../benchmarks ../../docs ../../deploy ../../examples ../../pyproject.toml build/compiled
+	ln -s ../../benchmarks ../../docs ../../spec ../../deploy ../../examples ../../pyproject.toml build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
 
 compiled: native ## Run the session tests on that wheel

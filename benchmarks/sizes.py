@@ -1,4 +1,4 @@
-"""The memory of the scheduler and of the controllers by cluster size, for the table in docs/install.md.
+"""The memory of the scheduler and of the controllers by cluster size, for the table in docs/tasks/install.md.
 
     python -m benchmarks.sizes [small|medium|large]...
 

@@ -1,5 +1,5 @@
 # Values under `basic` and `custom` have the names of Volcano's chart where they mean the same.
-# docs/install.md explains them. An unknown key is an error.
+# docs/tasks/install.md explains them. An unknown key is an error.
 
 basic:
   image_registry: "" # where you pushed the image, such as registry.example.com
@@ -15,7 +15,7 @@ custom:
   controller_enable: true
   # The ValidatingAdmissionPolicies. Default: as controller_enable.
   admission_enable: ~
-  # The webhook, for what policies cannot do (docs/controllers.md#admission). Helm makes its certificate; under Argo CD,
+  # The webhook, for what policies cannot do (docs/concepts/controllers.md#admission). Helm makes its certificate; under Argo CD,
   # which would make a new one with each sync, let cert-manager do it.
   webhook_enable: false
   webhook_cert_manager: false
@@ -23,7 +23,7 @@ custom:
   # this to false if Volcano's CRDs are to stay.
   crds_enable: true
 
-  # Requests and limits: small, medium or large (docs/install.md#sizes). *_resources replace them.
+  # Requests and limits: small, medium or large (docs/tasks/install.md#sizes). *_resources replace them.
   cluster_size: medium
   scheduler_resources: ~
   controller_resources: ~
@@ -123,4 +123,4 @@ monitoring:
     grafana_dashboard: "1"
   interval: 30s
   longest_wait_seconds: 3600 # threshold of VcschedGangWaitingLong
-  runbook_url: "" # where docs/runbook.md is published; alerts link to their section
+  runbook_url: "" # where docs/reference/runbook.md is published; alerts link to their section

@@ -1,4 +1,4 @@
-# Command: a request to a controller, as vcctl sends it (docs/spec/09-controllers.md §4).
+# Command: a request to a controller, as vcctl sends it (spec/09-controllers.md §4).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

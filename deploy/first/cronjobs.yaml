@@ -1,4 +1,4 @@
-# CronJob (cronvcjob): creates vcjobs on a schedule (docs/spec/09-controllers.md §10).
+# CronJob (cronvcjob): creates vcjobs on a schedule (spec/09-controllers.md §10).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# HyperNode: one domain of the network topology (docs/spec/07-plugins-hardware-topology.md §3.1).
+# HyperNode: one domain of the network topology (spec/07-plugins-hardware-topology.md §3.1).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# JobFlow: vcjobs that depend on each other (docs/spec/09-controllers.md §11).
+# JobFlow: vcjobs that depend on each other (spec/09-controllers.md §11).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

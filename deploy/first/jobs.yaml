@@ -1,4 +1,4 @@
-# Job (vcjob): tasks of pods that run as one gang (docs/spec/09-controllers.md §1).
+# Job (vcjob): tasks of pods that run as one gang (spec/09-controllers.md §1).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# JobTemplate: a vcjob spec that JobFlows refer to (docs/spec/09-controllers.md §12).
+# JobTemplate: a vcjob spec that JobFlows refer to (spec/09-controllers.md §12).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# NodeShard: the nodes of one of several schedulers (docs/spec/01-model.md §12.5).
+# NodeShard: the nodes of one of several schedulers (spec/01-model.md §12.5).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -1,4 +1,4 @@
-# Numatopology: the CPUs of a node, as the agent there reports them (docs/spec/01-model.md §12.4).
+# Numatopology: the CPUs of a node, as the agent there reports them (spec/01-model.md §12.4).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

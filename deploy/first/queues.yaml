@@ -1,4 +1,4 @@
-# Queue: a share of the cluster that jobs are submitted to (docs/spec/01-model.md §12.2).
+# Queue: a share of the cluster that jobs are submitted to (spec/01-model.md §12.2).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

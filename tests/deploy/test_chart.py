@@ -207,7 +207,7 @@ def test_the_schema_and_the_manual_know_every_value():
     values = yaml.safe_load((CHART / "values.yaml").read_text())
     schema = json.loads((CHART / "values.schema.json").read_text())["properties"]
     named = re.findall(
-        r"\b(basic|custom|monitoring|network_policy)\.(\w+)", (DEPLOY.parent / "docs/install.md").read_text()
+        r"\b(basic|custom|monitoring|network_policy)\.(\w+)", (DEPLOY.parent / "docs/tasks/install.md").read_text()
     )
 
     assert {name: set(section) for name, section in values.items()} == {

@@ -60,7 +60,7 @@ def dashboard_queries():
 
 def test_every_alert_has_a_runbook_entry(rules):
     alerts = rules["groups"][0]["rules"]
-    sections = re.findall(r"(?m)^## (Vcsched\w+)", (DEPLOY.parent / "docs" / "runbook.md").read_text())
+    sections = re.findall(r"(?m)^## (Vcsched\w+)", (DEPLOY.parent / "docs/reference/runbook.md").read_text())
 
     assert [alert["alert"] for alert in alerts] == sections == list(SERIES)
     assert [alert["annotations"]["runbook_url"] for alert in alerts] == [f"runbook.md#{s.lower()}" for s in sections]

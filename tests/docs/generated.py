@@ -114,7 +114,7 @@ def sources(*rooms: str) -> Iterator[str]:
 
 def specified(line: str) -> frozenset[str]:
     """The names that spec 03 §6 lists after these words."""
-    found = re.search(rf"^{line}: `([^`]+)`", (ROOT / "docs/spec/03-framework.md").read_text(), re.MULTILINE)
+    found = re.search(rf"^{line}: `([^`]+)`", (ROOT / "spec/03-framework.md").read_text(), re.MULTILINE)
     assert found, f"spec 03 has no line {line!r}"
     return frozenset(found.group(1).split())
 
@@ -128,10 +128,10 @@ def is_read(switch: CompatibilitySwitch) -> bool:
 
 PARTS = (
     Part("README.md", "built", built),
-    Part("docs/configuration.md", "what for", what_for),
-    Part("docs/configuration.md", "compatibility", compatibility),
-    Part("docs/operations.md", "silent flags", silent_flags),
-    Part("docs/plugins.md", "silent points", silent_points),
+    Part("docs/reference/configuration.md", "what for", what_for),
+    Part("docs/reference/configuration.md", "compatibility", compatibility),
+    Part("docs/reference/operations.md", "silent flags", silent_flags),
+    Part("docs/tasks/plugins.md", "silent points", silent_points),
 )
 
 
@@ -177,7 +177,7 @@ def plugin_arguments() -> str:
     return _lines(rows)
 
 
-FILES = {"docs/answers.schema.json": answers_schema, "docs/reference/plugin-arguments.md": plugin_arguments}
+FILES = {"docs/reference/answers.schema.json": answers_schema, "docs/reference/plugin-arguments.md": plugin_arguments}
 """Files that are written as a whole."""
 
 

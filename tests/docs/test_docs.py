@@ -22,7 +22,7 @@ from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
 from vcsched.metrics.metrics import Metrics
 
-PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md"), *(ROOT / "examples").glob("*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").glob("*.md")])
 
 
 def page(name: str) -> str:
@@ -93,21 +93,21 @@ def test_every_gate_that_is_asked_about_is_named_as_such() -> None:
 
 
 def test_every_compatibility_switch_is_explained() -> None:
-    assert {switch.key for switch in SWITCHES} <= ticked(page("configuration.md"))
+    assert {switch.key for switch in SWITCHES} <= ticked(page("reference/configuration.md"))
 
 
 def test_every_switch_of_a_plugin_is_named() -> None:
-    assert ticked(between(page("configuration.md"), "switches")) == set(DEFAULTS)
+    assert ticked(between(page("reference/configuration.md"), "switches")) == set(DEFAULTS)
 
 
 def test_the_built_in_configuration_is_the_one_shown() -> None:
-    assert blocks(page("configuration.md"), "yaml")[0] == BUILT_IN
+    assert blocks(page("reference/configuration.md"), "yaml")[0] == BUILT_IN
 
 
 @pytest.mark.parametrize("number", [0, 1])
 def test_a_configuration_that_is_shown_is_good(number: int) -> None:
     registry = Registry()
-    text = blocks(page("configuration.md"), "yaml")[number]
+    text = blocks(page("reference/configuration.md"), "yaml")[number]
 
     assert parse(text, registry.action_names(), registry.plugin_names()).findings == ()
 
@@ -115,12 +115,12 @@ def test_a_configuration_that_is_shown_is_good(number: int) -> None:
 def test_every_point_is_in_the_list() -> None:
     points = {name for name, value in vars(Points()).items() if isinstance(value, Point)}
 
-    first_column = "".join(line.split("|")[1] for line in between(page("plugins.md"), "points").splitlines()[3:])
+    first_column = "".join(line.split("|")[1] for line in between(page("tasks/plugins.md"), "points").splitlines()[3:])
     assert ticked(first_column) == points
 
 
 def test_the_plugin_that_is_shown_can_be_loaded(tmp_path: Path) -> None:
-    (tmp_path / "spot_only.py").write_text(blocks(page("plugins.md"), "python")[0])
+    (tmp_path / "spot_only.py").write_text(blocks(page("tasks/plugins.md"), "python")[0])
     registry = Registry(str(tmp_path))
 
     assert registry.load_custom()
@@ -129,14 +129,14 @@ def test_the_plugin_that_is_shown_can_be_loaded(tmp_path: Path) -> None:
 
 def test_flags_that_are_named_exist() -> None:
     known = {f"--{flag.name}" for flag in FLAGS}
-    named = set(re.findall(r"`(--[a-z-]+[a-z])", page("operations.md")))
+    named = set(re.findall(r"`(--[a-z-]+[a-z])", page("reference/operations.md")))
 
     assert named - known == set()
 
 
 def test_metrics_that_are_named_exist() -> None:
     exposed = Metrics().exposition().decode()
-    named = re.findall(r"`((?:volcano|vcsched)_\w+)", page("operations.md"))
+    named = re.findall(r"`((?:volcano|vcsched)_\w+)", page("reference/operations.md"))
 
     assert named
     assert [name for name in named if f"# TYPE {name} " not in exposed] == []

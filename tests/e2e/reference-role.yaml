@@ -1,4 +1,4 @@
-# The exact rights of the scheduler that is replaced (docs/spec/08-ecosystem.md §8.1). A Deployment that only
+# The exact rights of the scheduler that is replaced (spec/08-ecosystem.md §8.1). A Deployment that only
 # changes its image keeps them, so the daemon must work with these too.
 apiVersion: v1
 kind: ServiceAccount

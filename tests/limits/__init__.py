@@ -1,1 +1,1 @@
-"""The limits of docs/limits.md."""
+"""The limits of docs/reference/limits.md."""

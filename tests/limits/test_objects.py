@@ -18,7 +18,7 @@ from vcsched.kube.objects.base import PREFERRED, REQUIRED
 from vcsched.model import limits
 
 HOST = "kubernetes.io/hostname"
-PAGE = Path(__file__).parents[2] / "docs" / "limits.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/limits.md"
 
 
 def names(n: int) -> list[str]:

@@ -16,9 +16,7 @@ NEWER = {"namespace_decayed_usage", "queue_task_count"}
 
 def specified():
     """The names in the first column of the table of spec 02 §20."""
-    section = (
-        (ROOT / "docs/spec/02-cache-and-daemon.md").read_text().partition("## 20. Metrics")[2].partition("\nRules")[0]
-    )
+    section = (ROOT / "spec/02-cache-and-daemon.md").read_text().partition("## 20. Metrics")[2].partition("\nRules")[0]
     names = {
         name for cell in re.findall(r"^\| (`.*?) \|", section, re.MULTILINE) for name in re.findall(r"`(\w+\*?)`", cell)
     }

@@ -1,6 +1,6 @@
 """The oracle: the plain scheduling algorithm, pod by pod and node by node, in obvious, slow Python.
 
-It is written from `docs/spec` alone, uses the standard library only and imports nothing from `vcsched`, so
+It is written from `spec` alone, uses the standard library only and imports nothing from `vcsched`, so
 that an error in the product cannot hide in it. It takes a case (Kubernetes objects, tiers, actions; see
 tests/cases) and gives the outcome of one session. Where the reference is free (exact ties, map orders) a seed
 decides, so several seeds give a set of permitted outcomes; `run.permitted` collects it.

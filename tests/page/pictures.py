@@ -1,4 +1,4 @@
-"""The pictures in docs/: the page of a cluster with something to tell, and the report of a simulated day.
+"""The screenshots in docs/images: the page of a cluster with something to tell, and the report of a simulated day.
 
 `python -m tests.page.pictures` takes them anew. It needs Chromium, as `make page` does.
 """
@@ -24,7 +24,7 @@ from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.fragments import Obj
 from vcsched.simulator.world import World
 
-DOCS = Path(__file__).parents[2] / "docs"
+DOCS = Path(__file__).parents[2] / "docs/images"
 GPU = "nvidia.com/gpu"
 TEAMS = {"vision": ("medical", 14), "language": ("llm", 14), "speech": ("voice", 9), "products": ("search", 20)}
 """By queue: the namespace of its jobs, and how many there are."""

@@ -113,8 +113,7 @@ def _routes(tree: Path) -> Iterator[str]:
 
 
 def _json_keys(tree: Path) -> Iterator[str]:
-    schema = tree / "docs/answers.schema.json"
-    if schema.exists():
+    for schema in (tree / "docs").rglob("answers.schema.json"):
         for name, definition in json.loads(schema.read_text())["$defs"].items():
             yield from (f"key {name}.{key}" for key in definition.get("properties", ()))
 

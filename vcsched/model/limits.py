@@ -1,4 +1,4 @@
-"""Limits on the lists of a pod and of a PodGroup (docs/limits.md).
+"""Limits on the lists of a pod and of a PodGroup (docs/reference/limits.md).
 
 The API server bounds only the size of a whole object, and a session's cost grows with each constraint, key and role. An
 object beyond a limit is refused with a reason before anything is computed from it.

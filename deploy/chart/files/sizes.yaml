@@ -1,4 +1,4 @@
-# Requests and limits by cluster size; docs/install.md has the measurements behind them.
+# Requests and limits by cluster size; docs/tasks/install.md has the measurements behind them.
 # There is no CPU limit: the whole cluster waits while a scheduler is throttled.
 small:
   scheduler: { requests: { cpu: 250m, memory: 256Mi }, limits: { memory: 1Gi } }

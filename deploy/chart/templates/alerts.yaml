@@ -1,4 +1,4 @@
-{{- /* Each alert has a section in docs/runbook.md. `job` is the Service's name, as the Prometheus operator sets it. */}}
+{{- /* Each alert has a section in docs/reference/runbook.md. `job` is the Service's name, as the Prometheus operator sets it. */}}
 {{- define "vcsched.alerts" -}}
 {{- $scheduler := printf "namespace=%q,job=\"%s-scheduler-service\"" .Release.Namespace .Release.Name }}
 {{- $controllers := printf "namespace=%q,job=\"%s-controllers-service\"" .Release.Namespace .Release.Name }}

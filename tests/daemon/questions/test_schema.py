@@ -1,4 +1,4 @@
-"""What is answered is what docs/answers.schema.json promises."""
+"""What is answered is what docs/reference/answers.schema.json promises."""
 
 from __future__ import annotations
 

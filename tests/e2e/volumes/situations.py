@@ -1,7 +1,7 @@
 """Random clusters with storage: a seed gives nodes, classes, volumes, claims, capacities, and pods to ask about.
 
 Everything is small and crowded, so that most pods fit some nodes and not others. Only what an API server accepts is
-drawn, and nothing of what `docs/differences.md` says is decided otherwise than by kube-scheduler.
+drawn, and nothing of what `docs/reference/differences.md` says is decided otherwise than by kube-scheduler.
 """
 
 from __future__ import annotations

@@ -90,7 +90,8 @@ def _take_configuration(sources: Sequence[Source], migration: Migration) -> None
         migration.note(source, f"line {finding.line}: {finding.message}{refusal}")
     if report.configuration is not None and report.configuration.compatibility.profile != "reference":
         migration.note(source, f"up to {len(compat.SWITCHES)} rules decide differently on purpose "
-                       "(docs/differences.md); `compatibility: {profile: reference}` gives Volcano's")  # fmt: skip
+                       "(docs/reference/differences.md); "
+                       "`compatibility: {profile: reference}` gives Volcano's")  # fmt: skip
 
 
 def _note_flags(source: Source, migration: Migration) -> None:
@@ -105,9 +106,9 @@ def _note_flags(source: Source, migration: Migration) -> None:
         if not options.leader_elect:
             migration.note(source, "runs without a lease, so it must be stopped before vcsched starts")
         if options.plugins_dir:
-            migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/plugins.md)")
+            migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/tasks/plugins.md)")
         if limit := container.resources.limits.get("memory"):
-            migration.note(source, f"its memory limit of {limit} may be too small (docs/install.md#sizes)")
+            migration.note(source, f"its memory limit of {limit} may be too small (docs/tasks/install.md#sizes)")
 
 
 def _needs_devices(source: Source) -> bool:

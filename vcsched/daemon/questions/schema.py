@@ -1,7 +1,8 @@
 """What is answered, field by field: the same for prompt, API and page.
 
-docs/answers.schema.json is made of these (`make docs`). Amounts are quantities as Kubernetes writes them, keys are
-NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodGroup reads "another job" in the place of its key.
+docs/reference/answers.schema.json is made of these (`make docs`). Amounts are quantities as Kubernetes writes them,
+keys are NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodGroup reads "another job" in the place of
+its key.
 """
 
 from __future__ import annotations

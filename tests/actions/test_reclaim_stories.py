@@ -275,7 +275,8 @@ def test_a_job_that_comes_again_under_its_name_has_won_nothing() -> None:
 @pytest.mark.parametrize("action", ["preempt", "reclaim"])
 def test_nothing_is_evicted_for_a_job_that_allocate_refuses(action: str) -> None:
     world = LiveWorld(
-        f"actions: enqueue, allocate, {action}\ntiers: [{{plugins: [{{name: priority}}, {{name: gang}}]}}]"
+        f"actions: enqueue, allocate, {action}\ntiers: [{{plugins: [{{name: priority}}, {{name: gang}}]}}]\n"
+        "compatibility: {unresolvedTopology: pend}"
     )
     world.priority_class("high", 1)
     world.queue("other")

@@ -14,7 +14,7 @@ from vcsched import plugins
 
 @pytest.mark.parametrize("plugin", [module.name for module in pkgutil.iter_modules(plugins.__path__)])
 def test_nothing_of_a_cluster_outlives_it(plugin: str) -> None:
-    world = world_with(plugin)
+    world = world_with("nodegroup {strict: false}" if plugin == "nodegroup" else plugin.replace("_", "-"))
     world.node("n1", cpu=4)
     world.gang("job", cpu=1, phase="Inqueue")
     world.session()

@@ -100,9 +100,12 @@ class Registry:
         return built_in
 
 
-@cache
 def _modules_of(package: str) -> frozenset[str]:
-    path = importlib.import_module(package).__path__
+    return _modules_in(tuple(importlib.import_module(package).__path__))
+
+
+@cache
+def _modules_in(path: tuple[str, ...]) -> frozenset[str]:
     names = [module.name for module in pkgutil.iter_modules(path)]
     return frozenset(name.replace("_", "-") for name in names if not name.startswith("_"))
 

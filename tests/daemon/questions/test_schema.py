@@ -21,6 +21,8 @@ ASKED: dict[str, tuple[str, dict[str, str]]] = {
     "explain node": ("explain", {"kind": "node", "key": "n-0"}),
     "explain": ("waiting", {}),
     "queues": ("queues", {}),
+    "jobs": ("listing", {}),
+    "nodes": ("capacity", {}),
     "plan -f": ("plan", {"manifest": POD}),
     "plan": ("plan", {"queue": "default", "field": "weight", "value": "2"}),
     "when": ("when", {"key": "default/waits"}),

@@ -7,21 +7,13 @@ its start to the last bind, so it includes the first lists.
 
 from __future__ import annotations
 
-import contextlib
 import os
-import tempfile
-import time
-from collections.abc import Iterator
-from pathlib import Path
 
-from benchmarks import clusters, machine
-from benchmarks.figures import Figure, Watch, amount, rate, ratio
+from benchmarks import clusters
+from benchmarks.figures import Figure, Watch, rate, ratio
+from benchmarks.measures import beside
 from benchmarks.measures.session import PER_S
-from benchmarks.measures.start import MeasuredDaemon
 from benchmarks.stage import Stage
-from tests.controlplane.beside import kube_scheduler
-from tests.controlplane.kubectl import install
-from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
 from vcsched.kube.keys import NVIDIA_GPU
 from vcsched.simulator.devices import DRIVER
@@ -30,7 +22,6 @@ from vcsched.simulator.world import World
 NODES, GPUS, GANGS, PODS = 5_000, 8, 100, 100
 REAL_NODES, REAL_GANGS = 1_000, int(os.environ.get("DEVICE_GANGS", "80"))
 TIMES = 5
-PATIENCE_S = 1_800.0
 SELECTOR = f'device.attributes["{DRIVER}"].model == "h100"'
 WHOLE, CLAIMED, BESIDE, PLAIN = "a whole nvidia.com/gpu each", "a claim each", "no devices, beside slices", "no devices"
 
@@ -75,17 +66,11 @@ def _publish(world: World, nodes: int) -> None:
 def beside_kube_scheduler() -> list[Figure]:
     """8,000 pods (100 × DEVICE_GANGS) with a claim each on 1,000 nodes of the real API server, beside
     kube-scheduler."""
-    (our_ms, our_mb), (their_ms, their_mb) = _real("volcano"), _real("upstream")
-    return [
-        amount("vcsched, CPU a pod", "ms", [our_ms], note=f"kube-scheduler {their_ms:.2f}"),
-        amount("vcsched, memory", "MB", [our_mb], note=f"kube-scheduler {their_mb:.0f}"),
-        ratio("… CPU to kube-scheduler", [our_ms / their_ms], at_most=1 / 3),
-        ratio("… memory to kube-scheduler", [our_mb / their_mb], at_most=2.0),
-    ]
+    ours, theirs = (beside.cost_of(name, _with_claims, REAL_GANGS * PODS) for name in (beside.OURS, beside.THEIRS))
+    return beside.compared(ours, theirs, cpu_at_most=1 / 3, memory_at_most=2.0)
 
 
-def _real(scheduler: str) -> tuple[float, float]:
-    """Return the CPU milliseconds a pod and the peak resident megabytes of one scheduler, on a new control plane."""
+def _with_claims(api: Api, scheduler: str) -> None:
     world = World(scheduler=scheduler)
     world.nodes(REAL_NODES, cpu=clusters.CPU, memory=clusters.MEMORY)
     _publish(world, REAL_NODES)
@@ -93,26 +78,4 @@ def _real(scheduler: str) -> tuple[float, float]:
         for pod in world.gang(f"g{number}", pods=PODS, cpu=1, memory="1Gi", devices=["gpu"]).pods:
             name = pod["spec"]["resourceClaims"][0]["resourceClaimName"] = pod["metadata"]["name"]
             world.resource_claim(name, selector=SELECTOR)
-    with tempfile.TemporaryDirectory(prefix="vcsched-bench-") as folder, ControlPlane(Path(folder)) as plane:
-        install(plane.admin)
-        with contextlib.closing(Api(plane.admin)) as api:
-            api.create(world.objects())
-            with _started(scheduler, plane, Path(folder)) as pid:
-                give_up, peak_mb = time.monotonic() + PATIENCE_S, 0.0
-                while api.list("Pod", fieldSelector="spec.nodeName=", limit="1"):
-                    if time.monotonic() > give_up:
-                        raise RuntimeError(f"{scheduler} has not bound all pods within {PATIENCE_S:.0f} s")
-                    time.sleep(1.0)
-                    peak_mb = max(peak_mb, machine.resident_mb(pid))
-                return 1e3 * machine.cpu_s(pid) / (REAL_GANGS * PODS), peak_mb
-
-
-@contextlib.contextmanager
-def _started(scheduler: str, plane: ControlPlane, folder: Path) -> Iterator[int]:
-    if scheduler == "volcano":
-        account = plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler")
-        with contextlib.closing(MeasuredDaemon(account)) as daemon:
-            yield daemon.pid
-    else:
-        with kube_scheduler(folder, plane.admin, scheduler, percent=0) as pid:
-            yield pid
+    api.create(world.objects())

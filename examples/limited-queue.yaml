@@ -1,4 +1,4 @@
-# A queue that may use 4 cpu, and two gangs in it: one of 3 pods runs, one of 5 waits and is told why.
+# A queue that may use 4 cpu, and two gangs in it: one of 3 pods runs, one of 5 waits with a reason.
 apiVersion: scheduling.volcano.sh/v1beta1
 kind: Queue
 metadata:

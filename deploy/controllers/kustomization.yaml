@@ -8,4 +8,4 @@ resources:
 images:
   - name: vcsched
     newName: vcsched # where your registry keeps the image built from deploy/Dockerfile
-    newTag: 0.1.0
+    newTag: 0.2.0

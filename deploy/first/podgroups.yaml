@@ -1,5 +1,5 @@
 # PodGroup: pods that start together or not at all (spec/01-model.md §12.1).
-# There is no status subresource, as in the reference: controllers create PodGroups with a phase already set.
+# There is no status subresource, as in Volcano: controllers create PodGroups with a phase already set.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

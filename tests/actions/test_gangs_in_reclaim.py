@@ -1,4 +1,4 @@
-"""Gangs of queues that hold too much: who goes first, and what is left of their queue (design-notes §7 row 26)."""
+"""Gangs of queues that hold too much: who goes first, and what is left of their queue (`singlePodVictims`)."""
 
 from __future__ import annotations
 

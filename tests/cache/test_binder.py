@@ -54,5 +54,5 @@ def test_the_log_says_where_a_pod_goes_and_why_there(world: SessionWorld, caplog
     said = [(logging.INFO - record.levelno, record.getMessage()) for record in caplog.records]
     assert (4, "binding pod default/one-0 to node n-0") in said
     assert any(level == 5 and "pod default/one-0: node n-0 has the highest score" in text for level, text in said)
-    assert any(text.endswith("of 3 with room") for _, text in said)
+    assert any(text.endswith("of 3 with idle resources") for _, text in said)
     assert any(level == 5 and text.startswith("job default/large waits: ") for level, text in said)

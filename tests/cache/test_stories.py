@@ -1,4 +1,4 @@
-"""Whatever happens in whatever order: everything kept equals its recomputation (design-notes §4, 1, 2, 3, 6, 7)."""
+"""Whatever happens in whatever order: everything kept equals its recomputation (docs/design.md#invariants)."""
 
 from __future__ import annotations
 

@@ -6,6 +6,6 @@
 
 A failing case prints its nodes, queues and jobs as tables, expected and actual, and why each pending task is
 pending. `not-yet.toml` says which plugins, actions and kinds are not built: cases that need them are left out
-and counted. `deliberate.toml` says which cases come out differently under the default profile, by row of
-design-notes §7; `defects.toml` lists cases that rest on a defect of Volcano we do not follow.
+and counted. `deliberate.toml` says which cases come out differently under the default profile, by compatibility
+switch; `defects.toml` lists cases that rest on a defect of Volcano we do not follow.
 """

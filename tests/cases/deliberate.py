@@ -1,7 +1,7 @@
-"""Which cases come out differently under the default profile, and which row of design-notes §7 explains each.
+"""Which cases come out differently under the default profile, and which compatibility switch explains each.
 
-A case is explained by a row if, with that row's switch alone set as in Volcano, it comes out as
-recorded; some need the switches of several rows together. `python -m tests.cases.deliberate` finds the rows and
+A case is explained by a switch if, with that switch alone set as in Volcano, it comes out as
+recorded; some need several switches together. `python -m tests.cases.deliberate` finds them and
 writes deliberate.toml again; the counts there are then reviewed like any expected value.
 """
 
@@ -23,50 +23,50 @@ from .needs import not_yet
 from .tables import report
 
 FILE = HERE / "deliberate.toml"
-# switch -> row of design-notes §7; those that change no decision are not here
-ROWS = {
-    "victimRestart": 6,
-    "victimVeto": 7,
-    "evictUnchecked": 8,
-    "reclaimNodeOrder": 9,
-    "preemptNoReprieve": 10,
-    "equalNodes": 29,
-    "nodeSampling": 11,
-    "roleSkip": 12,
-    "unresolvedTopology": 14,
-    "volcanoTopology": 15,
-    "queueFaultBlocksAll": 16,
-    "statelessQueueClosed": 17,
-    "backfillClosedQueues": 17,
-    "reserveAllReplicas": 18,
-    "gangVictimScope": 20,
-    "pdbStrict": 21,
-    "singlePodVictims": 26,
-    "unevictRunning": 27,
-    "barePods": 28,
-    "stuckHoldsRoom": 30,
-    "endedWaitsAgain": 31,
-    "preferredTerms": 32,
-    "lossStartsAnew": 33,
-    "piecesHoldRoom": 34,
-    "unknownPlugins": 35,
-    "othersHoldNothing": 36,
-    "numaLoose": 37,
-    "claimsForAll": 38,
-    "innerSharesStand": 39,
-    "laterQueuesLose": 40,
-    "firstChoiceStands": 50,
-    "admissionIgnoresEvictions": 51,
-    "sharesCountAll": 60,
-    "quotaAsWritten": 61,
-    "forgetsSucceeded": 62,
-    "heldBindsStand": 63,
-    "nodeGroupFaultBlocks": 70,
-}
+# The switches that can change a decision, in the order in which they are tried.
+DECIDING = (
+    "victimRestart",
+    "victimVeto",
+    "evictUnchecked",
+    "reclaimNodeOrder",
+    "preemptNoReprieve",
+    "nodeSampling",
+    "roleSkip",
+    "unresolvedTopology",
+    "volcanoTopology",
+    "queueFaultBlocksAll",
+    "backfillClosedQueues",
+    "statelessQueueClosed",
+    "reserveAllReplicas",
+    "gangVictimScope",
+    "pdbStrict",
+    "singlePodVictims",
+    "unevictRunning",
+    "barePods",
+    "equalNodes",
+    "stuckHoldsRoom",
+    "endedWaitsAgain",
+    "preferredTerms",
+    "lossStartsAnew",
+    "piecesHoldRoom",
+    "unknownPlugins",
+    "othersHoldNothing",
+    "numaLoose",
+    "claimsForAll",
+    "innerSharesStand",
+    "laterQueuesLose",
+    "firstChoiceStands",
+    "admissionIgnoresEvictions",
+    "sharesCountAll",
+    "quotaAsWritten",
+    "forgetsSucceeded",
+    "heldBindsStand",
+    "nodeGroupFaultBlocks",
+)
 LIKELY = ("volcanoTopology", "gangVictimScope")  # tried first
 HEAD = """\
-# Cases that come out differently under the default profile than in the reference: how many of each family, by
-# the switch (and row of design-notes §7) that explains them. Several switches joined by + explain a case only
+# Cases that come out differently under the default profile than in Volcano: how many of each family, by
+# the switch that explains them. Several switches joined by + explain a case only
 # together. Written by `python -m tests.cases.deliberate`; review what changes.
 """
 
@@ -100,7 +100,7 @@ def by_known_row(case: Case) -> str | None:
 
 def by_any_row(case: Case) -> str | None:
     """One switch, or else a set of switches of which none can be left out."""
-    keys = sorted(ROWS, key=lambda key: (ROWS[key], key))
+    keys = list(DECIDING)
     if known := by_known_row(case) or next((key for key in LIKELY if comes_out_with(case, [key])), None):
         return known
     if not comes_out_with(case, keys):
@@ -143,14 +143,10 @@ def main(parts: Collection[str]) -> int:
         failures += len(unexplained)
         print("\n\n".join(unexplained), end="")
         if found:
-            rows = [f'"{row}" = {count}  # row {numbers_of(row)}' for row, count in sorted(found.items())]
+            rows = [f'"{row}" = {count}' for row, count in sorted(found.items())]
             text.append("\n".join([f'["{read_file(path)[0].family}"]', *rows, ""]))
     FILE.write_text("\n".join(text))
     return 1 if failures else 0
-
-
-def numbers_of(row: str) -> str:
-    return " and ".join(dict.fromkeys(str(ROWS[key]) for key in row.split("+")))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Reading case files (format: shared/cases/README.md), plain or packed with xz."""
+"""Reading case files (JSON; `data/` has examples), plain or packed with xz."""
 
 from __future__ import annotations
 

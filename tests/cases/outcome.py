@@ -12,7 +12,7 @@ GROUP_ANNOTATION = "scheduling.k8s.io/group-name"
 
 @dataclass
 class Outcome:
-    """Facts under the names of the case format (shared/cases/README.md), keys in snake case.
+    """Facts under the names of the case format, keys in snake case.
 
     `placements` repeats what binds and pipelined tasks say, by pod. It and `why_pending` (pod key -> text), `ties`,
     `warnings` and `notes` take no part in equality.

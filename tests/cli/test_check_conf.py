@@ -1,4 +1,4 @@
-"""`vcsched check-conf` says what the daemon would say (ux.md)."""
+"""`vcsched check-conf` says what the daemon would say."""
 
 from __future__ import annotations
 
@@ -122,8 +122,8 @@ def test_findings_can_be_had_as_data(plugins: Path, output: str, read: object) -
 def test_compatibility_switches_that_are_not_as_usual_are_explained(plugins: Path) -> None:
     result = run(plugins, conf("name: gang") + "compatibility: {roleSkip: true, victimVeto: tier}\n")
     lines = result.output.splitlines()
-    assert lines[0].startswith("<stdin>: compatibility victimVeto tier. Critical pods and those of kube-system")
-    assert lines[1].startswith("<stdin>: compatibility roleSkip true. A failed pod lets pods of the same shape")
+    assert lines[0].startswith("<stdin>: compatibility victimVeto tier. Critical pods and pods in kube-system")
+    assert lines[1].startswith("<stdin>: compatibility roleSkip true. When a pod fits no node")
 
 
 @pytest.mark.parametrize("arguments", [["/no/such/file"], [], ["-", "-o", "xml"]])
@@ -151,8 +151,8 @@ def test_what_the_reference_has_and_we_do_not_is_no_slip_of_the_pen() -> None:
     )
 
     assert done.exit_code == 1
-    assert "action gangpreempt: the reference has it, vcsched not yet; it is skipped" in done.output
-    assert "plugin deviceshare: the reference has it, vcsched not yet; it is skipped" in done.output
+    assert "action gangpreempt: Volcano has it, vcsched not yet; it is skipped" in done.output
+    assert "plugin deviceshare: Volcano has it, vcsched not yet; it is skipped" in done.output
 
 
 def test_an_argument_that_the_reference_reads_and_we_do_not_is_said() -> None:

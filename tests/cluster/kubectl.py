@@ -77,7 +77,7 @@ def leader():
     def ready_holder():
         holder = get("lease", "volcano", namespace=SYSTEM)["spec"].get("holderIdentity", "").partition("_")[0]
         ready = holder in [name_of(pod) for pod in schedulers() if has(pod, "Ready")]
-        return ready and "all first lists are taken in" in log(holder) and holder
+        return ready and "all initial lists were processed" in log(holder) and holder
 
     return wait(ready_holder)
 

@@ -1,4 +1,4 @@
-"""The switches of the deliberate differences (design-notes §7)."""
+"""The switches of the deliberate differences."""
 
 from __future__ import annotations
 

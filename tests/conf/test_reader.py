@@ -155,7 +155,7 @@ def test_what_the_reference_has_and_we_do_not_yet_is_skipped_and_said() -> None:
     configuration = read('actions: "allocate"\ntiers:\n- plugins: [{name: deviceshare}]\n')
     assert configuration.actions == ("allocate",)
     assert [finding.message for finding in configuration.findings] == [
-        "plugin deviceshare: the reference has it, vcsched not yet; it is skipped",
+        "plugin deviceshare: Volcano has it, vcsched not yet; it is skipped",
     ]
     (finding,) = refused('actions: "allocate, Backfill"')
     assert "did you mean backfill?" in finding.message

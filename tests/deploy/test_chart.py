@@ -122,7 +122,7 @@ def test_values_reach_the_programs_as_flags_that_they_accept():
     options, _ = parse_options(container(objects["Deployment/b-scheduler"])["args"])
     flags = controllers.make_context("controllers", container(objects["Deployment/b-controllers"])["args"]).params
 
-    assert container(objects["Deployment/b-scheduler"])["image"] == "r.example/vcsched:0.1.0"
+    assert container(objects["Deployment/b-scheduler"])["image"] == "r.example/vcsched:0.2.0"
     assert (options.scheduler_name, options.kube_api_qps, options.plugins_dir) == (("batch",), 1_000_000, "/plugins")
     assert ("coordination.k8s.io", "leases", "update", "batch") in rights(objects["Role/b-scheduler-lease"])
     assert (flags["disable_job_plugins"], flags["verbosity"], flags["listen_address"]) == ({"ssh", "mpi"}, "0", None)

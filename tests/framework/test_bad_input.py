@@ -63,7 +63,7 @@ def test_a_pod_with_an_absurd_request_waits_and_hears_why(world: SessionWorld, a
 
     assert world.bound("bad") == 0
     assert reason in message(world, "bad-1")
-    assert "made anew" in message(world, "bad-1")
+    assert "recreated" in message(world, "bad-1")
     assert len([text for text in told(world, "Pod", "bad-1") if reason in text]) == 1
 
 

@@ -1,6 +1,6 @@
 """What is said about a waiting job is said once, whatever chance does and whoever is faster, watch or answer.
 
-Design-notes §4, invariants 11 and 15.
+See docs/design.md#invariants.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Statements: several open at once, marked, absorbed, planned, replayed, kept or taken back in any order.
 
 A plain model says what each task must be; the sums must follow (`verify`), and taking back must restore every
-table bit for bit (design-notes §4, invariants 3, 4, 5).
+table bit for bit (docs/design.md#invariants).
 """
 
 from __future__ import annotations

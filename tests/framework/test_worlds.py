@@ -1,6 +1,6 @@
 """One world, however it was told; same input and seed, same output; and quiet when nothing happens.
 
-Design-notes §4: metamorphic properties and invariants 12 and 15.
+See docs/design.md#invariants.
 """
 
 from __future__ import annotations

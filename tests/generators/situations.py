@@ -1,4 +1,4 @@
-"""Drawing a situation: few nodes, queues and jobs, full of edges (design-notes §4).
+"""Drawing a situation: few nodes, queues and jobs, full of edges (docs/design.md#invariants).
 
 Every choice has its plainest value first, so that hypothesis shrinks a failure to a small, plain case.
 """

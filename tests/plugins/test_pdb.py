@@ -1,4 +1,4 @@
-"""pdb: evictions keep within disruption budgets (spec 05 §12, §20.7, design-notes §7 row 21)."""
+"""pdb: evictions keep within disruption budgets (spec 05 §12, §20.7, `pdbStrict`)."""
 
 from __future__ import annotations
 

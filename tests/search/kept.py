@@ -1,4 +1,4 @@
-"""Whether what is kept about shapes is what asking again would give, bit for bit (DESIGN 1.4, 1.5)."""
+"""Whether what is kept about shapes is what asking again would give, bit for bit (docs/design.md#caches)."""
 
 from __future__ import annotations
 

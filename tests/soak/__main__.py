@@ -23,8 +23,6 @@ def main() -> int:
     print(f"soak: {asked.minutes:g} minutes, seed {asked.seed}, {asked.nodes} nodes\n", flush=True)
     report = soak(asked.minutes * 60, asked.seed, asked.nodes, real=asked.real)
     print(report)
-    counted = [report.seen["binds"], report.seen["evictions"], *map(str, report.counts.values())]
-    print(f"\nfor docs/reliability.md: | {asked.seed} | {asked.minutes:g} | {' | '.join(counted)} |")
     print(f"\nsoak: {report.verdict()}")
     return 1 if any(report.counts.values()) else 0
 

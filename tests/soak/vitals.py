@@ -26,7 +26,7 @@ _SESSIONS = re.compile(r"^volcano_e2e_scheduling_latency_milliseconds_count (\S+
 _TICKS = 100.0  # USER_HZ, the same on every Linux
 _UTIME, _STIME, _NICE = 11, 12, 16  # fields of /proc/PID/task/TID/stat after the name
 MEASURE_EVERY_S = 1.0
-LISTED = "all first lists are taken in"
+LISTED = "all initial lists were processed"
 MOST_MEMORY = (1.1, 8.0)  # times what it was, and so many MiB
 MOST_DESCRIPTORS = 32
 

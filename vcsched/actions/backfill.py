@@ -1,6 +1,6 @@
 """backfill: give nodes to pending best-effort tasks, which request no resources (spec 04 §5).
 
-Queue limits do not apply to them, but a closed queue places none (design-notes §7 row 17). A task whose job is not
+Queue limits do not apply to them, but a closed queue places none (`backfillClosedQueues`). A task whose job is not
 ready keeps its node only until the session ends.
 """
 

@@ -1,6 +1,6 @@
 """shuffle: evict the running tasks that plugins select for rescheduling (spec 04 §8).
 
-Critical pods are not evicted, even if a plugin selects them (design-notes §7 row 7).
+Critical pods are not evicted, even if a plugin selects them (`victimVeto`).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Accounting: the only writer of sums, counts and index sets.
 
 A task's contribution to every sum is a function of (request, status, node, hidden). `place` takes the old contribution
-away and adds the new one, so undoing a move is the move back, in whatever order (design-notes D1). Everything a sum
-depends on is changed here and nowhere else; `cache.verify` recomputes it all from the objects.
+away and adds the new one, so undoing a move is the move back, in whatever order (docs/design.md#undo-journal).
+Everything a sum depends on is changed here and nowhere else; `cache.verify` recomputes it all from the objects.
 """
 
 from __future__ import annotations

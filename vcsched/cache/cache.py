@@ -3,7 +3,7 @@
 Belongs to the session thread. `drain` takes in everything that arrived on the link; `begin_session` brings
 derived sums up to date; binder, evictor and status writer turn a session's decisions into messages. What a
 session writes is assumed until the reply or the watch confirms it, and reverts on final failure
-(DESIGN 1.1, 1.7).
+(docs/design.md#one-owner).
 """
 
 from __future__ import annotations
@@ -164,8 +164,8 @@ class SchedulerCache:
             flaw = HANDLERS[type(obj)].upsert(self, obj) or ""
         except Exception as error:
             kind, key = KINDS[type(obj)].kind, key_of(obj)
-            log.exception("%s %s could not be taken in", kind, key)
-            self.judge(kind, key, f"could not be taken in: {error!r}")
+            log.exception("%s %s could not be processed", kind, key)
+            self.judge(kind, key, f"could not be processed: {error!r}")
             return
         if not flaw and not self.refused:  # the usual case: there is nothing to say, and nothing to take back
             return
@@ -185,7 +185,7 @@ class SchedulerCache:
         try:
             HANDLERS[message.kind].delete(self, message.key, message.uid)
         except Exception:
-            log.exception("deletion of %s %s could not be taken in", KINDS[message.kind].kind, message.key)
+            log.exception("deletion of %s %s could not be processed", KINDS[message.kind].kind, message.key)
 
     def _wrote(self, message: Wrote) -> bool:
         """Handle the result of a write. If the reply contains the object, it is taken in like a watch event."""
@@ -194,7 +194,7 @@ class SchedulerCache:
         try:
             self.outbox.ended(message)
         except Exception:
-            log.exception("the result of write %d could not be taken in", message.no)
+            log.exception("the result of write %d could not be processed", message.no)
         return not message.ok or message.obj is not None
 
     def flush(self) -> None:

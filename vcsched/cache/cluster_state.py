@@ -1,7 +1,8 @@
 """The cluster state: all objects and tables of the cluster, in one place, owned by the session thread.
 
 It holds and indexes objects; only `cache.accounting` changes sums. The index sets contain the jobs and queues that a
-session has to look at, so that its cost depends on changes and not on the size of the cluster (DESIGN 1.2).
+session has to look at, so that its cost depends on changes and not on the size of the cluster
+(docs/design.md#incremental-sums).
 """
 
 from __future__ import annotations

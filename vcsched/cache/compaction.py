@@ -2,7 +2,7 @@
 
 Node rows are append-only, so that row order is first-seen order. In a cluster whose nodes change all day, the rows of
 deleted nodes would soon outnumber the others. Code that keeps row numbers over sessions must compare
-`cluster_state.epoch` (design-notes §2.3).
+`cluster_state.epoch` (docs/design.md#tables).
 """
 
 from __future__ import annotations

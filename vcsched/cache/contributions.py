@@ -3,7 +3,7 @@
 Four sums of a queue do not follow from single tasks but from a job as a whole: its phase, its minimum and what it
 holds. They are sums of one contribution per job, which is computed again before a session opens if the job changed;
 `accounting` replaces the old contribution. They do not change during a session, so plugins add what they admit
-themselves (spec 05 §1.2, §11.1, design-notes §1 item 27).
+themselves (spec 05 §1.2, §11.1, docs/design.md#incremental-sums).
 """
 
 from __future__ import annotations

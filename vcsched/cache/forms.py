@@ -1,4 +1,4 @@
-"""Forms and requests: interned, so that pods of one template share them (design-notes §2.6).
+"""Forms and requests: interned, so that pods of one template share them (docs/design.md#shapes).
 
 What a form is made of is decided here: two pods with the same key get the same answer from every filter
 and score. Names of volumes and mounts stay out, since a token volume has a random name.

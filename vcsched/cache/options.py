@@ -16,7 +16,7 @@ class CacheOptions:
     shard: str = ""  # the name of this part, for reasons: "volcano-1 of 3"
     is_silent: bool = False  # nobody reads why jobs wait, and nothing is spent on saying it
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": the sources of `cache.derived`
-    bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (design-notes §7 row 28)
+    bare_pods: bool = True  # pods without PodGroup get a group kept in the cache (`barePods`)
 
     is_live: bool = True  # false in trials and replays, where plugins must not call other services
 

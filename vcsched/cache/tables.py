@@ -1,4 +1,4 @@
-"""The tables of the cluster state: nodes, jobs, queues (design-notes §2.2). Written by `cache.accounting`.
+"""The tables of the cluster state: nodes, jobs, queues (docs/design.md#tables). Written by `cache.accounting`.
 
 A node has two sets of sums. The scheduler's own (`alloc` … `pipelined`) says what may be given out; the Kubernetes
 view (`view_*`) says what filters and scorers of Kubernetes would see: status allocatable without oversubscription,

@@ -43,7 +43,7 @@ OUTPUT = click.option(
     type=click.Choice(["table", "wide", "json", "yaml"]),
     default="table",
     show_default=True,
-    help="How it is shown; a wide table leaves nothing out.",
+    help="Output format; wide shows every detail.",
 )
 _OPTIONS = (
     CLUSTER,

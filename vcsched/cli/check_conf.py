@@ -30,13 +30,13 @@ _COLOURS = {"error": "red", "warning": "yellow"}
 @click.command("check-conf")
 @click.argument("file", type=ConfigurationFile())
 @OUTPUT
-@click.option("--plugins-dir", default="", help="Directory of custom plugins, as the daemon is given it.")
+@click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
 def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
-    """Check a scheduler configuration and say what is wrong, and where.
+    """Check a scheduler configuration and report errors with their positions.
 
     FILE is a scheduler.conf, a manifest with the ConfigMap that holds one, or `shipped`.
 
-    Ends with status 0 if the daemon would run it as it is meant, 1 if there is an error. With -o wide it also lists
+    Ends with status 0 if the scheduler would accept it, 1 if there is an error. With -o wide it also lists
     the arguments of the plugins in the file, with type, default and meaning.
 
     \b

@@ -58,7 +58,7 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
     "--controllers",
     default="*",
     callback=_controllers,
-    help=f"Which to run, such as '*,-podgroup' or 'job,queue'. Names: {', '.join(CONTROLLERS)}.",
+    help=f"Controllers to run, such as '*,-podgroup' or 'job,queue'. Names: {', '.join(CONTROLLERS)}.",
 )
 @click.option(
     "--scheduler-name",
@@ -78,7 +78,12 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
 )
 @click.option("--leader-elect-resource-name", default="vc-controller-manager", help="Name of the lease.")
 @click.option("--configmap", default="volcano-controller-configmap", help="ConfigMap of the HyperNode discovery.")
-@click.option("--kube-api-qps", type=click.FloatRange(0, min_open=True), default=2000.0, help="Requests a second.")
+@click.option(
+    "--kube-api-qps",
+    type=click.FloatRange(0, min_open=True),
+    default=2000.0,
+    help="Requests per second to the API server.",
+)
 @click.option("--kube-api-burst", type=click.IntRange(1), default=2000, help="Requests in a burst.")
 @click.option(
     "--worker-threads",

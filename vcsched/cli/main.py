@@ -16,7 +16,7 @@ from vcsched.built import built
 _COMMANDS = {
     "run": "Run the scheduler with the flags of vc-scheduler.",
     "controllers": "Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows.",
-    "demo": "Show the scheduler at work on an embedded cluster, in under a minute.",
+    "demo": "Run a demonstration on an embedded cluster, in under a minute.",
     "simulate": "Serve a Kubernetes API from memory, with nodes and pods that run.",
     "submit": "Start a gang of pods in one line.",
     "jobs": "List running and pending jobs with queue, position, expected start and reason.",
@@ -25,16 +25,16 @@ _COMMANDS = {
     "resume": "Let suspended jobs start again.",
     "nodes": "Show free and used resources by GPU type and domain.",
     "queue": "Create, open and close queues.",
-    "explain": "Say why something waits: a PodGroup, a pod, or everything.",
-    "ui": "Show the page of the scheduler in a cluster.",
+    "explain": "Explain why a job, a pod or a queue is pending.",
+    "ui": "Serve the web page of a cluster's scheduler.",
     "when": "Estimate when a waiting job starts.",
-    "queues": "Show who holds what: the tree of queues with their shares.",
-    "top": "The same, live.",
-    "plan": "Say what would happen with a job, other rules or other shares; nothing is written.",
-    "record": "Have the scheduler record what happens in its cluster.",
-    "replay": "Let a history run again under one or more configurations.",
-    "migrate": "Say what changes when you come from Volcano, Kueue, KAI or YuniKorn, and write the queues.",
-    "check-conf": "Check a scheduler configuration and say what is wrong, and where.",
+    "queues": "Show the tree of queues with their usage and shares.",
+    "top": "Show the tree of queues, live.",
+    "plan": "Simulate a job, a configuration or a queue share; nothing is written.",
+    "record": "Record the cluster's history for a later replay.",
+    "replay": "Replay a history under one or more configurations.",
+    "migrate": "Report what changes on a move from Volcano, Kueue, KAI or YuniKorn, and write the queues.",
+    "check-conf": "Check a scheduler configuration and report errors with their positions.",
     "examples": "List the example manifests, or print one.",
     "completion": "Print the completion script for a shell.",
 }
@@ -99,7 +99,12 @@ def _say_version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
 
 @click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
 @click.option(
-    "--version", is_flag=True, is_eager=True, expose_value=False, callback=_say_version, help="Say what this is."
+    "--version",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=_say_version,
+    help="Print the version and exit.",
 )
 def main() -> None:
     """vcsched: a batch scheduler for Kubernetes that starts whole jobs or nothing."""

@@ -46,13 +46,13 @@ def _kept(name: str, text: str, **more: Any) -> Decorator:
 
 
 CLUSTER = together(
-    _kept("--kubeconfig", "As for kubectl.", type=click.Path(exists=True, dir_okay=False)),
-    _kept("--context", "As for kubectl."),
+    _kept("--kubeconfig", "Path of the kubeconfig, as for kubectl.", type=click.Path(exists=True, dir_okay=False)),
+    _kept("--context", "Path of the kubeconfig, as for kubectl."),
 )
 SCHEDULER_NAMESPACE = _kept(
-    "--scheduler-namespace", "Where the scheduler runs.  [default: volcano-system]", envvar="VCSCHED_NAMESPACE"
+    "--scheduler-namespace", "Namespace of the scheduler.  [default: volcano-system]", envvar="VCSCHED_NAMESPACE"
 )
-NAMESPACE = click.option("-n", "--namespace", default="", help="By default that of the kubeconfig's context.")
+NAMESPACE = click.option("-n", "--namespace", default="", help="Default: the namespace of the kubeconfig's context.")
 ALL_NAMESPACES = click.option("-A", "--all-namespaces", is_flag=True, help="In all namespaces that you may see.")
 SELECTOR = click.option("-l", "--selector", default="", help="A label selector, such as team=vision,tier!=test.")
 

@@ -43,12 +43,22 @@ def queue() -> None:
 
 @queue.command(epilog="Example: vcsched queue create research --weight 2 --capability nvidia.com/gpu=64")
 @click.argument("name", callback=_name)
-@click.option("--weight", default=1, show_default=True, type=click.IntRange(1, 65535), help="Its share, by proportion.")
-@click.option("--parent", default="", help="The queue above it.")
-@click.option("--capability", default="", callback=_amounts, metavar=_AMOUNTS, help="The most that it may use.")
-@click.option("--deserved", default="", callback=_amounts, metavar=_AMOUNTS, help="Its share, by the plugin capacity.")
-@click.option("--guarantee", default="", callback=_amounts, metavar=_AMOUNTS, help="What is kept free for it.")
-@click.option("--reclaimable/--no-reclaimable", default=True, help="Whether others may take back what it borrowed.")
+@click.option(
+    "--weight",
+    default=1,
+    show_default=True,
+    type=click.IntRange(1, 65535),
+    help="Weight of the queue, for the proportion plugin.",
+)
+@click.option("--parent", default="", help="Parent queue.")
+@click.option("--capability", default="", callback=_amounts, metavar=_AMOUNTS, help="The most that the queue may use.")
+@click.option(
+    "--deserved", default="", callback=_amounts, metavar=_AMOUNTS, help="Deserved amount, for the capacity plugin."
+)
+@click.option(
+    "--guarantee", default="", callback=_amounts, metavar=_AMOUNTS, help="Amount that is kept free for the queue."
+)
+@click.option("--reclaimable/--no-reclaimable", default=True, help="Whether other queues may reclaim what it borrowed.")
 @click.option("--dry-run", is_flag=True, help="Have the API server check it, and create nothing.")
 @CLUSTER
 @OUTPUT
@@ -67,7 +77,7 @@ def create(name: str, guarantee: dict[str, str], reclaimable: bool, dry_run: boo
 @CLUSTER
 @OUTPUT
 def open_queue(name: str, output: str) -> None:
-    """Let a queue start jobs again."""
+    """Open a queue, so that it starts jobs again."""
     _set_state(name, "OpenQueue", ("Open",), output)
 
 
@@ -76,7 +86,7 @@ def open_queue(name: str, output: str) -> None:
 @CLUSTER
 @OUTPUT
 def close_queue(name: str, output: str) -> None:
-    """Let a queue start no more jobs. Those that run go on."""
+    """Close a queue, so that it starts no more jobs. Running jobs continue."""
     _set_state(name, "CloseQueue", ("Closed", "Closing"), output)
 
 

@@ -13,13 +13,13 @@ _COLUMNS = ("used", "deserved", "guaranteed", "limit")
 
 
 @click.command(epilog="Example: vcsched queues --resource cpu")
-@click.option("-r", "--resource", default="", help="The resource to show; by default GPUs, where there are some.")
+@click.option("-r", "--resource", default="", help="The resource to show; by default GPUs, if the cluster has any.")
 @asks
 def queues(resource: str, daemon: str, token: str, output: str) -> None:
-    """Show who holds what: the tree of queues with their shares of one resource.
+    """Show the tree of queues with their usage and shares of one resource.
 
-    What is lent is the part of its share that a queue leaves to others; what is borrowed it holds beyond its share.
-    With the plugin fairshare, AVERAGE is what it has held of late.
+    A queue lends the part of its share that it does not use, and borrows what it uses beyond its share.
+    With the plugin fairshare, AVERAGE is its recent average usage.
     """
     show(ask(daemon, token, "/queues", {"resource": resource}), output, lines)
 

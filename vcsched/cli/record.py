@@ -14,9 +14,9 @@ from vcsched.model.gotext import parse_duration
 @click.option("--for", "length", default="1h", show_default=True, help="How long, such as 90s, 30m or 24h.")
 @asks
 def record(length: str, daemon: str, token: str, output: str) -> None:
-    """Have the scheduler record what happens, in a file of its --cache-dump-dir.
+    """Record the cluster's history in a file in the scheduler's --cache-dump-dir.
 
-    The recording has what the scheduler reads of nodes, queues, PodGroups and pods, and nothing else of them.
+    The recording contains only the fields that the scheduler reads.
     """
     seconds = parse_duration(length)
     if seconds is None or seconds < 1:

@@ -47,10 +47,10 @@ def _quantity(_: click.Context, param: click.Parameter, value: str) -> str:
 @click.command(epilog="Example: vcsched simulate --nodes 100 --kubeconfig-out sim.kubeconfig --load jobs.yaml")
 @click.option("--listen", type=Address(), default="127.0.0.1:0", show_default=True, help="Address to serve on.")
 @click.option(
-    "--nodes", type=click.IntRange(min=0), default=0, show_default=True, help="How many equal nodes to start with."
+    "--nodes", type=click.IntRange(min=0), default=0, show_default=True, help="Number of identical nodes to create."
 )
-@click.option("--node-cpu", callback=_quantity, default="32", show_default=True, help="CPU of such a node.")
-@click.option("--node-memory", callback=_quantity, default="128Gi", show_default=True, help="Memory of such a node.")
+@click.option("--node-cpu", callback=_quantity, default="32", show_default=True, help="CPU of each node.")
+@click.option("--node-memory", callback=_quantity, default="128Gi", show_default=True, help="Memory of each node.")
 @click.option(
     "--kubeconfig-out",
     type=click.Path(dir_okay=False, path_type=Path),
@@ -61,11 +61,13 @@ def _quantity(_: click.Context, param: click.Parameter, value: str) -> str:
     "files",
     multiple=True,
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="YAML of objects that are there from the start; may be repeated.",
+    help="YAML file of objects to create at startup. Repeatable.",
 )
-@click.option("--run-seconds", type=float, help="How long pods run that do not say; without it they run for ever.")
-@click.option("--start-seconds", default=0.1, show_default=True, help="From a pod's binding to Running.")
-@click.option("--seed", default=0, show_default=True, help="For generated names, uids and faults by chance.")
+@click.option("--run-seconds", type=float, help="Run time of pods without the annotation. Default: forever.")
+@click.option(
+    "--start-seconds", default=0.1, show_default=True, help="Seconds from a pod's binding until it is Running."
+)
+@click.option("--seed", default=0, show_default=True, help="Random seed for generated names, UIDs and faults.")
 def simulate(
     listen: tuple[str, int],
     nodes: int,

@@ -56,21 +56,43 @@ def _seconds(_: click.Context, __: click.Parameter, text: str) -> int:
 )
 @click.argument("command", nargs=-1)
 @click.option("--image", required=True, help="The container image.")
-@click.option("--name", default="", help="By default that of the image, with a random suffix.")
-@click.option("--pods", default=1, show_default=True, type=click.IntRange(1, 100_000), help="They start together.")
+@click.option("--name", default="", help="Job name. Default: the image's name with a random suffix.")
+@click.option(
+    "--pods",
+    default=1,
+    show_default=True,
+    type=click.IntRange(1, 100_000),
+    help="Number of pods, which start together.",
+)
 @click.option("--gpus", default=0, type=click.IntRange(0), help="GPUs of each pod.")
-@click.option("--gpu-resource", default=keys.NVIDIA_GPU, show_default=True, help="What --gpus asks for.")
+@click.option("--gpu-resource", default=keys.NVIDIA_GPU, show_default=True, help="Resource name that --gpus requests.")
 @click.option("--cpu", default="1", show_default=True, callback=_quantity, help="CPUs of each pod.")
 @click.option("--memory", default="", callback=_quantity, help="Memory of each pod, such as 64Gi.")
-@click.option("-q", "--queue", default="", help="By default that of the namespace, or the default queue.")
+@click.option("-q", "--queue", default="", help="Default: the namespace's queue, or the default queue.")
 @click.option("--priority-class", default="", help="The name of a PriorityClass.")
 @click.option("--rack", default="", metavar="LABEL", help="Keep all pods on nodes with one value of this label.")
 @click.option(
     "--time", "time_s", default="", callback=_seconds, help="Run time, such as 2h; then its pods are stopped."
 )
-@click.option("--retries", type=click.IntRange(0, 1000), help=f"Of each pod.  [default: {RETRIES}; with --time 0]")
-@click.option("-e", "--env", multiple=True, callback=_pairs, metavar="KEY=VALUE", help="May be repeated.")
-@click.option("--label", "labels", multiple=True, callback=_pairs, metavar="KEY=VALUE", help="May be repeated.")
+@click.option(
+    "--retries", type=click.IntRange(0, 1000), help=f"Retries of each pod.  [default: {RETRIES}; with --time 0]"
+)
+@click.option(
+    "-e",
+    "--env",
+    multiple=True,
+    callback=_pairs,
+    metavar="KEY=VALUE",
+    help="Environment variable of the pods. Repeatable.",
+)
+@click.option(
+    "--label",
+    "labels",
+    multiple=True,
+    callback=_pairs,
+    metavar="KEY=VALUE",
+    help="Environment variable of the pods. Repeatable.",
+)
 @click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name.")
 @click.option("--dry-run", is_flag=True, help="Print the YAML, and say on stderr whether the job would start now.")
 @NAMESPACE

@@ -20,14 +20,18 @@ CHUNK = 1 << 16
 
 
 @click.command(epilog="Example: vcsched ui --kubeconfig ~/.kube/config")
-@click.option("--kubeconfig", type=click.Path(exists=True, dir_okay=False, path_type=Path), help="As for kubectl.")
-@click.option("--context", help="As for kubectl.")
-@click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Where the scheduler runs.")
-@click.option("--lease", default="volcano", show_default=True, help="The lease that its leader holds.")
-@click.option("--page-port", default=8090, show_default=True, help="The port of its --page-address.")
-@click.option("--port", default=8090, show_default=True, help="The port on this machine; 0 is any.")
+@click.option(
+    "--kubeconfig",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    help="Path of the kubeconfig, as for kubectl.",
+)
+@click.option("--context", help="Path of the kubeconfig, as for kubectl.")
+@click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Namespace of the scheduler.")
+@click.option("--lease", default="volcano", show_default=True, help="Name of the leader lease.")
+@click.option("--page-port", default=8090, show_default=True, help="Port of the scheduler's --page-address.")
+@click.option("--port", default=8090, show_default=True, help="Local port; 0 picks a free one.")
 def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str, page_port: int, port: int) -> None:
-    """Show the page of the scheduler in a cluster, until Ctrl-C. Each connection goes to the current leader.
+    """Serve the web page of a cluster's scheduler, until Ctrl-C. Each connection goes to the current leader.
 
     The scheduler must run with --page-address, as the one in deploy/ does.
     """
@@ -71,7 +75,7 @@ def leader(leases: Any, namespace: str, name: str) -> str:
     """The pod that holds the lease. ClickException if none does."""
     holder = leases.read_namespaced_lease(name, namespace).spec.holder_identity
     if not holder:
-        raise click.ClickException(f"nobody holds the lease {namespace}/{name}: no scheduler leads")
+        raise click.ClickException(f"the lease {namespace}/{name} has no holder: no scheduler leads")
     pod: str = holder.rpartition("_")[0]
     return pod
 

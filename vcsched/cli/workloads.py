@@ -29,7 +29,7 @@ WORKLOADS = together(
     NAMESPACE,
     ALL_NAMESPACES,
     SELECTOR,
-    click.option("--dry-run", is_flag=True, help="Only say what would be changed."),
+    click.option("--dry-run", is_flag=True, help="Print what would change, and change nothing."),
     CLUSTER,
     OUTPUT,
 )

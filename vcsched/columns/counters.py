@@ -2,8 +2,8 @@
 
 Writers call `add(row, ±n)`; readers ask for the sums over a partition of the rows. Counts are sparse, because there
 may be a hundred thousand counters (one per job) of which a session reads a few. Sums are dense arrays. They are
-computed when first read, and from then on `add` updates them at 0.2 µs each until the partition changes. Design-notes
-§2.7.
+computed when first read, and from then on `add` updates them at 0.2 µs each until the partition changes. See
+docs/design.md#caches.
 """
 
 from __future__ import annotations

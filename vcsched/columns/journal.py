@@ -2,7 +2,7 @@
 
 An operation is undone by the inverse change, not by restoring a copy: it remembers the status and node that its task
 had, and moves the task back. Sums follow the task, so operations of several open transactions may be undone in any
-order (DESIGN 1.1, design-notes D1, §2.9).
+order (docs/design.md#undo-journal).
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The binary heap of spec 03 §11: push appends and sifts up, pop swaps the root with the last item and sifts down. Items
 are not reordered when shares change: they are compared at push and pop, with the shares at that moment. Once shares
-have changed, `heapq` would pop in another order, so it cannot replace this heap (design-notes §1 item 6).
+have changed, `heapq` would pop in another order, so it cannot replace this heap (docs/design.md#ordering).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """The two number worlds: one formula that runs on arrays (all rows) and on plain floats (one row).
 
-Repairing one row through numpy costs about 50 µs, on floats about 6 µs; this makes placing a pod fast (DESIGN 1.5). A
-formula whose result changes with a placement is written once with these functions. It must not use `if`, `~`, `**`,
-`log` or `exp`, which give different results on arrays and floats.
+Repairing one row through numpy costs about 50 µs, on floats about 6 µs; this makes placing a pod fast
+(docs/design.md#formulas). A formula whose result changes with a placement is written once with these functions. It must
+not use `if`, `~`, `**`, `log` or `exp`, which give different results on arrays and floats.
 """
 
 from __future__ import annotations

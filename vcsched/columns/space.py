@@ -2,7 +2,7 @@
 
 Columns 0, 1, 2 are always cpu, memory and pods; further resources get the next free column when they
 are first seen, and keep it for the life of the process. Tables that hold amounts register here and grow
-with the space (design-notes §2.1).
+with the space (docs/design.md#tables).
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 Amounts are `float64[width, capacity]` and stay integral in the resource's unit, so sums are exact. Numbers are
 one-dimensional columns. For single cells each column also has memoryviews (`table.cells.<name>`), which read a cell
 in 0.04 µs against 0.14 µs through numpy. Arrays and memoryviews are replaced when a table grows, so do not keep them:
-always ask the table (design-notes §2.2).
+always ask the table (docs/design.md#tables).
 
 All float columns lie in one block, so that a row of it is one array: a placement changes thirty cells by adding one
 vector, at the cost of two single cells (`block`, `vector`). By default the values of a column are contiguous, which

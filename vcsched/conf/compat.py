@@ -1,8 +1,9 @@
-"""The deliberate differences to Volcano, each with its switch (design-notes §7).
+"""The deliberate differences to Volcano, each with its switch.
 
 The configuration key `compatibility:`, which Volcano ignores, holds `profile: default | reference`
 and any switch by name; a switch named there wins over the profile. A field of `Compatibility` is one
-switch; its metadata hold the key of the file, Volcano's value and, in a sentence, what it is about.
+switch; its metadata hold the key of the file, Volcano's value and its description, from which `make docs` writes
+docs/reference/compatibility.md.
 """
 
 from __future__ import annotations
@@ -29,304 +30,323 @@ class Compatibility:
         "victimRestart",
         False,
         True,
-        "An empty intersection of the victim votes ends its tier; true: the next plugin of the tier starts anew.",
+        "When the plugins of a tier have no victim in common, the tier has no victims. With `true`, the next plugin "
+        "of the tier starts again from all candidates.",
     )
     victim_veto: Literal["protective", "tier"] = _switch(
         "victimVeto",
         "protective",
         "tier",
-        "Critical pods and those of kube-system are never victims, preempt takes lower priorities only, and reclaim "
-        "leaves a queue what it deserves, whatever the tiers say; tier: the next tier may overrule an empty answer.",
+        "Critical pods and pods in kube-system are never evicted, preempt evicts only lower priorities, and reclaim "
+        "leaves a queue its deserved share, whatever the tiers. With `tier`, the next tier can overrule a tier that "
+        "allows no victim.",
     )
     evict_unchecked: bool = _switch(
         "evictUnchecked",
         False,
         True,
-        "All filters are asked again on the node without the victims before they are evicted, and their room is kept "
-        "for whom it was made; true: reclaim and topology-aware preempt do not ask, others may take the room, and "
-        "victims may die in vain.",
+        "Pods are evicted only if the preemptor then passes all filters, and the freed resources are held for it. A "
+        "victim's host ports and anti-affinity count until it is gone, and its volume attachments count as freeable. "
+        "Reclaim uses the shares that follow from the last minute's requests, so restarting pods cause no evictions, "
+        "and queues cannot reclaim from each other in a cycle. With `true`, these checks are skipped, so an eviction "
+        "can be useless.",
     )
     reclaim_node_order: Literal["cheapest", "rotating"] = _switch(
         "reclaimNodeOrder",
         "cheapest",
         "rotating",
-        "Reclaim takes the node with the fewest and lowest victims, then the best score; "
-        "rotating: the first node of a rotating order.",
+        "Reclaim picks the node with the fewest victims, then one whose victims' queues keep their shares, then the "
+        "lowest priority, then the best score. With `rotating`, it picks the first suitable node of a rotating order.",
     )
     preempt_no_reprieve: bool = _switch(
         "preemptNoReprieve",
         False,
         True,
-        "Preempt evicts where the least important pods go, spares victims whose room is not needed, and commits inside "
-        "a job only if pipelined; true: it evicts on the best node, and every victim taken is kept.",
+        "Preempt picks the node with the least important victims and spares those that are not needed. At a queue's "
+        "limit it looks for victims on all nodes. Within a job it evicts only if the gang can then start. With "
+        "`true`, it evicts on the node with the best score, looks at one node at a time, and spares no victim.",
     )
     equal_nodes: Literal["first", "chance"] = _switch(
         "equalNodes",
         "first",
         "chance",
-        "Of nodes that are equally good the first one of a fixed order is taken, so that the others stay whole; "
-        "chance: any of them.",
+        "Among nodes with equal scores, the first of a fixed order is chosen, so that the others stay empty. With "
+        "`chance`, the choice is random.",
     )
     node_sampling: bool = _switch(
         "nodeSampling",
         False,
         True,
-        "Every node is examined unless a percentage is given; true: above 100 nodes an adaptive share of them.",
+        "All nodes are examined unless --percentage-nodes-to-find is set. With `true`, a cluster of more than 100 "
+        "nodes is sampled.",
     )
     role_skip: bool = _switch(
         "roleSkip",
         False,
         True,
-        "A failed pod lets pods of the same shape be skipped; true: all pods of its role, even where they differ.",
+        "When a pod fits no node, only pods with the same requirements are skipped. With `true`, all pods of its role "
+        "are skipped, even if they differ.",
     )
     unresolved_topology: Literal["ignore", "pend"] = _switch(
         "unresolvedTopology",
         "ignore",
         "ignore",
-        "A hard topology with an unknown tier name, with no tier or without its plugin is placed freely, "
-        "with a warning and a condition; pend: the job waits.",
+        "A hard topology that names an unknown tier or none, or whose plugin is not configured, is ignored with a "
+        "warning and a condition. With `pend`, the job waits.",
     )
     volcano_topology: bool = _switch(
         "volcanoTopology",
         False,
         True,
-        "A job with a networkTopology takes the best domain that holds it, also if only its minimum fits, is packed in "
-        "rank order, and may evict inside one domain; true: Volcano's search and scores, in which a broken tree stops "
-        "all such jobs, preempt skips them, and reclaim and backfill ignore their topology.",
+        "A job with a networkTopology gets the best domain that holds all its pods, or else its minimum. Free domains "
+        "come first, pods are packed in rank order, and all actions keep the job in one domain. With `true`, "
+        "Volcano's search and scores apply: the domain must hold all pending pods, ranks are ignored, one broken "
+        "HyperNode stops all such jobs, preempt skips them, and reclaim and backfill ignore their topology.",
     )
     queue_fault_blocks_all: bool = _switch(
         "queueFaultBlocksAll",
         False,
         True,
-        "A queue without its parent, in a loop, or with jobs and child queues holds back its own jobs; "
-        "true: those of all queues.",
+        "A queue that lacks its parent, is part of a cycle, or has both jobs and child queues blocks only its own "
+        "jobs. With `true`, it blocks the jobs of all queues.",
     )
     stateless_queue_closed: bool = _switch(
         "statelessQueueClosed",
         False,
         True,
-        "A queue without a state counts as Open; true: as closed.",
+        "A queue without a state counts as open. With `true`, it counts as closed.",
     )
     backfill_closed_queues: bool = _switch(
         "backfillClosedQueues",
         False,
         True,
-        "Backfill leaves closed queues alone; true: it places their pods.",
+        "Backfill places no pods of closed queues. With `true`, it does.",
     )
     reserve_all_replicas: bool = _switch(
         "reserveAllReplicas",
         False,
         True,
-        "A gang that can only be pipelined holds room for its minimum; true: for all its replicas.",
+        "A gang that waits for terminating pods holds resources for its minimum. With `true`, it holds them for all "
+        "its replicas.",
     )
     gang_victim_scope: Literal["protective", "all"] = _switch(
         "gangVictimScope",
         "protective",
         "all",
-        "The gang actions honour disruption budgets, cooldown and preemptionPolicy Never, need the minimum "
-        "only and give back what is not needed; all: none of this.",
+        "The actions gangpreempt and gangreclaim honour disruption budgets, cooldown times and preemptionPolicy "
+        "Never. They evict for the gang's minimum, take the cheapest plan, and evict all of a gang that they break. "
+        "With `all`, they ignore these protections, evict for all pending pods, take the first plan that works, and "
+        "leave a broken gang's pods outside the domain running.",
     )
     pdb_strict: bool = _switch(
         "pdbStrict",
         False,
         True,
-        "A disruption budget is shared by all evictions of a session, pods under none are free, and shuffle "
-        "only filters the victims of others; true: unlabelled pods are never evicted and each vote has the "
-        "whole budget.",
+        "All evictions of a session share one disruption budget, pods without a budget can be evicted, and under "
+        "shuffle the pdb plugin only filters the victims of other plugins. With `true`, each vote has the whole "
+        "budget, and pods without labels are never evicted.",
     )
     single_pod_victims: bool = _switch(
         "singlePodVictims",
         False,
         True,
-        "Where gang's eviction switch is off, the surplus above the minimum goes first and a gang that must "
-        "fall below it goes whole; true: single pods go and the useless rest stays.",
+        "Where the gang plugin does not vote on victims, a gang first loses the pods above its minimum, the least "
+        "important and youngest first, and is then evicted as a whole. With `true`, single pods are evicted and the "
+        "rest of the gang keeps running.",
     )
     unevict_running: bool = _switch(
         "unevictRunning",
         False,
         True,
-        "An eviction that is undone gives the victim its former status; true: it becomes Running.",
+        "When a tentative eviction is undone, the victim gets its previous status back. With `true`, it counts as "
+        "Running.",
     )
     unknown_plugins: Literal["refuse", "skip"] = _switch(
         "unknownPlugins",
         "refuse",
         "skip",
-        "A file with a plugin that nobody knows is refused, at the start with the process; "
-        "skip: the plugin is left out, and where an action is unknown at the start the built-in policy holds.",
+        "A configuration with an unknown plugin is refused, and at startup the process exits. With `skip`, the plugin "
+        "is left out, and an unknown action at startup selects the built-in configuration.",
     )
     bare_pods: Literal["schedule", "ignore"] = _switch(
         "barePods",
         "schedule",
         "ignore",
-        "A pod without a PodGroup is scheduled through a group kept in the cache only; ignore: it is never placed.",
+        "A pod without a PodGroup is scheduled through a group that exists only in the scheduler's memory. With "
+        "`ignore`, it is never scheduled.",
     )
 
     stuck_holds_room: bool = _switch(
         "stuckHoldsRoom",
         False,
         True,
-        "An admitted gang that finds no node, or gets no pods in time, stays admitted and others may be admitted to "
-        "its room; true: its minimum is kept from them until it runs.",
+        "An admitted job that fits no node, or whose pods are not created in time, does not keep other jobs from "
+        "being admitted to idle resources. With `true`, its minimum is withheld from them until it runs.",
     )
     loss_starts_anew: bool = _switch(
         "lossStartsAnew",
         False,
         True,
-        "A job that ran and lost pods, with their node for example, keeps its admission, and its gang is completed "
-        "before others of its priority start, beyond its queue's share, too; true: it is admitted again, and queues "
-        "like a new one.",
+        "A running gang that loses pods keeps its admission, and resources are held for the replacements. It is "
+        "completed before other jobs of its priority start, even beyond its queue's share. With `true`, it must be "
+        "admitted again and queues like a new job.",
     )
     inner_shares_stand: bool = _switch(
         "innerSharesStand",
         False,
         True,
-        "In a tree, queues take turns by what they and all above them hold now; "
-        "true: what queues above others hold counts as it was when the session began.",
+        "In a tree, queues take turns by what they and their ancestors currently hold. With `true`, the usage of "
+        "ancestors is fixed at the start of the session, so one department can fill an empty cluster.",
     )
     later_queues_lose: bool = _switch(
         "laterQueuesLose",
         False,
         True,
-        "Under hierarchical drf a queue takes back room up to its part of the cluster, from queues that hold more than "
-        "theirs; true: from every queue that would still come after it, which then takes from the next one.",
+        "Under hierarchical drf, a queue reclaims up to its weighted part of the cluster, from queues that hold more "
+        "than theirs. With `true`, it reclaims from every queue that comes later in the queue order, which then "
+        "reclaims from the next.",
     )
     first_choice_stands: bool = _switch(
         "firstChoiceStands",
         False,
         True,
-        "A gang that was placed in part is tried in other orders, domains and nodes, and a nominated gang that fits "
-        "elsewhere now starts there; true: the node that a pod was given first is never revised.",
+        "When only part of a gang can be placed, it is tried with its most constrained pods first, in other domains, "
+        "and by a bounded exhaustive search; gangs with sub-groups are not. A nominated gang starts on other nodes if "
+        "they become free first. With `true`, a pod's first node is never reconsidered.",
     )
     awaits_terminating_pods: bool = _switch(
         "awaitsTerminatingPods",
         False,
         True,
-        "The resources of a terminating pod are counted on until two minutes after its grace period, and for an hour "
-        "at most; true: for ever.",
+        "Pending pods wait for a terminating pod's resources until two minutes after its grace period, and for an "
+        "hour at most. With `true`, they wait without limit.",
     )
     ignores_foreign_nominations: bool = _switch(
         "ignoresForeignNominations",
         False,
         True,
-        "What another scheduler's nominated pod needs is kept from pods that are no more important, for ten minutes "
-        "at most, and a job pauses its evictions when such a pod takes what was freed for it; true: only bound pods of "
-        "other schedulers count, and the job evicts again at once.",
+        "Resources that another scheduler's nominated pod needs are withheld from pods of equal or lower priority, "
+        "for at most ten minutes. A job pauses its evictions when another scheduler takes what was freed for it. With "
+        "`true`, only bound pods of other schedulers count, and the job evicts again at once.",
     )
     admission_ignores_evictions: bool = _switch(
         "admissionIgnoresEvictions",
         False,
         True,
-        "A job for which preempt or reclaim could free its minResources is admitted; true: it waits until they are "
-        "free.",
+        "A job is admitted if preempt or reclaim could free its minResources. With `true`, it is admitted only when "
+        "they are free.",
     )
     pieces_hold_room: bool = _switch(
         "piecesHoldRoom",
         False,
         True,
-        "A gang that was bound in part and never was whole gives its room back after 5 minutes (`complete-within` of "
-        "gang); true: it holds it for ever.",
+        "A partially bound gang that was never complete is evicted after 5 minutes (`complete-within` of gang) and "
+        "retried with back-off. With `true`, its bound pods stay without limit.",
     )
     preferred_terms: Literal["heaviest", "all"] = _switch(
         "preferredTerms",
         "heaviest",
         "all",
-        "Of the preferred affinity terms of a pod the 32 that weigh most count, since each is compared with all other "
-        "pods; all: every one.",
+        "Only the 32 heaviest preferred pod affinity terms of a pod count, because each is compared with all other "
+        "pods. With `all`, every term counts.",
     )
     claims_for_all: bool = _switch(
         "claimsForAll",
         False,
         True,
-        "A claim with the access mode ReadWriteOncePod serves one pod, and disks that pods of a node cannot share are "
-        "not shared; true: further pods are bound, and their kubelet waits for the first to end.",
+        "A ReadWriteOncePod claim serves one pod, and pods on one node do not share a disk that forbids it. Further "
+        "pods wait or preempt. With `true`, they are bound, and the kubelet cannot start them until the first pod "
+        "ends.",
     )
     numa_loose: bool = _switch(
         "numaLoose",
         False,
         True,
-        "A pod goes only where the kubelet will find CPUs for each of its containers, CPUs are free once the node "
-        "says so, and pods are evicted for them; true: best-effort pods go where there are too few, init containers "
-        "get none, no pod is evicted, and while one pod of a node is not reported the CPUs chosen for all others are "
-        "kept, too.",
+        "A pod goes only where the kubelet will find CPUs for each of its containers, and pods can be evicted for "
+        "pinned CPUs. With `true`, pods with the policy best-effort also go where CPUs are lacking, init containers "
+        "get none, nothing is evicted for CPUs, and one unreported pod keeps all CPUs chosen on its node reserved.",
     )
     ended_waits_again: bool = _switch(
         "endedWaitsAgain",
         False,
         True,
-        "A group that has ended stays Completed when its pods are deleted, until it gets new ones; "
-        "true: it is admitted again and its minimum is kept from others.",
+        "A PodGroup that has ended stays Completed after its pods are deleted, until it gets new pods. With `true`, "
+        "it is admitted again and its minimum is withheld from other jobs.",
     )
     others_hold_nothing: bool = _switch(
         "othersHoldNothing",
         False,
         True,
-        "What queues may take back and keep are shares of what pods of other schedulers leave of the cluster; under "
-        "capacity all deserve less where that is less than they deserve together. true: shares of all of it, so that "
-        "one queue may keep everything that is left.",
+        "Queues reclaim and keep shares of what the pods of other schedulers leave. Under capacity, deserved amounts "
+        "shrink in proportion if that is less than their sum. With `true`, shares refer to the whole cluster, so one "
+        "queue can keep all that is left.",
     )
     shares_count_all: bool = _switch(
         "sharesCountAll",
         False,
         True,
-        "Shares of queues are computed from capacity that pending pods can use and from pods that could start; true: "
-        "idle cordoned and tainted nodes count, and so do pods that no node could take.",
+        "Queue shares are computed from capacity that pending pods can use and from pods that could start. With "
+        "`true`, idle cordoned and tainted nodes count too, and so do pods that fit no node.",
     )
     quota_as_written: bool = _switch(
         "quotaAsWritten",
         False,
         True,
-        "The plugin resourcequota asks a quota only for the pods that a gang has yet to create, by the names and "
-        "scopes of Kubernetes; true: for the whole minimum, by the names as written, whatever the scopes.",
+        "The resourcequota plugin checks only the pods that a gang has yet to create, by the resource names and "
+        "scopes of Kubernetes. With `true`, it checks the whole minimum, compares names literally and ignores scopes.",
     )
     forgets_succeeded: bool = _switch(
         "forgetsSucceeded",
         False,
         True,
-        "Pods that have succeeded count for their gang's minimum also after their objects are deleted; true: only "
-        "while they exist, so that the last pods of a Job may wait for ever.",
+        "Succeeded pods count towards their gang's minimum even after they are deleted, until a new run begins. With "
+        "`true`, they count only while they exist, so the last pods of a Job can wait forever.",
     )
     held_binds_stand: bool = _switch(
         "heldBindsStand",
         False,
         True,
-        "A bind that waits for volumes nominates its node and is given up when the node no longer takes the pod; "
-        "after a timeout the job pauses until its claims change. true: the pod is bound there in any case, and takes "
-        "its node again at once after a timeout.",
+        "A bind that waits for volumes nominates its node, and is abandoned if the node no longer accepts the pod. "
+        "After a timeout the job pauses. With `true`, the pod is bound there regardless, and takes the node again "
+        "right after a timeout.",
     )
     fixed_reservations: bool = _switch(
         "fixedReservations",
         False,
         True,
-        "With the plugin reservation, small jobs go first, gangs of several nodes reserve before others, and their "
-        "nodes change when better ones appear; true: jobs go by age, any job reserves after `after`, its nodes stay "
-        "until they are due, and none is lent.",
+        "With the reservation plugin, small jobs go first, multi-node gangs reserve before other jobs, and a "
+        "reservation moves when better nodes appear. With `true`, jobs go by age, any job reserves once `after` has "
+        "passed, reserved nodes stay until they are due, and none is lent. Volcano has no such plugin.",
     )
     node_group_fault_blocks: bool = _switch(
         "nodeGroupFaultBlocks",
         False,
         True,
-        "While a queue's limits by node group cannot be read, the last good ones hold; true: the queue gets no node.",
+        "If a queue's limits by node group cannot be read, the last valid limits apply. With `true`, the queue gets "
+        "no node.",
     )
     extender_blocks: bool = _switch(
         "extenderBlocks",
         False,
         True,
-        "Sessions wait for an extender no longer than `extender.sessionWait`, one that is down is retried with "
-        "back-off, and its veto over victims holds in later tiers; true: every call is waited for, a later tier may "
-        "overrule the veto, and a failed `jobReady` means ready unless the extender is ignorable.",
+        "A session waits at most `extender.sessionWait` for an extender, an unreachable extender is retried with "
+        "back-off, and its veto on victims binds later tiers. With `true`, every call blocks the session, a later "
+        "tier can overrule the veto, and a failed `jobReady` means ready unless the extender is ignorable.",
     )
     queue_status_each_session: bool = _switch(
         "queueStatusEachSession",
         False,
         True,
-        "The status of a queue says what it holds at most every 5 seconds; true: in each session.",
+        "A queue's status is written at most every 5 seconds. With `true`, it is written in every session in which it "
+        "changes.",
     )
     whole_texts: bool = _switch(
         "wholeTexts",
         False,
         True,
-        "Conditions and events have the reference's first clause and our sentence, and pods are `Unschedulable` only "
-        "where one more node could help; true: the reference's whole text, and `Unschedulable` whatever the cause.",
+        "Conditions and events have the first clause of Volcano's message, followed by vcsched's explanation. Pods "
+        "are `Unschedulable` only if another node could help. With `true`, they have Volcano's whole message, and are "
+        "`Unschedulable` whatever the cause.",
     )
 
     @classmethod
@@ -364,7 +384,7 @@ BY_KEY = {switch.key: switch for switch in SWITCHES}
 
 
 def read_switch(key: str, value: Any) -> bool | str:
-    """The value of a known switch; ValueError tells which values it takes."""
+    """The value of a known switch; the ValueError says which values it takes."""
     switch = BY_KEY[key]
     for allowed in switch.values:
         if type(value) is type(allowed) and value == allowed:

@@ -38,7 +38,7 @@ class ConfigurationError(ValueError):
         super().__init__("; ".join(f"line {f.line}, column {f.column}: {f.message}" for f in refusing))
 
 
-SKIPPED = "the reference has it, vcsched not yet; it is skipped"
+SKIPPED = "Volcano has it, vcsched not yet; it is skipped"
 
 
 def did_you_mean(name: str, known: Collection[str]) -> str:

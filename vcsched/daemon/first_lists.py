@@ -38,7 +38,7 @@ def wait_for_first_lists(
         cache.drain()
         missing = [kind for kind in kinds if kind not in cache.synced]
         if not missing:
-            log.info("all first lists are taken in after %.1f s", time.monotonic() - began)
+            log.info("all initial lists were processed after %.1f s", time.monotonic() - began)
             return True
         now = time.monotonic()
         if now - began >= timeout_s and not _VITAL.intersection(missing):

@@ -1,4 +1,4 @@
-"""When Python's garbage collector may run: between sessions, never inside one (design-notes §1 no. 34).
+"""When Python's garbage collector may run: between sessions, never inside one (docs/design.md#processes).
 
 A full collection of a large cluster state takes tens of milliseconds and frees almost nothing, since the objects of the
 cluster state hold no cycles. After the first lists, all objects are frozen, which excludes them from collections. Later

@@ -142,7 +142,7 @@ class Loop:
                     if due is not None:
                         until, at_once = min(until, due), None
             except Exception:
-                log.exception("what arrived could not be taken in; the next session starts as usual")
+                log.exception("incoming events could not be processed; the next session starts as usual")
 
     def _announce(self) -> None:
         """Report the creation times of new and changed jobs, and the queues' counts of pods, to the metrics."""

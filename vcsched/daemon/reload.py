@@ -83,7 +83,7 @@ class InForce:
         plugins = self._plugins_changed.is_set() and self._load_plugins()
         conf = self._load_conf()
         if plugins or conf:
-            log.info("a new configuration is in force" if conf else "custom plugins were loaded anew")
+            log.info("a new configuration is in force" if conf else "custom plugins were reloaded")
         return plugins or conf
 
     def _load_conf(self) -> bool:

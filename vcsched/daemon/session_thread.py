@@ -164,14 +164,14 @@ class SchedulingThread:
             self._in_force.stop()
             self._loads.stop()
             if not self.io.stop(DRAIN_S):
-                log.warning("not all writes were finished before the end")
+                log.warning("not all writes finished before shutdown")
 
     def _run(self, gates: FeatureGates, questions: Questions) -> int:
         io, options = self.io, self._options
         try:
             self._in_force.start()  # before lowering the priority, which its threads would inherit
         except OSError as error:
-            log.critical("changes of the configuration could not be noticed: %s", error)
+            log.critical("the configuration cannot be watched for changes: %s", error)
             return FATAL
         step_back()
         try:
@@ -222,7 +222,7 @@ class SchedulingThread:
         )
         if wait_for_first_lists(self.cache, follow(), io.lagging, options.resource_sync_timeout, self._stopped):
             for job in self.cache.successors.find_partially_bound():
-                log.info("gang %s was left in pieces; it is completed before others start", job.key)
+                log.info("gang %s is partially bound; it is completed before others start", job.key)
             self._loop = loop
             if self.minutes is not None:
                 loop.on_session = partial(self.minutes.take, self.cache)

@@ -1,4 +1,4 @@
-"""Why a job waits: the first obstacle in this order, with what can be done about it (ux.md).
+"""Why a job waits: the first obstacle in this order, with what can be done about it.
 
     object invalid → gated → queue missing or closed → queue limit → admission → gang incomplete
     → does not fit → waits for pods to terminate

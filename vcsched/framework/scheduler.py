@@ -95,7 +95,7 @@ class Scheduler:
                     log.error("Failed to get plugin %s.", entry.name)
                     continue
                 except FAULTS:
-                    log.exception("plugin %s could not be made; it is left out", entry.name)
+                    log.exception("plugin %s could not be created; it is left out", entry.name)
                     self._all_built = False
                     continue
                 plugins.append((Opening(entry.name, number, entry.is_enabled), plugin))

@@ -1,7 +1,7 @@
 """A session: one pass of the actions over the cluster state, with the plugins' functions registered.
 
 Opening costs what the plugins' `open` costs, closing what changed: nothing here loops over the cluster. No events are
-taken in during a session, so no snapshot is needed (DESIGN 1.1).
+taken in during a session, so no snapshot is needed (docs/design.md#one-owner).
 """
 
 from __future__ import annotations

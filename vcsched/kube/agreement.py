@@ -67,7 +67,7 @@ class Agreement:
             await self._say(raw, self.count, in_force=True)
             return True
         if said != self.count:
-            log.error("the number of schedulers is %d now, not %d: the cluster is divided anew", said, self.count)
+            log.error("the number of schedulers is %d now, not %d: the cluster is divided again", said, self.count)
         return said == self.count
 
     # ---------------------------------------------------------------- parts
@@ -85,7 +85,7 @@ class Agreement:
             self._born = await self._birth()
         if said != self._member.count and self._born > since:
             log.info(
-                "the number of schedulers is to be %d; it holds once nobody works with another", self._member.count
+                "the number of schedulers is to be %d; it applies once no replica uses the old one", self._member.count
             )
             raw = await self._say(raw or {}, self._member.count, in_force=False)
             said = self._member.count

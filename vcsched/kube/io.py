@@ -1,9 +1,9 @@
 """The I/O side: all communication with the API server, on one asyncio loop in a separate thread.
 
 The session thread owns the cluster state and never waits for a socket; this thread owns the sockets and has no access
-to the cluster state. They exchange the values of `link` (DESIGN 3). In the daemon all of it runs in a process of its
-own (`process`). The methods here are called from outside the loop, in the order of spec 02 §2: start, queues, election,
-follow, and stop.
+to the cluster state. They exchange the values of `link` (docs/design.md#processes). In the daemon all of it runs in a
+process of its own (`process`). The methods here are called from outside the loop, in the order of spec 02 §2: start,
+queues, election, follow, and stop.
 """
 
 from __future__ import annotations
@@ -258,11 +258,11 @@ class IO:
                 self._ungrouped.has_controller = True
 
     async def _restore(self, queue: str) -> None:
-        log.warning("queue %s was deleted; it is made anew, as its jobs would wait for ever", queue)
+        log.warning("queue %s was deleted; it is recreated, because its jobs would wait forever", queue)
         try:
             await queues.ensure_queue(self._client, queue, self._own_queues[queue])
         except (ApiError, FencedError) as error:
-            log.error("queue %s could not be made anew: %s", queue, error)
+            log.error("queue %s could not be recreated: %s", queue, error)
 
     async def _reflect(self, reflector: Reflector[Any]) -> None:
         """Run a reflector, and start it again with a new list after an unexpected error."""
@@ -274,7 +274,7 @@ class IO:
             except FencedError:
                 return
             except Exception:
-                log.exception("following %s failed in an unforeseen way", KINDS[reflector.kind].plural)
+                log.exception("following %s failed unexpectedly", KINDS[reflector.kind].plural)
                 await asyncio.sleep(5.0)
 
     async def _hold(self, election: Election) -> None:

@@ -2,7 +2,7 @@
 
 The session thread owns the cache; the I/O side owns sockets. They share no object that changes after it was sent,
 only decoded API objects, numbers and texts. So the I/O side can run in a separate process (`process`) without changes
-to other modules (DESIGN 3, design-notes D10).
+to other modules (docs/design.md#processes).
 
 Inbound (`Inbound`) are API events, write results and questions; outbound (`Outbound`) are numbered writes
 and unnumbered events. `drain` and `send` never block.

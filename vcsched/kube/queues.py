@@ -34,7 +34,7 @@ async def ensure_queue(
             await _get_or_create(client, name, reclaimable)
             return
         except ApiError as error:
-            log.warning("queue %s could not be made (try %d): %s", name, attempt, error)
+            log.warning("queue %s could not be created (try %d): %s", name, attempt, error)
         await asyncio.sleep(backoff.next())
     await _get_or_create(client, name, reclaimable)
 

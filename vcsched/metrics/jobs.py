@@ -43,7 +43,7 @@ class JobMetrics:
     def __init__(self, registry: CollectorRegistry) -> None:
         latency = Histogram(
             "volcano_e2e_job_scheduling_latency_milliseconds",
-            "From the creation of a PodGroup to the placement of each task",
+            "Time from the creation of a PodGroup to the placement of each task",
             buckets(100, 120000, 30),
         )
         registry.register(latency)
@@ -92,7 +92,7 @@ class JobMetrics:
 
     def texts(self) -> Iterator[str]:
         """What a scrape sees, name by name; called in the thread that serves it."""
-        duration = _Lines("e2e_job_scheduling_duration", "The same, for the last task of a job, in ms")
+        duration = _Lines("e2e_job_scheduling_duration", "From a PodGroup's creation to its last placement, in ms")
         start = _Lines("e2e_job_scheduling_start_time", "Creation of the PodGroup, unix seconds")
         last = _Lines("e2e_job_scheduling_last_time", "Last placement of a task, unix seconds")
         share = _Lines("job_share", "Dominant share of a job")

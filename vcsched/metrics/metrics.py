@@ -67,36 +67,36 @@ class Metrics:
 
     def _sessions(self) -> None:
         self._cycle = self._histogram(
-            "e2e_scheduling_latency_milliseconds", "A whole session, open to close", (1, 5000, 20)
+            "e2e_scheduling_latency_milliseconds", "Duration of a session", (1, 5000, 20)
         ).at()
         self._open = self._histogram(
-            "open_session_duration_milliseconds", "Opening a session, plugins included", (1, 5000, 20)
+            "open_session_duration_milliseconds", "Time to open a session and its plugins", (1, 5000, 20)
         ).at()
         self._plugin = self._histogram(
             "plugin_scheduling_latency_milliseconds",
-            "A plugin's part in a session",
+            "Time of a plugin in a session",
             (0.1, 100, 15),
             "plugin",
             "OnSession",
         )
         self._action = self._histogram(
-            "action_scheduling_latency_milliseconds", "One action of a session", (1, 2000, 20), "action"
+            "action_scheduling_latency_milliseconds", "Duration of one action", (1, 2000, 20), "action"
         )
         self._task = self._histogram(
             "task_scheduling_latency_milliseconds",
-            "From the creation of a pod to a stage of its scheduling",
+            "Time from the creation of a pod to a stage of its scheduling",
             (50, 60000, 30),
             "stage",
         )
         self._stage = self._histogram(
-            "scheduling_stage_duration_milliseconds", "One step of the work", (0.1, 500, 20), "stage"
+            "scheduling_stage_duration_milliseconds", "Duration of one scheduling stage", (0.1, 500, 20), "stage"
         )
 
     def _attempts(self) -> None:
         self._tries = Family(
             Counter(
                 "volcano_schedule_attempts_total",
-                "Tries to schedule a pod: scheduled, unschedulable in a session, or error where the bind was refused",
+                "Attempts to schedule a pod: scheduled, unschedulable, or error if the bind was refused",
                 ("result",),
                 registry=self.registry,
             )
@@ -123,14 +123,14 @@ class Metrics:
         self._gangs = Family(
             Counter(
                 "vcsched_gangs_evicted_total",
-                "Gangs evicted whole, because without one of their pods they would have been of no use",
+                "Gangs evicted as a whole because they fell below their minimum",
                 ("action",),
                 registry=self.registry,
             )
         )
         self._valid = Gauge(
             "vcsched_configuration_valid",
-            "0 while the configuration file cannot be put in force",
+            "0 while the configuration is invalid or a plugin fails",
             registry=self.registry,
         )
         self._valid.set(1)

@@ -32,10 +32,10 @@ class NamespaceMetrics:
         """What a scrape sees; called in the thread that serves it."""
         labels = "namespace_name", "queue", "resource"
         share = PlainSeries("volcano_namespace_share", "Max-min share of a namespace in a queue", *labels)
-        used = PlainSeries("volcano_namespace_decayed_usage", "Its use in resource-seconds, with decay", *labels)
+        used = PlainSeries("volcano_namespace_decayed_usage", "Decayed usage in resource-seconds", *labels)
         weight = PlainSeries("volcano_namespace_weight", "Weight of a namespace", labels[0])
         weighted = PlainSeries(
-            "volcano_namespace_weighted_share", "Part of the cluster that it used of late, over its weight", labels[0]
+            "volcano_namespace_weighted_share", "Recent cluster share of a namespace, over its weight", labels[0]
         )
         fractions: dict[str, float] = {}
         for each in self._uses:

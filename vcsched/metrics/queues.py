@@ -39,10 +39,10 @@ class QueueMetrics:
         )
         self._queue_share = Family(self._gauge("queue_share", "Share of a queue", "queue_name"))
         self._queue_weight = Family(self._gauge("queue_weight", "Weight of a queue", "queue_name"))
-        self._queue_overused = Family(self._gauge("queue_overused", "1 if overused", "queue_name"))
+        self._queue_overused = Family(self._gauge("queue_overused", "1 if the queue is overused", "queue_name"))
         self.evictions = PlainSeries(
             "vcsched_evictions_total",
-            "Pods of a queue that the API server was asked to delete for another, or the same, queue",
+            "Evictions requested, by the victim's queue, the preemptor's queue, action and outcome",
             "action",
             "for_queue",
             "outcome",

@@ -41,7 +41,7 @@ class RequestMetrics:
             f"# HELP {_REQUESTS} Requests to the API server, by method and status",
             f"# TYPE {_REQUESTS} counter",
             *requests,
-            f"# HELP {_DURATION} How long a request took, without our own waiting time",
+            f"# HELP {_DURATION} Duration of a request, without client-side queueing",
             f"# TYPE {_DURATION} histogram",
             *(line for verb in took for line in _histogram(host, verb, bounds_s, took[verb], seconds[verb])),
             *_FAILED_HEAD,

@@ -32,8 +32,8 @@ class WaitingGangs:
 
     def text(self, now_s: float) -> str:
         """What a scrape sees; called in the thread that serves it."""
-        count = PlainSeries("vcsched_waiting_gangs", "Gangs that wait, by what holds them back", "queue", "reason")
-        longest = PlainSeries("vcsched_longest_wait_seconds", "How long a gang of this queue has waited", "queue")
+        count = PlainSeries("vcsched_waiting_gangs", "Pending gangs, by queue and reason", "queue", "reason")
+        longest = PlainSeries("vcsched_longest_wait_seconds", "Longest wait of a gang in the queue", "queue")
         waits = list(self._waits.values())
         for (queue, reason), number in Counter((wait.queue, wait.reason) for wait in waits).items():
             count.set((queue, reason), number)

@@ -2,7 +2,7 @@
 
 Pods of one template share a form, so a filter or score is computed once for all of them. Labels are not part of it,
 since every pod of a job controller has a unique index label; which of the selectors in use they match is the second
-part of a shape (design-notes D9, §2.6). The third is what its claims need, since each pod may have claims of its own.
+part of a shape (docs/design.md#shapes). The third is what its claims need, since each pod may have claims of its own.
 """
 
 from __future__ import annotations

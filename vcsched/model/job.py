@@ -92,7 +92,7 @@ class Job:
         self.namespace, _, self.name = key.partition("/")
         self.row = row
         self.obj: PodGroup | None = None
-        self.bare = False  # a group in the cache only, for pods without PodGroup (design-notes §7 row 28)
+        self.bare = False  # a group in the cache only, for pods without PodGroup (`barePods`)
         self.derived: Derived | None = None  # set if `obj` is derived from other objects, and not in the API
         self.uid = ""
         self.created = 0.0

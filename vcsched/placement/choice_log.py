@@ -25,7 +25,7 @@ def log_choice(ssn: Session, task: Task, choice: Choice) -> None:
     rows = np.flatnonzero(state.passing(room=True) & (state.idle_ok if choice.idle else ~state.idle_ok))
     score = ssn.search.scores(ask, rows)[rows == choice.row]
     node = ssn.cluster_state.node_at[choice.row]
-    room = "with room" if choice.idle else "where room is being freed"
+    room = "with idle resources" if choice.idle else "where resources are being freed"
     log.log(
         _V5,
         "pod %s: node %s has the highest score, %s, of %d %s",

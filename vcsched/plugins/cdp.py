@@ -1,7 +1,7 @@
 """cdp: a pod cannot be a victim until its cooldown time after being placed has passed (spec 05 §13).
 
 The time is a label of the pod, or an annotation. It counts from the moment the pod was scheduled, and protects
-running pods only. It also applies to the gang actions (design-notes §7 row 20).
+running pods only. It also applies to the gang actions (`gangVictimScope`).
 """
 
 from __future__ import annotations

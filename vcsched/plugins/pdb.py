@@ -3,7 +3,7 @@
 A budget is shared by all evictions of a session, those of earlier sessions included that its status does not show
 yet; pods without a budget may always be evicted, and of shuffle's victims only those that other plugins have named
 are considered. With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, and the plugin
-offers shuffle every pod that a budget allows to evict (design-notes §7 row 21).
+offers shuffle every pod that a budget allows to evict (`pdbStrict`).
 """
 
 from __future__ import annotations

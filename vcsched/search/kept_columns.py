@@ -1,6 +1,6 @@
 """Cached columns: the result of one filter or one score on every node, for one shape.
 
-A column is computed for all rows at once and then updated for the rows that changed (design-notes §2.4-2.5). Its owner,
+A column is computed for all rows at once and then updated for the rows that changed (docs/design.md#shapes). Its owner,
 which is a node, room or live part, decides when. A column with `by_sample` set has one value for each group of equal
 nodes (`distinct_nodes`) until `lay_out` expands it to rows.
 """

@@ -1,7 +1,7 @@
 """Adapters for scalar rules, which take one task and one node, or nodes by name.
 
 They are converted to vector functions that loop over the rows. The loop takes about 1 ms for 5,000 nodes; the rule's
-`reads` determines how long the result is cached (design-notes §3 rule a).
+`reads` determines how long the result is cached (docs/design.md#formulas).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Shape states: the cached filter results and scores of all nodes for one shape (DESIGN 1.4, design-notes §2.5).
+"""Shape states: the cached filter results and scores of all nodes for one shape (docs/design.md#shapes).
 
 Each filter has a column of codes and reasons, and each score a column of values. They are grouped by what they read.
 `node_part` has those that read the node object, and is shared between shapes. `room_part` has those that read a node's

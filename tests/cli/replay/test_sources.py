@@ -127,7 +127,7 @@ def test_a_dump_and_a_world_are_the_same_history(world: SessionWorld, tmp_path: 
 @pytest.mark.parametrize(
     ("name", "text", "part"),
     [
-        ("a.txt", "", "cannot be told"),
+        ("a.txt", "", "format is unknown"),
         ("a.swf", "1 2 3", "3 columns instead of 18"),
         ("a.swf", "one", "not a line of numbers"),
         ("a.csv", "name\n", "no file of nodes"),

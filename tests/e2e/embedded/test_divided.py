@@ -66,7 +66,7 @@ def test_the_number_changes_while_they_work(cluster: Cluster, daemon: StartDaemo
     cluster.nodes(20, cpu=20)
     cluster.api.create([scheduler_pod(0)])
     old = start(daemon, 0, 1)
-    cluster.wait(lambda: "all first lists are taken in" in old.log)  # until then it would just take the new number
+    cluster.wait(lambda: "all initial lists were processed" in old.log)  # until then it would just take the new number
     cluster.api.create([scheduler_pod(1)])  # seconds later, so its number is the newer one
 
     start(daemon, 1, 2)  # ready when nobody decides with the old number any more

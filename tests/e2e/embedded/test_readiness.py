@@ -22,7 +22,7 @@ def readiness(daemon):
 
 def test_a_standby_is_ready_only_with_a_valid_file_and_working_watches(server, cluster, daemon):
     leader = daemon(ELECT)
-    cluster.wait(lambda: "all first lists" in leader.log)
+    cluster.wait(lambda: "all initial lists" in leader.log)
     server.fault(verb="watch", resource="podgroups.*", code=403, count=None)
     standby = daemon(ELECT, ready="/healthz", configuration="actions: [")
 

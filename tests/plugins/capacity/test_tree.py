@@ -1,4 +1,4 @@
-"""The tree of queues and what may be wrong with it (spec 05 §9.1, design-notes §7 row 16)."""
+"""The tree of queues and what may be wrong with it (spec 05 §9.1, `queueFaultBlocksAll`)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Every formula that a placement changes gives the same bits on arrays and on plain numbers (DESIGN 1.5)."""
+"""Every formula that a placement changes gives the same bits on arrays and on plain numbers
+(docs/design.md#formulas)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The hours of a zone (spec 05 §15, §20.7, design-notes §7 row 25)."""
+"""The hours of a zone (spec 05 §15, §20.7)."""
 
 from __future__ import annotations
 

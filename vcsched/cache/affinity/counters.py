@@ -4,7 +4,7 @@
 sums over topology domains. Nothing is counted until a placed pod has an affinity term or a pending pod needs a count.
 Then all placed pods are indexed once, and each counter is filled from the index when it is first needed. Counters
 follow allocations, evictions and their undoing at once; Volcano's are partly frozen at the start of its cycle
-(spec 06 §2.12 rule 4, §11 no. 1, 2). Design-notes §2.7.
+(spec 06 §2.12 rule 4, §11 no. 1, 2).
 """
 
 from __future__ import annotations

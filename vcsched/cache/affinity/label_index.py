@@ -2,7 +2,7 @@
 
 Nearly every selector requires some label to have one value. It is indexed under that pair, and a pod looks up its own
 labels only. In the other direction, pods are indexed by namespace and by each label key that selectors use.
-Design-notes §2.7.
+See docs/design.md#caches.
 """
 
 from __future__ import annotations

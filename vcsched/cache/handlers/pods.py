@@ -230,7 +230,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
         if read.spec.resource_claims:
             request = cache.forms.with_devices(request, cache.cluster_state.devices.counted(pod))
     except QuantityError as error:
-        flaw = f"resource requests: {error}; the pod is not scheduled until it is made anew"
+        flaw = f"resource requests: {error}; the pod is not scheduled until it is recreated"
         request = cache.forms.nothing_asked()
     extra: tuple[Hashable, ...] = ()
     if cache.forms.shape_keys:
@@ -238,7 +238,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
             extra = cache.forms.extra(read)
         except UnreadPod as error:
             if not pod.spec.node_name:  # who has a node needs no plugin to find one
-                flaw = flaw or f"{error}; the pod waits until the plugins are loaded anew"
+                flaw = flaw or f"{error}; the pod waits until the plugins are reloaded"
     job_key = podflags.job_key(pod)
     member = cache.derived.member(pod) if ours and cache.options.gangs_from else None
     if member is not None:

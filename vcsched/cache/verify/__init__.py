@@ -1,7 +1,7 @@
 """Checks the cluster state: everything that is kept is recomputed from the objects and compared.
 
 Run after every session in every test, between sessions; it costs as much as building the cluster state. With
-`inside_session` it may also be run while statements are open. Design-notes §4, invariants 1, 2, 3, 6, 7.
+`inside_session` it may also be run while statements are open. See docs/design.md#invariants.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Jobs: counts, tallies, sub-jobs, index sets and sums, from their tasks and PodGroups (design-notes §4, 1 and 7)."""
+"""Jobs: counts, tallies, sub-jobs, index sets and sums, from their tasks and PodGroups (docs/design.md#invariants)."""
 
 from __future__ import annotations
 

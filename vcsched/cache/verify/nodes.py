@@ -1,4 +1,4 @@
-"""Nodes: rows, sums of both accountings, and attribute columns, from the objects (design-notes §4, 1 and 2)."""
+"""Nodes: rows, sums of both accountings, and attribute columns, from the objects (docs/design.md#invariants)."""
 
 from __future__ import annotations
 

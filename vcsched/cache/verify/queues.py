@@ -1,4 +1,5 @@
-"""Queues: limits from their objects, sums and reservations from the jobs attached to them (design-notes §4, 6)."""
+"""Queues: limits from their objects, sums and reservations from the jobs attached to them
+(docs/design.md#invariants)."""
 
 from __future__ import annotations
 

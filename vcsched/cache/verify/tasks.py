@@ -1,4 +1,5 @@
-"""Tasks: each is listed at its node and job, and outside sessions no tentative state is left (design-notes §4)."""
+"""Tasks: each is listed at its node and job, and outside sessions no tentative state is left
+(docs/design.md#invariants)."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Choices: the volumes that pods get, from when they are given a node until their claims are bound.
 
 A free volume that was chosen is free for nobody else, and a claim that several pods share is decided once, for all of
-them. Taking a choice back is the exact inverse, in whatever order (DESIGN 1.1).
+them. Taking a choice back is the exact inverse, in whatever order (docs/design.md#undo-journal).
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 """Evictions that were made, evictions that were refused, and which jobs took room from which queues (spec 02 §15,
-design-notes §7 row 4).
+docs/design.md#writes).
 
 If the API server refuses an eviction (a webhook, a missing right, an overloaded server), it is tried again at once,
 then after 2, 4, … seconds, at most a minute. Until then the pod is not chosen as a victim. All of this is kept in

@@ -1,7 +1,7 @@
 """The status writer: phases, conditions and marks become messages, only when they say something new.
 
 What was written is remembered until the API shows it, so a session with the same result writes nothing (spec 02 §16,
-design-notes §1 items 15-17).
+docs/design.md#writes).
 """
 
 from __future__ import annotations

@@ -38,14 +38,14 @@ NEXT = (
 @click.option(
     "--nodes", type=click.IntRange(min=LEAST_NODES), default=300, show_default=True, help="Size of the cluster."
 )
-@click.option("--fast", is_flag=True, help="A tenth of the pause between sessions, and no time to watch.")
+@click.option("--fast", is_flag=True, help="Run sessions ten times as often, and do not pause for the viewer.")
 @click.option("--json", "json_file", type=click.Path(dir_okay=False, path_type=Path), help="Write the summary here.")
 def demo(nodes: int, fast: bool, json_file: Path | None) -> None:
-    """Show the scheduler at work on an embedded cluster, in under a minute.
+    """Run a demonstration on an embedded cluster, in under a minute.
 
     Gangs in two queues of weight 2 and 1, a queue at its limit, a gang that cannot fit, one with a disk for each
-    pod, pods without a PodGroup and a ReplicaSet. Ends with status 0 only if what should be placed was placed and
-    what should not was not.
+    pod, pods without a PodGroup and a ReplicaSet. Exits with status 0 only if exactly the expected pods were
+    placed.
     """
     if json_file is not None and not json_file.parent.is_dir():
         raise click.BadParameter(f"there is no directory {json_file.parent}", param_hint="--json")

@@ -27,8 +27,8 @@ _NAMED = 3  # objects that a table names for one difference
     type=click.Path(exists=True, allow_dash=True, path_type=Path),
     help="Manifests to read instead of a cluster: a file, a folder, or - for standard input. Repeatable.",
 )
-@click.option("--kubeconfig", default="", help="As for kubectl.")
-@click.option("--context", default="", help="As for kubectl.")
+@click.option("--kubeconfig", default="", help="Path of the kubeconfig, as for kubectl.")
+@click.option("--context", default="", help="Path of the kubeconfig, as for kubectl.")
 @click.option(
     "--from", "system", type=click.Choice(list(_SYSTEMS), case_sensitive=False), help="Default: the one found."
 )
@@ -44,7 +44,7 @@ def migrate(
     force: bool,
     output: str,
 ) -> None:
-    """Say what would behave differently after a move from Volcano, Kueue, KAI or YuniKorn.
+    """Report what would behave differently after a move from Volcano, Kueue, KAI or YuniKorn.
 
     With --out, queues and configuration are written to files. Nothing in the cluster is changed. Ends with status 1 if
     none of these systems is found, and 2 if the input cannot be used.

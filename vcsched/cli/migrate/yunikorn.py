@@ -30,7 +30,7 @@ CONFIG_MAPS = ("yunikorn-configs", "yunikorn-defaults")  # the first overrides t
 _KEY = "queues.yaml"
 _HANDLED = ("name", "parent", "queues", "resources", "properties", "preemption", "nodesortpolicy")
 _ADVICE = {
-    "submitacl": "everybody who may create pods may use every queue",
+    "submitacl": "any user who may create pods may use every queue",
     "adminacl": "use RBAC on Queues",
     "limits": "there are no limits for users or groups; give them queues of their own",
     "maxapplications": "the number of jobs in a queue is not limited",

@@ -34,7 +34,7 @@ LONGEST_PERIOD_S = 7 * 86400.0
 
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
 @click.argument("source", type=FILE)
-@click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it does not lie beside it.")
+@click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it is not beside SOURCE.")
 @click.option(
     "--conf",
     "files",
@@ -42,9 +42,11 @@ LONGEST_PERIOD_S = 7 * 86400.0
     multiple=True,
     help="A scheduler.conf, or `shipped`; may be repeated, to compare them.",
 )
-@click.option("--plugins-dir", default="", help="Directory of custom plugins, as the daemon is given it.")
-@click.option("--seed", type=int, default=0, show_default=True, help="For what is left to chance.")
-@click.option("--period", type=click.FloatRange(min=0.1), help="Seconds from session to session; else by the length.")
+@click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
+@click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
+@click.option(
+    "--period", type=click.FloatRange(min=0.1), help="Seconds between sessions. Default: chosen by the history's size."
+)
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("replay.html"), show_default=True)
 def replay(
     source: Path,
@@ -55,10 +57,10 @@ def replay(
     period: float | None,
     output: Path,
 ) -> None:
-    """Let a history run again under one or more configurations, and compare what comes of it.
+    """Replay a history under one or more configurations, and compare the results.
 
     SOURCE is a recording of `vcsched record`, a dump of the scheduler, objects in YAML, the output of `sacct -P`, or a
-    trace in CSV or SWF. The report is one HTML file, and a JSON file with the same figures lies beside it. The same
+    trace in CSV or SWF. The report is one HTML file, with a JSON file of the same figures beside it. The same
     source, seed and version give the same bytes.
     """
     if period is not None and not (math.isfinite(period) and period <= LONGEST_PERIOD_S):

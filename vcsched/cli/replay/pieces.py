@@ -28,7 +28,7 @@ class Pieces:
         self._moves.setdefault(node, array("d")).extend((at_s, change))
 
     def free(self, offered: Mapping[str, Moves], times: FloatArray) -> dict[str, FloatArray]:
-        """What is free at these times: on nodes that nobody uses, and in pieces."""
+        """What is free at these times: on empty nodes, and in pieces."""
         whole, pieces = np.zeros(len(times)), np.zeros(len(times))
         for node, moves in offered.items():
             held = np.array(self._moves.get(node, ())).reshape(-1, 2)
@@ -37,7 +37,7 @@ class Pieces:
             is_used = used > ROUNDING
             whole += np.where(is_used, 0.0, left)
             pieces += np.where(is_used, left, 0.0)
-        return {"on nodes that nobody uses": whole, "in pieces": pieces}
+        return {"on empty nodes": whole, "on partly used nodes": pieces}
 
     def part_in_pieces(self, offered: Mapping[str, Moves], until_s: float) -> float:
         """Return which part of the free resources lay on partly used nodes, integrated from 0 to `until_s`."""

@@ -55,7 +55,7 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
     facts = (
         ("in use until the last job came", f"{figures['untilLastArrival']:.1%}"),
         ("idle while jobs wait", f"{figures['idleWhileJobsWait']:.1%}"),
-        ("of what is free, in pieces", f"{figures['freeInPieces']:.1%}"),
+        ("free, but fragmented", f"{figures['freeInPieces']:.1%}"),
         ("mean wait", f"{wait['meanMinutes']:,.1f} min"),
         ("p95 wait", f"{wait['p95Minutes']:,.1f} min"),
         ("p99 wait", f"{wait['p99Minutes']:,.1f} min"),

@@ -209,7 +209,7 @@ async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     try:
         sight = await see(asked.token, namespace)
     except ApiError as error:
-        raise Refused(f"the API server does not tell whose token this is: {error}", 503) from None
+        raise Refused(f"the API server could not review the token: {error}", 503) from None
     except TimeoutError as error:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
     if sight is None or (namespace and namespace in sight.hidden):

@@ -80,7 +80,7 @@ class SessionEnd(Link):
             try:
                 taken += self._unpacker.feed(data)
             except Exception:
-                log.critical("what came over the link cannot be read; the cluster state would be wrong from now on")
+                log.critical("an I/O message cannot be decoded; the cluster state would be wrong from now on")
                 self._sock.shutdown(socket.SHUT_RDWR)  # which ends the other side, and with it the daemon
                 raise
         return taken

@@ -2,7 +2,7 @@
 
 The API server sends many objects repeatedly: in each new list, with heartbeats that change no field we read, and both
 in the reply to a write and in the watch. Only changes of fields that we read are passed on. The newest
-resourceVersion of each object is kept, so that outdated events are recognised (design-notes §1 items 15 and 37).
+resourceVersion of each object is kept, so that outdated events are recognised (docs/design.md#watches).
 
 No I/O here; the reflector feeds it.
 """

@@ -121,8 +121,8 @@ class Reflector(Generic[O]):
                 self._listed, self._missing_since = True, 0.0
                 await self._watch()
             except _ExpiredError:
-                log.info("%s: the version to resume from is gone, listing anew", self._resource.plural)
-                self.lag = "what happened meanwhile is not known; they are listed anew"
+                log.info("%s: the resource version has expired; listing again", self._resource.plural)
+                self.lag = "the watch has missed events; they are listed again"
                 self._lose()
             except ApiError as error:
                 if error.status in _ABSENT:

@@ -2,7 +2,7 @@
 
 Additive increase, multiplicative decrease, as in TCP: the API server's own limits are unknown, differ
 between installations and change with its load. A burst of a thousand pods therefore never arrives as a
-thousand connections (design-notes §1 item 15, spec 02 W27).
+thousand connections (docs/design.md#writes, spec 02 W27).
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ class Verbs:
     def refuse(self, right: Right) -> None:
         """Record that the role lacks a right and allows the alternative."""
         if right not in self._missing:
-            log.warning("our role may not %s: doing it the longer way (one more request a write)", right)
+            log.warning("our role may not %s: using get and update (one more request per write)", right)
         self._missing[right] = time.monotonic()
 
     async def either(

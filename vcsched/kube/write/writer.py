@@ -4,7 +4,7 @@ A bounded pool works through the lanes (binds, evictions, statuses), then throug
 deadline and ends in exactly one `Wrote` per number. What fails is tried again by its cause: 429 after the time the
 server asks for, conflicts on the fresh object, lost answers after looking at what happened; what cannot succeed ends
 at once. A write that pauses does not occupy the pool. After a failed bind, the unsent binds of the same gang are held
-back, since the gang would start incomplete (design-notes §7 row 3).
+back, since the gang would start incomplete (docs/design.md#writes).
 
 All methods but `wake` belong to the I/O loop.
 """
@@ -147,7 +147,7 @@ class Writer:
         self._tasks.discard(task)
         self.turns.under_way(len(self._tasks))
         if not task.cancelled() and (error := task.exception()) is not None:
-            log.error("a write failed in an unforeseen way", exc_info=error)
+            log.error("a write failed unexpectedly", exc_info=error)
         self._start()
 
     async def _work(self, first: PendingWrite) -> None:
@@ -179,7 +179,7 @@ class Writer:
                 self.parallelism.overloaded()
             await self._failed(job, error)
         except Exception as error:
-            log.exception("a write of %s failed in an unforeseen way", job.key)
+            log.exception("a write of %s failed unexpectedly", job.key)
             self._end(job, Outcome(False, 0, f"internal error: {error}"))
         else:
             self.parallelism.answered(time.monotonic() - began, busy)

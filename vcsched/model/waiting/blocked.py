@@ -1,4 +1,4 @@
-"""Retry conditions: what must change before a refused job can get another answer (design-notes §2.11).
+"""Retry conditions: what must change before a refused job can get another answer (docs/design.md#blocked-jobs).
 
 A condition is a number that must reach a threshold, such as the resources left in a queue or the free slots for a
 shape. While none of a job's conditions is met, trying it again would give the same refusal, so sessions skip it.

@@ -1,4 +1,5 @@
-"""Why no node takes a task, as counts of reasons that tasks of one shape share (spec 01 §10, design-notes §2.8).
+"""Why no node takes a task, as counts of reasons that tasks of one shape share (spec 01 §10,
+docs/design.md#blocked-jobs).
 
 The texts of a record are built on first use.
 """

@@ -45,7 +45,7 @@ def task_reason(task: Task, job: Job, *, whole: bool = True) -> TaskReason:
         return TaskReason(REASON_SCHEDULABLE, f"{fits}, once minAvailable is satisfied" if whole else fits, "")
     if status == PIPELINED:
         message = f"{fits}, once resource is released and minAvailable is satisfied" if whole else fits
-        # a pipelining that was undone gives no nominated node (design-notes §7 row 5)
+        # a pipelining that was undone gives no nominated node
         return TaskReason(REASON_UNSCHEDULABLE, message, name if after_eviction and task.attempt is None else "")
     return TaskReason(NAMES[status], "", "")
 

@@ -2,7 +2,7 @@
 
 Limits are computed when a session opens, if a queue or the cluster has changed. With `enableHierarchy` the queues
 form a tree: only queues without children may have jobs, and what a queue holds counts for all its ancestors. An error
-in the tree affects only the jobs of the queues concerned (design-notes §7 row 16). `devices` has the quota by device
+in the tree affects only the jobs of the queues concerned (`queueFaultBlocksAll`). `devices` has the quota by device
 class.
 """
 

@@ -2,7 +2,7 @@
 
 Every queue has a parent, by name, or the root where none is named. A queue whose parent does not exist, or that is
 its own ancestor, is faulty, and so are its descendants. Each has a sentence that says why, and the rest of the tree
-works as usual (design-notes §7 row 16). Amounts are in `limits` and `sums`.
+works as usual (`queueFaultBlocksAll`). Amounts are in `limits` and `sums`.
 """
 
 from __future__ import annotations

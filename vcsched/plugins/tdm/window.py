@@ -1,6 +1,6 @@
 """The hours of the day in which a revocable zone may be used: `22:00-6:00`, in local time (spec 05 §15).
 
-Both ends belong to the window. A window that ends before it begins includes midnight (design-notes §7 row 25); one
+Both ends belong to the window. A window that ends before it begins includes midnight; one
 with equal ends is the whole day.
 """
 

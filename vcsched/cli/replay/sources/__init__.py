@@ -37,7 +37,7 @@ def _read(path: Path, nodes: Path | None) -> Workload:
             if suffix in (".csv", ".tsv"):
                 raise
             known = "snapshot-….json, or end with .rec.gz, .yaml, .csv or .swf"
-            raise SourceError(f"{error}; what else it is cannot be told: its name should be {known}") from None
+            raise SourceError(f"{error}; the format is unknown: its name should be {known}") from None
     if nodes is not None:
         raise SourceError(f"{path} describes its own nodes; --nodes is for CSV and sacct")
     if suffix == ".rec":

@@ -1,6 +1,6 @@
 """What the claims of a pod require of a node, and of which storage.
 
-Pods whose claims are alike have one need, and so share the answers of all filters (design-notes §2.6).
+Pods whose claims are alike have one need, and so share the answers of all filters (docs/design.md#shapes).
 """
 
 from __future__ import annotations

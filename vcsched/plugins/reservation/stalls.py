@@ -42,7 +42,7 @@ class Stalls:
         """Record how many pods a job's new plan waits for. Returns True, and starts the pause, if its time is up."""
         progress = self._jobs.setdefault(job.key, _Progress(self._limit_s))
         if awaited < progress.fewest:
-            progress.fewest, progress.since = awaited, steady
+            progress.fewest, progress.since = float(awaited), steady
         if steady - progress.since < progress.limit_s:
             return False
         self._began, self._paused_until = now - (steady - progress.since), steady + progress.limit_s

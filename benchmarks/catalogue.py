@@ -24,6 +24,7 @@ from benchmarks.measures import (
     queues,
     quiet,
     session,
+    sharing,
     start,
     topology,
     vcjobs,
@@ -49,6 +50,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "numa": numa.numa,
         "volumes": volumes.volumes,
         "devices": devices.devices,
+        "vgpu": sharing.vgpu,
         "decode": decode.decode,
         "binds": binds.binds,
         "campus": campus.small,
@@ -98,6 +100,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     "packing": {
         "packing": packing.one_seed,
         "packing-all": packing.all_seeds,
+        "packing-shares": sharing.mixes,
     },
     "trace": {"waiting": waiting.waiting},
     "replay": {"openb": replay.openb, "month": replay.month},
@@ -110,7 +113,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         **endtoend.SCENARIOS,
     },
 }
-LONG = {"packing-all", "vcjobs"}  # run only if asked for
+LONG = {"packing-all", "packing-shares", "vcjobs"}  # run only if asked for
 
 TARGET_COMMIT = "a5bf563"
 TARGETS: dict[tuple[str, str], dict[str, float]] = {

@@ -28,15 +28,18 @@ class Task(NamedTuple):
     gpus: int
     cpu_milli: int
     memory_mib: int
+    gpu_milli: int = 1000  # of each GPU, where they are shared
+    models: str = ""  # that will do, with bars between them
 
 
 @cache
 def mix(name: str) -> list[Task]:
     """The tasks of a mix, as they are in the file."""
-    return [Task(int(r["num_gpu"]), int(r["cpu_milli"]), int(r["memory_mib"])) for r in rows(f"pod_list_{name}")]
+    columns = "num_gpu", "cpu_milli", "memory_mib", "gpu_milli"
+    return [Task._make((*[int(r[c]) for c in columns], r.get("gpu_spec") or "")) for r in rows(f"pod_list_{name}")]
 
 
-def drawn(name: str, seed: int, part: float) -> list[Task]:
+def drawn(name: str, seed: int, part: float, *, shares: bool = False) -> list[Task]:
     """The tasks of a mix in random order, and further ones drawn from it, until they ask for this part of all GPUs."""
     known, chance = mix(name), random.Random(seed)
     waiting = known.copy()
@@ -45,7 +48,7 @@ def drawn(name: str, seed: int, part: float) -> list[Task]:
     tasks: list[Task] = []
     while wanted > 0:
         tasks.append(waiting.pop() if waiting else chance.choice(known))
-        wanted -= tasks[-1].gpus
+        wanted -= tasks[-1].gpus * (tasks[-1].gpu_milli / 1000 if shares else 1)
     return tasks
 
 

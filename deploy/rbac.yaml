@@ -132,6 +132,11 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, patch]
+  # The device configuration of the plugin deviceshare. Its node locks use the rule for nodes above.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [volcano-vgpu-device-config]
+    verbs: [get]
   # Whether somebody who asks over the network why a gang waits may see it.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]

@@ -5,7 +5,6 @@
     pytest tests/cases --case 'gang 1-004'   only cases whose name contains the text
 
 A failing case prints its nodes, queues and jobs as tables, expected and actual, and why each pending task is
-pending. `not-yet.toml` says which plugins, actions and kinds are not built: cases that need them are left out
-and counted. `deliberate.toml` says which cases come out differently under the default profile, by compatibility
+pending. `deliberate.toml` says which cases come out differently under the default profile, by compatibility
 switch; `defects.toml` lists cases that rest on a defect of Volcano we do not follow.
 """

@@ -19,7 +19,6 @@ from vcsched.conf.compat import SWITCHES
 from . import product
 from .compare import differences
 from .loader import HERE, Case, default_folder, files, read_file
-from .needs import not_yet
 from .tables import report
 
 FILE = HERE / "deliberate.toml"
@@ -79,7 +78,7 @@ def explain(path: Path, without: Collection[str], explanation: Explanation) -> t
     unexplained: list[str] = []
     found: Found = collections.Counter()
     for case in read_file(path):
-        if case.name in without or not_yet().reasons(case):
+        if case.name in without or case.data.get("skip"):
             continue
         outcome = product.run(case, profile="default")
         lines = differences(case.expect, outcome)

@@ -5,7 +5,6 @@ Tests record how many cases they ran and left out as properties, so that the sum
 
 from __future__ import annotations
 
-import collections
 import json
 import os
 from collections.abc import Iterator
@@ -16,7 +15,6 @@ from typing import Any
 import pytest
 
 from .loader import SHARED, Case, default_folder, files, read_file
-from .needs import not_yet
 
 CHUNK = 20  # cases a test: few enough to spread over workers, many enough that pytest costs nothing
 PROPERTY = "cases"
@@ -73,22 +71,16 @@ def folder_of(config: pytest.Config) -> Path:
 
 @dataclass
 class Count:
-    """What a test did with its cases; `left_out` counts them by everything they need that is not built."""
+    """What a test did with its cases; `left_out` counts those that are marked `skip`."""
 
     ran: int
-    left_out: dict[str, int]
-    cases_left_out: int
+    left_out: int
 
 
 def to_run(cases: list[Case], record_property: Any) -> list[Case]:
     """The cases that can run; what is left out is recorded for the summary."""
-    kept, reasons = [], collections.Counter[str]()
-    for case in cases:
-        needs = not_yet().reasons(case)
-        reasons.update(needs)
-        if not needs:
-            kept.append(case)
-    count = Count(len(kept), dict(reasons), len(cases) - len(kept))
+    kept = [case for case in cases if not case.data.get("skip")]
+    count = Count(len(kept), len(cases) - len(kept))
     record_property(PROPERTY, json.dumps(count.__dict__))
     return kept
 
@@ -97,14 +89,9 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     counts = list(_counts(terminalreporter))
     if not counts:
         return
-    reasons = collections.Counter[str]()
-    for count in counts:
-        reasons.update(count.left_out)
-    out = sum(count.cases_left_out for count in counts)
+    out = sum(count.left_out for count in counts)
     terminalreporter.section("recorded cases")
-    terminalreporter.write_line(f"{sum(count.ran for count in counts):,} cases run, {out:,} left out (not-yet.toml)")
-    for reason, number in reasons.most_common():
-        terminalreporter.write_line(f"  {number:5,} need {reason}")
+    terminalreporter.write_line(f"{sum(count.ran for count in counts):,} cases run, {out:,} left out")
 
 
 def _counts(terminalreporter: Any) -> Iterator[Count]:

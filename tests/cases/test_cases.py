@@ -14,7 +14,6 @@ from tests.generators.judge import verdict
 from . import deliberate, product
 from .compare import differences
 from .loader import HERE, Case, files, read_file
-from .needs import not_yet
 from .outcome import Outcome
 from .reporting import Chunk, folder_of, to_run
 from .tables import report
@@ -60,10 +59,3 @@ def test_under_the_default_profile_only_deliberate_differences_show(
 def test_at_most_one_case_in_a_hundred_rests_on_a_defect(request: pytest.FixtureRequest) -> None:
     names = [case.name for path in files(folder_of(request.config)) for case in read_file(path)]
     assert len(defects() & set(names)) <= len(names) / 100
-
-
-def test_what_is_not_built_is_named_only_where_a_case_or_nobody_could_need_it() -> None:
-    """A list of not-yet.toml may not name what every case has, which would leave all of them out."""
-    always = {"gang", "priority", "predicates", "allocate", "Pod", "Node", "Queue", "PodGroup"}
-    missing = not_yet()
-    assert not always & (missing.plugins | missing.actions | missing.kinds)

@@ -145,16 +145,6 @@ def test_the_check_can_be_made_without_the_command(plugins: Path) -> None:
     assert check("", registry).configuration is None
 
 
-def test_what_the_reference_has_and_we_do_not_is_no_slip_of_the_pen() -> None:
-    done = click.testing.CliRunner().invoke(
-        check_conf, ["-"], input='actions: "gangpreempt"\ntiers:\n- plugins: [{name: deviceshare}]\n'
-    )
-
-    assert done.exit_code == 1
-    assert "action gangpreempt: Volcano has it, vcsched not yet; it is skipped" in done.output
-    assert "plugin deviceshare: Volcano has it, vcsched not yet; it is skipped" in done.output
-
-
 def test_an_argument_that_the_reference_reads_and_we_do_not_is_said() -> None:
     text = conf("{name: predicates, arguments: {predicate.DynamicResourceAllocationEnable: true}}")
     done = click.testing.CliRunner().invoke(check_conf, ["-"], input=text)

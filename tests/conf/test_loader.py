@@ -45,9 +45,9 @@ def test_a_good_file_is_taken_whole_and_shown_in_the_log(file: Path, caplog: pyt
 
 
 def test_what_is_doubtful_is_warned_about_with_file_and_place(file: Path, caplog: pytest.LogCaptureFixture) -> None:
-    file.write_text("actions: allocate\ntiers: [{plugins: [{name: deviceshare}]}]\n")
+    file.write_text("actions: allocate\ntiers: [{plugins: [{name: gang}, {name: gang}]}]\n")
     Loader(str(file), Names()).load()
-    assert caplog.messages == [f"{file}:2:27 error plugin deviceshare: Volcano has it, vcsched not yet; it is skipped"]
+    assert caplog.messages == [f"{file}:2:41 warning plugin gang is listed above; this entry is ignored"]
 
 
 @pytest.mark.parametrize("text", ["actions: alocate", "actions: allocate\ntiers: [{plugins: [{name: propotion}]}]"])

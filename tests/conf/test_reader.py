@@ -151,12 +151,7 @@ def test_a_plugin_that_nobody_knows_refuses_the_text_or_is_skipped_on_demand() -
     assert names(configuration) == [["binpak", "gang"]]
 
 
-def test_what_the_reference_has_and_we_do_not_yet_is_skipped_and_said() -> None:
-    configuration = read('actions: "allocate"\ntiers:\n- plugins: [{name: deviceshare}]\n')
-    assert configuration.actions == ("allocate",)
-    assert [finding.message for finding in configuration.findings] == [
-        "plugin deviceshare: Volcano has it, vcsched not yet; it is skipped",
-    ]
+def test_a_misspelt_action_is_refused_with_the_nearest_name() -> None:
     (finding,) = refused('actions: "allocate, Backfill"')
     assert "did you mean backfill?" in finding.message
 

@@ -57,6 +57,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
     }
     rendered = chart(custom=custom, network_policy={"enable": False})
     plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
+    plugins += "  - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}\n"
     everything = {
         "scheduler_config_override": CONFIGURATION + plugins + "metrics: {type: prometheus_adaptor}\n",
         "scheduler_feature_gates": "SchedulingGatesQueueAdmission=true",

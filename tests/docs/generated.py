@@ -42,14 +42,14 @@ def compatibility() -> str:
 
 
 def built() -> str:
-    """Actions and plugins of the specification that are there, and those that are not."""
+    """The built-in actions and plugins."""
     registry = Registry()
-    rows = ["| | built | not yet |", "|---|---|---|"]
-    for title, line, there in (
-        ("actions", "Built-in actions", registry.action_names()),
-        ("plugins", "Built-in names", registry.plugin_names()),
+    rows = ["| | |", "|---|---|"]
+    for title, there in (
+        ("actions", registry.action_names()),
+        ("plugins", registry.plugin_names()),
     ):
-        rows.append(f"| {title} | {_listed(there)} | {_listed(specified(line) - there)} |")
+        rows.append(f"| {title} | {_listed(there)} |")
     return _lines(rows)
 
 

@@ -11,7 +11,6 @@ import yaml
 from tests.docs.generated import FILES, PARTS, ROOT, renewed, sources, specified
 from vcsched.cli.main import main
 from vcsched.conf.compat import SWITCHES
-from vcsched.conf.findings import NOT_YET
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.conf.switches import DEFAULTS
@@ -79,11 +78,11 @@ def test_files_of_the_code_are_where_a_page_says(path: Path) -> None:
     assert [name for name in named if not any((home / name).exists() for home in (ROOT, ROOT / "vcsched"))] == []
 
 
-def test_the_findings_know_what_is_not_built_yet() -> None:
+def test_every_specified_action_and_plugin_is_built() -> None:
     there = Registry()
     wanted = specified("Built-in actions") | specified("Built-in names")
 
-    assert wanted - there.action_names() - there.plugin_names() == NOT_YET
+    assert wanted - there.action_names() - there.plugin_names() == set()
 
 
 def test_every_gate_that_is_asked_about_is_named_as_such() -> None:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from tests.cases.needs import not_yet
-
 Tiers = tuple[tuple[str, ...], ...]
 
 DEFAULT: Tiers = (
@@ -21,10 +19,6 @@ TOPOLOGY: Tiers = (
     ("drf", "predicates", "proportion", "nodeorder", "network-topology-aware"),
 )
 
-# what a family shows -> what the product must have built for it
-NEEDED_FIELDS = {"subgroups": "PodGroup.subGroupPolicy", "hyper-nodes": "PodGroup.networkTopology"}
-NEEDED_KINDS = {"hyper-nodes": "HyperNode"}
-
 
 @dataclass(frozen=True)
 class Family:
@@ -35,23 +29,6 @@ class Family:
     tiers: tuple[Tiers, ...]
     shows: frozenset[str] = frozenset()
     switches: frozenset[str] = frozenset()
-
-    @property
-    def is_built(self) -> bool:
-        """Whether the product has everything that the family always or sometimes needs."""
-        missing = not_yet()
-        plugins = {name for tiers in self.tiers for tier in tiers for name in tier}
-        actions = {name for actions in self.actions for name in actions}
-        switches = {f"{plugin}.{switch}" for plugin in plugins for switch in self.switches}
-        fields = {field for shown, field in NEEDED_FIELDS.items() if shown in self.shows}
-        kinds = {kind for shown, kind in NEEDED_KINDS.items() if shown in self.shows}
-        return not (
-            plugins & missing.plugins
-            or actions & missing.actions
-            or switches & missing.switches
-            or fields & missing.fields
-            or kinds & missing.kinds
-        )
 
 
 ADMIT_AND_PLACE = (("enqueue", "allocate", "backfill"), ("allocate", "backfill"))
@@ -157,8 +134,3 @@ FAMILIES = (
         frozenset({"placed", "hyper-nodes", "subgroups", "priorities"}),
     ),
 )
-
-
-def built() -> list[Family]:
-    """The families that the product can run."""
-    return [family for family in FAMILIES if family.is_built]

@@ -17,7 +17,7 @@ from tests.oracle import run as oracle
 from tests.oracle.model.resources import from_list
 from tests.oracle.model.task import Task
 
-from .families import FAMILIES, Family, built
+from .families import FAMILIES, Family
 from .judge import check
 from .series import tell
 from .situations import Draw, Situation, situations
@@ -33,8 +33,8 @@ many = functools.partial(plain, max_examples=3000)
 by_name = functools.partial(pytest.mark.parametrize, "family", ids=lambda family: family.name)
 
 ANY_ACTIONS = ("allocate", "preempt", "reclaim", "backfill", "enqueue")
-EVICTING = [family for family in built() if "victims" in family.shows]
-SHOWN = sorted(frozenset().union(*(family.shows for family in built())) - {"hierarchy"})  # that needs its switch
+EVICTING = [family for family in FAMILIES if "victims" in family.shows]
+SHOWN = sorted(frozenset().union(*(family.shows for family in FAMILIES)) - {"hierarchy"})  # that needs its switch
 
 
 def compare(family: Family, with_settings: Callable[[Any], Any], name: str) -> None:
@@ -48,13 +48,13 @@ def compare(family: Family, with_settings: Callable[[Any], Any], name: str) -> N
     permitted()
 
 
-@by_name(built())
+@by_name(FAMILIES)
 def test_the_product_decides_within_what_the_oracle_permits(family: Family) -> None:
     compare(family, few(max_examples=80), family.name)
 
 
 @pytest.mark.fuzz
-@by_name(built())
+@by_name(FAMILIES)
 def test_the_product_decides_within_what_the_oracle_permits_on_thousands(family: Family) -> None:
     compare(family, many(), f"fuzz-{family.name}")
 
@@ -115,13 +115,13 @@ def tell_stories(family: Family, with_settings: Callable[[Any], Any], name: str)
     permitted()
 
 
-@by_name(built())
+@by_name(FAMILIES)
 def test_what_the_picture_keeps_over_sessions_changes_no_decision(family: Family) -> None:
     tell_stories(family, few(max_examples=25), f"series-{family.name}")
 
 
 @pytest.mark.fuzz
-@by_name(built())
+@by_name(FAMILIES)
 def test_what_the_picture_keeps_over_sessions_changes_no_decision_in_thousands(family: Family) -> None:
     tell_stories(family, many(), f"fuzz-series-{family.name}")
 

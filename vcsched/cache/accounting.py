@@ -70,6 +70,8 @@ class Accounting:
             self.cluster_state.numa.moved(task, old_node, node, self.tentative)
         if task.devices is not None:
             self.cluster_state.devices.moved(task)
+        if task.form.limits is not None and (node is not old_node or hidden != was_hidden):
+            self.cluster_state.shared.moved(task, old_node)
         if hidden != was_hidden and old_node is not None:
             self.cluster_state.numa.visibility_changed(old_node)
 
@@ -150,6 +152,8 @@ class Accounting:
             self.touch(job)
         if node is not None:
             self._enter(task, node)
+            if task.form.limits is not None:
+                self.cluster_state.shared.moved(task, None)
 
     def remove_task(self, task: Task) -> None:
         """Take a task out for good."""
@@ -170,7 +174,9 @@ class Accounting:
             self._job_sums(job, task, -1)
             job.fit_errors.pop(task.uid, None)
             self.touch(job)
-        task.node = None
+        node, task.node = task.node, None
+        if task.cards is not None:
+            self.cluster_state.shared.moved(task, node)
 
     def count_collected(self, job: Job, name: str, role: str, sub: SubJob | None = None) -> None:
         """Count a pod without a task as succeeded, for its job, its role and its sub-group."""

@@ -30,6 +30,8 @@ from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.shards import Shards
+from vcsched.cache.sharing.ledger import SharedDevices
+from vcsched.cache.sharing.sources import Sources
 from vcsched.cache.successors import Successors
 from vcsched.cache.volumes.storage import Storage
 from vcsched.cache.writes.binder import Binder
@@ -55,6 +57,7 @@ from vcsched.kube.link import (
 )
 from vcsched.kube.objects import KINDS, Object, Pod, key_of
 from vcsched.model.job import Job
+from vcsched.model.node import Node
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
 
@@ -104,6 +107,9 @@ class SchedulerCache:
             self.outbox, self.cluster_state, self.status_writer, self.revert, clock, steady, self.options.component
         )
         self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
+        sources = Sources(self.config_maps, steady)
+        self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self._read_node_again, self.judge)
+        self.binder.node_locks.clock = clock if self.options.is_live else None
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
         self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
@@ -173,6 +179,9 @@ class SchedulerCache:
         if self.judge(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
             self._tell(Reference(resource.kind, meta.namespace, meta.name, meta.uid, resource.api_version), flaw)
 
+    def _read_node_again(self, node: Node) -> None:
+        self._upsert(node.obj)
+
     def _refuse_unread(self, message: Unreadable) -> None:
         """Record that the I/O side could not read an object. An earlier version that could be read stays in force."""
         resource = KINDS[message.kind]
@@ -204,6 +213,9 @@ class SchedulerCache:
         if self.binder.intents is not None:
             self.binder.intents.advance()
         self.binder.volume_binds.advance()
+        self.binder.node_locks.advance()
+        if self.cluster_state.shared.settings is not None:
+            self.cluster_state.shared.advance(is_live=self.options.is_live)
         self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
         self.outbox.flush()
@@ -224,6 +236,7 @@ class SchedulerCache:
         self.cluster_state.devices.simulate()
         self.options = replace(self.options, is_live=False)
         self.binder.intents = None
+        self.binder.node_locks.clock = None
         self.outbox.detach(self.link)
         return self.link
 

@@ -30,6 +30,7 @@ from vcsched.model.waiting.passed_over import PassedOver
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
     from vcsched.cache.devices.devices import Devices
+    from vcsched.cache.sharing.ledger import SharedDevices
     from vcsched.cache.volumes.storage import Storage
     from vcsched.kube.objects import Namespace, PodDisruptionBudget, PriorityClass, ResourceQuota
     from vcsched.model.job import Job
@@ -69,6 +70,7 @@ class ClusterState:
     counters: PodCounters
     storage: Storage
     devices: Devices
+    shared: SharedDevices
 
     def __init__(self) -> None:
         self.space = Space()

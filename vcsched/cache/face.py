@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from vcsched.cache.affinity.partitions import Topology
     from vcsched.cache.affinity.terms import Relations
     from vcsched.cache.devices.devices import Devices
+    from vcsched.cache.sharing.ledger import SharedDevices
     from vcsched.cache.volumes.storage import Storage
     from vcsched.columns.change_log import ChangeLog
     from vcsched.columns.rowlog import RowLog
@@ -82,6 +83,10 @@ class ClusterView(Cluster, Protocol):
     @property
     def devices(self) -> Devices:
         """Device classes, resource slices and resource claims."""
+
+    @property
+    def shared(self) -> SharedDevices:
+        """The cards of shared devices, and their use."""
 
     @property
     def quotas(self) -> Mapping[str, Mapping[str, ResourceQuota]]:

@@ -170,6 +170,16 @@ class NumaNodes:
             return give(cpus.layout, free, cpus.policy, wanted.containers, spare=True)
         return give(cpus.layout, free, cpus.policy, (*wanted.inits, *wanted.containers), ending=wanted.ending)
 
+    def given_within(self, number: float, wanted: Wanted, within: int) -> int:
+        """Return the CPUs that a pod would get among these on nodes with this number; 0 if they are too few."""
+        cpus = self.known(number)
+        return 0 if cpus is None else self._give(cpus.without(~within), wanted).cpus
+
+    def pin(self, task: Task, node: Node, cpus: int) -> None:
+        """Give a pod on a node these CPUs instead of the next ones."""
+        task.cpus = self._tell(self._reports[node.name].layout, cpus)
+        self._settle(node)
+
     def could_give(self, number: float, wanted: Wanted) -> bool:
         """Return whether evictions could free CPUs for a pod on nodes with this number."""
         cpus = self.known(number)

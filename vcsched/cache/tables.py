@@ -52,6 +52,7 @@ class NodeColumns(Generic[Amounts, Number, Flag]):
     view_nonzero_cpu: Number  # milli; containers without a request count with the scorers' default
     view_nonzero_memory: Number  # bytes; same
     numa: Number  # what is known about the CPUs of the node, as a number of `cache.numa`, which writes it; 0: nothing
+    cards: Number  # the shared devices of the node and their use, as a number of `cache.sharing`; 0: none
 
 
 class NodeSums(Sums, NodeColumns[FloatArray, FloatArray, BoolArray]):

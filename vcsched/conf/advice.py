@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.conf import load_source
 from vcsched.conf.action_arguments import DECLARE
-from vcsched.conf.findings import NOT_YET, SKIPPED, Finding, did_you_mean
+from vcsched.conf.findings import Finding, did_you_mean
 
 if TYPE_CHECKING:
     from vcsched.conf.configuration import Configuration, PluginEntry, Tier
@@ -51,10 +51,7 @@ def _unknown_names(
         if not entry.name:
             yield Finding(*_at(entry), "error", "a plugin without a name; it is skipped")
         elif plugins is not None and entry.name not in plugins:
-            if entry.name in NOT_YET:
-                yield Finding(*_at(entry), "error", f"plugin {entry.name}: {SKIPPED}")
-                continue
-            message = f'unknown plugin "{entry.name}"{did_you_mean(entry.name, {*plugins, *NOT_YET})}'
+            message = f'unknown plugin "{entry.name}"{did_you_mean(entry.name, plugins)}'
             if conf.compatibility.unknown_plugins == "skip":
                 yield Finding(*_at(entry), "error", f"{message}; it is skipped")
             else:

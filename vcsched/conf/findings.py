@@ -6,9 +6,6 @@ from typing import Literal, NamedTuple
 
 Severity = Literal["error", "warning"]
 
-NOT_YET = frozenset(("deviceshare",))
-"""Actions and plugins of Volcano that are not built yet; a user's file may well name them."""
-
 
 class Finding(NamedTuple):
     """A message about a place in a text; lines and columns count from 1.
@@ -36,9 +33,6 @@ class ConfigurationError(ValueError):
         refusing = [finding for finding in self.findings if finding.refuses]
         self.has_unknown_names = any(finding.unknown for finding in refusing)
         super().__init__("; ".join(f"line {f.line}, column {f.column}: {f.message}" for f in refusing))
-
-
-SKIPPED = "Volcano has it, vcsched not yet; it is skipped"
 
 
 def did_you_mean(name: str, known: Collection[str]) -> str:

@@ -21,7 +21,7 @@ from vcsched.conf.advice import advise
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.compat import Compatibility
 from vcsched.conf.configuration import Configuration, PluginEntry, Tier
-from vcsched.conf.findings import NOT_YET, SKIPPED, ConfigurationError, Finding, Severity, did_you_mean
+from vcsched.conf.findings import ConfigurationError, Finding, Severity, did_you_mean
 
 if TYPE_CHECKING:
     from vcsched.conf.configuration import Place
@@ -113,22 +113,18 @@ class _Reader:
         if node is not None and self._is_too_long(node, "actions", len(names), MOST_ACTIONS):
             return ()
         at = 0
-        for name in list(names):
+        for name in names:
             found = text.find(name, node.start_mark.index + at) if node is not None else -1
             at = max(at, found - node.start_mark.index + len(name)) if node is not None else 0
             if name and (known is None or name in known):
                 continue
             line, column = _place_at(text, found) if name and found >= 0 else _place_of(node)
-            if known is not None and name in NOT_YET:
-                self.add(line, column, "error", f"action {name}: {SKIPPED}")
-                names.remove(name)
-                continue
             if not value.strip():
                 message = "actions is empty; name at least one, as in: enqueue, allocate, backfill"
             elif not name:
                 message = "actions has an empty name; take the spare comma away"
             else:
-                message = f'unknown action "{name}"{did_you_mean(name, {*(known or ()), *NOT_YET})}'
+                message = f'unknown action "{name}"{did_you_mean(name, known or ())}'
             self.findings.append(Finding(line, column, "error", message, refuses=True, unknown=bool(name)))
         return tuple(names)
 

@@ -48,6 +48,7 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.base import Object
     from vcsched.model.queue import Queue
+    from vcsched.model.rules.sharing.config import Settings
     from vcsched.model.task import Task
 
 
@@ -75,6 +76,8 @@ class Plugin:
     """Kinds that only this plugin reads. They are watched once the plugin is in the configuration."""
     deserved: FloatArray | None = None
     """What queues deserved in the last session, float64[C, rows] by row of the queue table; of a plugin that knows."""
+    sharing: Settings | None = None
+    """The shared devices that the cluster state is to follow; of the plugin that chooses their cards."""
 
     def __init__(self, args: Arguments) -> None:
         self.args = args

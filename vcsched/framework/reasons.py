@@ -36,8 +36,16 @@ FLAW = " pre-predicates failed "
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """Return the first obstacle of a job that is not ready, or None. Between sessions it is that of the last
     session."""
-    found = _with_hold(cache, job, with_devices(cache, job, _obstacle(cache, compat, job)))
+    found = _with_hold(cache, job, with_devices(cache, job, _with_cards(cache, job, _obstacle(cache, compat, job))))
     return _with_pause(cache, compat, job, in_shard(cache, found))
+
+
+def _with_cards(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+    """Replace a sentence about nodes if no node could give a pod of the job its parts of cards."""
+    if found is None or found.stage != UNFIT or not job.pending:
+        return found
+    problem = cache.cluster_state.shared.problem((first_unfit(job) or next(iter(job.pending.values()))).form)
+    return Why(UNFIT, problem, found.cause, found.text) if problem else found
 
 
 def with_devices(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:

@@ -131,6 +131,8 @@ class Scheduler:
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
         )
+        self.metrics.cards.clear()
+        self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
         self.cache.shapes.set_queue_keys(
             tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)
         )

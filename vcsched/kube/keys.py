@@ -114,7 +114,6 @@ OLD_STORAGE_CLASS = "volume.beta.kubernetes.io/storage-class"  # annotation of c
 NUMA_TOPOLOGY_POLICY = "volcano.sh/numa-topology-policy"  # pod annotation
 TOPOLOGY_DECISION = "volcano.sh/topology-decision"  # pod annotation, written by us: how many CPUs of which NUMA node
 NUMA_CPUS = "volcano.sh/numa-cpus"  # pod annotation, written by us: which CPUs
-SHARED_ASCEND_PREFIX = "hami.io/node-register-Ascend"  # node annotation: its NPUs are given out in shares
 
 GPU_PRODUCT = "nvidia.com/gpu.product"  # node label: which GPUs it has
 
@@ -163,12 +162,58 @@ PODS = "pods"
 EPHEMERAL_STORAGE = "ephemeral-storage"
 HUGEPAGES_PREFIX = "hugepages-"
 NVIDIA_GPU = "nvidia.com/gpu"
-VGPU_PREFIX = "volcano.sh/vgpu-"  # -number, -memory, -cores: parts of a GPU
-GPU_SHARE_PREFIX = "volcano.sh/gpu-"  # -number, -memory: the same, of an older device plugin
 NPU_CORE = "huawei.com/npu-core"
 ASCEND_PREFIX = "huawei.com/Ascend"  # and the model: cards, or shares of cards; with -memory or -core always shares
 DEVICE_CLASS_PREFIX = "deviceclass/"  # and a class: its devices, in queues and in the requests of pods with claims
 IMPLICIT_DEVICE_PREFIX = "deviceclass.resource.kubernetes.io/"  # and a class: the extended resource that it backs
+
+# ---------------------------------------------------------------- shared devices
+
+GPU_SHARE_MEMORY = "volcano.sh/gpu-memory"
+GPU_SHARE_NUMBER = "volcano.sh/gpu-number"
+GPU_UNHEALTHY_IDS = "volcano.sh/gpu-unhealthy-ids"
+GPU_INDEX = "volcano.sh/gpu-index"
+GPU_PREDICATE_TIME = "volcano.sh/predicate-time"
+
+VGPU_NUMBER = "volcano.sh/vgpu-number"
+VGPU_MEMORY = "volcano.sh/vgpu-memory"
+VGPU_MEMORY_PERCENTAGE = "volcano.sh/vgpu-memory-percentage"
+VGPU_CORES = "volcano.sh/vgpu-cores"
+VGPU_REGISTER = "volcano.sh/node-vgpu-register"
+VGPU_MODE = "volcano.sh/vgpu-mode"
+VGPU_USE_UUID = "volcano.sh/vgpu-use-gpuuuid"
+VGPU_NO_USE_UUID = "volcano.sh/vgpu-nouse-gpuuuid"
+VGPU_GROUP_POLICY = "volcano.sh/vgpu-podgroup-policy"
+VOLCANO_GROUP_NAME = "scheduling.volcano.sh/group-name"
+USE_GPU_TYPE = "nvidia.com/use-gputype"
+NO_USE_GPU_TYPE = "nvidia.com/nouse-gputype"
+VGPU_NODE = "volcano.sh/vgpu-node"
+VGPU_TIME = "volcano.sh/vgpu-time"
+VGPU_IDS = "volcano.sh/vgpu-ids-new"
+VGPU_TO_ALLOCATE = "volcano.sh/devices-to-allocate"
+VGPU_BIND_PHASE = "volcano.sh/bind-phase"
+VGPU_BIND_TIME = "volcano.sh/bind-time"
+
+HUAWEI_PREFIX = "huawei.com/"
+HAMI_PREFIX = "hami.io/"
+HAMI_REGISTER_PREFIX = "hami.io/node-register-"  # and a model: the node annotation with its cards
+HAMI_USE_PREFIX = "hami.io/use-"  # and MODEL-uuid
+HAMI_NO_USE_PREFIX = "hami.io/no-use-"
+HAMI_VNPU_CORE = "hami-vnpu-core"
+HAMI_LOCK = "hami.io/mutex.lock"
+HAMI_NODE = "hami.io/vgpu-node"
+HAMI_TIME = "hami.io/vgpu-time"
+HAMI_BIND_PHASE = "hami.io/bind-phase"
+HAMI_BIND_TIME = "hami.io/bind-time"
+VNPU_MODE = "huawei.com/vnpu-mode"
+NPU_PREDICATE_TIME = "predicate-time"
+
+ATLAS_RING = "ring-controller.atlas"
+VNPU_LEVEL = "vnpu-level"
+VNPU_DVPP = "vnpu-dvpp"
+NPU_SERVER = "servertype"
+NPU_BASE_DEVICES = "baseDeviceInfos"
+ASCEND_REAL = "huawei.com/AscendReal"
 
 # ---------------------------------------------------------------- resource claims
 

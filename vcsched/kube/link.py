@@ -250,6 +250,17 @@ class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     value: str
 
 
+class LockNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Set the annotation `key` of a node to the time `value`. Ends with status 409 while it has another time that is at
+    most five minutes older. With `releases`, remove it instead if it still has that value."""
+
+    no: int
+    name: str
+    key: str
+    value: str
+    releases: bool = False
+
+
 class SetStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     """Replace some fields in the status of a NodeShard or NamespaceQueue; `kind` says which."""
 
@@ -279,7 +290,7 @@ class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type
     data: dict[str, str]
 
 
-FeatureWrite = RemoveGate | SwapIntents | SetStatus | ReadConfigMap | WriteConfigMap
+FeatureWrite = RemoveGate | SwapIntents | LockNode | SetStatus | ReadConfigMap | WriteConfigMap
 
 
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):

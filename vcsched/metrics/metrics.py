@@ -16,6 +16,7 @@ from typing import Literal
 import prometheus_client
 from prometheus_client import CollectorRegistry, Counter, Gauge
 
+from vcsched.metrics.cards import CardMetrics
 from vcsched.metrics.histograms import Histogram, buckets
 from vcsched.metrics.jobs import JobMetrics
 from vcsched.metrics.kinds import Family, PlainCounter, exposition
@@ -48,6 +49,7 @@ class Metrics:
         self.jobs = JobMetrics(self.registry)
         self.queues = QueueMetrics(self.registry)
         self.namespaces = NamespaceMetrics()
+        self.cards = CardMetrics()
         self.requests = RequestMetrics()
         self.waiting = WaitingGangs()
 
@@ -55,7 +57,7 @@ class Metrics:
         """What `/metrics` answers, in the Prometheus text format."""
         self.queues.refresh()
         ours = [self.queues.evictions.text(), self.waiting.text(time.time()), self.requests.text()]
-        ours += [self.queues.tasks.text(), self.namespaces.text()]
+        ours += [self.queues.tasks.text(), self.namespaces.text(), self.cards.text()]
         return exposition(self.registry, _PLAIN, chain(self.jobs.texts(), ours))
 
     # -- declarations

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from mypy_extensions import mypyc_attr
 
-from vcsched.model.rules import shared_devices
 from vcsched.model.rules.pinned_cpus import Wanted
+from vcsched.model.rules.sharing.limits import Limits
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import PodSpec
@@ -29,8 +29,8 @@ class Form:
     """Interned; identity is equality. `spec` is the pod spec of the first pod seen with this form.
 
     `extra` holds what enabled plugins declared with `shape_key`; `pinned` is what of it is about CPUs that the kubelet
-    pins, None for most pods. `needs_unbuilt` says why this version cannot place such pods, or "": they wait with this
-    reason. Plugins keep compiled rules here with `compiled`, so a rule is parsed once per form.
+    pins, None for most pods. `limits` is what of it device plugins read. `needs_unbuilt` is always "".
+    Plugins keep compiled rules here with `compiled`, so a rule is parsed once per form.
     """
 
     def __init__(self, namespace: str, request: Request, spec: PodSpec, extra: tuple[Hashable, ...]) -> None:
@@ -39,7 +39,8 @@ class Form:
         self.spec = spec
         self.extra = extra
         self.pinned = next((part for part in extra if isinstance(part, Wanted)), None)
-        self.needs_unbuilt = shared_devices.problem(request.by_name)
+        self.limits = next((part for part in extra if isinstance(part, Limits)), None)
+        self.needs_unbuilt = ""
         self._compiled: dict[Callable[[Form], Any], Any] = {}
 
     def compiled(self, make: Callable[[Form], T]) -> T:

@@ -23,7 +23,7 @@ from typing import Literal, Unpack
 
 from vcsched.kube import keys
 from vcsched.simulator import fragments
-from vcsched.simulator.devices import DeviceObjects
+from vcsched.simulator.cards import CardObjects
 from vcsched.simulator.fragments import Amount, NodeOptions, Obj, PodOptions
 from vcsched.simulator.gangs import Gang, Role, group_spec, role
 from vcsched.simulator.minting import Mint, owner_reference, running_status
@@ -32,7 +32,7 @@ from vcsched.simulator.volumes import StorageObjects
 __all__ = ["Gang", "Mint", "NodeOptions", "PodOptions", "Role", "StorageObjects", "World", "role"]
 
 
-class World(DeviceObjects):
+class World(CardObjects):
     """A cluster and its work. Every method returns the dicts it added, to read or to change."""
 
     def __init__(

@@ -12,12 +12,17 @@
 {{- $isSharded := regexMatch "sharding-mode[= ](hard|soft)" $flags }}
 {{- $hasGates := regexMatch "SchedulingGatesQueueAdmission=(t|T|1)" $flags }}
 {{- $hasQueues := regexMatch "NamespaceQueue=(t|T|1)" $flags }}
-{{- $isNeeded := dict "pods patch" $hasGates "namespacequeues watch" $hasQueues "namespacequeues/status update" $hasQueues "nodeshards watch" $isSharded "nodeshards/status update" $isSharded "nodes patch" $isSharded }}
+{{- $sharing := dict }}
+{{- range $conf.tiers }}{{ range .plugins }}{{ if eq .name "deviceshare" }}{{ $sharing = .arguments | default dict }}{{ end }}{{ end }}{{ end }}
+{{- $on := dict }}
+{{- range $key, $value := $sharing }}{{ $_ := set $on (trimPrefix "deviceshare." $key) (regexMatch "^(t|T|1)" (toString $value)) }}{{ end }}
+{{- $isNeeded := dict "pods patch" $hasGates "namespacequeues watch" $hasQueues "namespacequeues/status update" $hasQueues "nodeshards watch" $isSharded "nodeshards/status update" $isSharded "nodes patch" (or $isSharded (dig "NodeLockEnable" false $on)) "configmaps get" (or (dig "VGPUEnable" false $on) (dig "AscendHAMiVNPUEnable" false $on)) }}
 {{- $rules := .Values.custom.scheduler_extra_rules }}
 {{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- if eq $object.kind "ClusterRole" }}
 {{- range $object.rules }}
+{{- if and (eq (first .resources) "configmaps") (get $sharing "deviceshare.KnownGeometriesCMName") }}{{ $_ := set . "resourceNames" (list (get $sharing "deviceshare.KnownGeometriesCMName")) }}{{ end }}
 {{- $plugin := get $pluginOfGroup (first .apiGroups) }}
 {{- if and (or (not $plugin) (has $plugin $plugins)) (dig (print (first .resources) " " (last .verbs)) true $isNeeded) }}{{ $rules = append $rules . }}{{ end }}
 {{- end }}

@@ -49,9 +49,16 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         if labels_changed:
             cache.cluster_state.counters.nodes_changed()
     cache.cluster_state.devices.inventory.node_changed(name)
+    flaw, shared = "", cache.cluster_state.shared
+    if shared.settings is not None or name in shared.pools:
+        node = cache.cluster_state.nodes_by_name[name]
+        before, flaw = shared.offered(node), shared.node_changed(node)
+        if (offered := shared.offered(node)) != before:
+            new_resources = cache.cluster_state.space.offer(offered) or new_resources
+            show_capacity(cache, node, capacity)
     if new_resources:
         cache.resources_came()
-    return ""
+    return flaw
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
@@ -62,6 +69,9 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
 
 def show_capacity(cache: SchedulerCache, node: Node, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
     """Write what a node offers to the node table."""
+    if offered := cache.cluster_state.shared.offered(node):
+        cache.cluster_state.space.offer(offered)
+        capacity = {**offered, **capacity[0]}, {**offered, **capacity[1]}
     cache.accounting.set_capacity(node, *capacity)
     cache.cluster_state.storage.attachments.show(node)
 
@@ -87,6 +97,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
             cluster_state.tasks_without_node.setdefault(node.name, {})[task.uid] = task
     cluster_state.counters.nodes_changed()
     cluster_state.domains.node_changed(node.name)
+    cluster_state.shared.node_gone(node)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

@@ -110,6 +110,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         _unpark(cache, task)
         task.node_name = pod.spec.node_name
         _move(cache, task, status)
+    if task.form.limits is not None and (pod.spec.node_name != old.spec.node_name or not _same_flags(old, pod)):
+        cache.cluster_state.shared.follow(task)
 
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:

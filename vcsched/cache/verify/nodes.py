@@ -47,6 +47,9 @@ def _recompute(cluster_state: ClusterState, node: Node, fresh: Recomputed) -> No
     with_oversubscription, plain = capacity_of(node.obj, cluster_state.devices.inventory.offered.get(node.name))
     fresh.add("alloc", row, [(index[name], amount) for name, amount in with_oversubscription.items()])
     fresh.add("view_alloc", row, [(index[name], amount) for name, amount in plain.items()])
+    for column in ("alloc", "view_alloc"):
+        fresh.add(column, row, [(index[name], amount) for name, amount in cluster_state.shared.offered(node).items()])
+    fresh["cards"][row] = cluster_state.shared.states.number(cluster_state.shared.state_of(node))
     fresh["alive"][row] = True
     storage = cluster_state.storage.attachments
     there = Counter(resource for resource, _ in storage.volumes_on(node.name))

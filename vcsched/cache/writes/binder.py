@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.bind_intents import BindIntents
 from vcsched.cache.writes.claim_writes import ClaimWrites
+from vcsched.cache.writes.node_locks import NodeLocks
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
 from vcsched.cache.writes.volume_binds import TIMED_OUT, VolumeBinds
@@ -67,7 +68,10 @@ class Binder:
         self.sent = 0
         self.failed = 0
         self.refusing = RefusingNodes()
-        self.volume_binds = VolumeBinds(outbox, cluster_state, status_writer, steady, self._lacks_volumes)
+        self.node_locks = NodeLocks(outbox, cluster_state, steady, self._ended)
+        self.volume_binds = VolumeBinds(
+            outbox, cluster_state, status_writer, steady, self._lacks_volumes, self.node_locks.send
+        )
         self.volume_binds.steps.append(ClaimWrites(outbox, cluster_state, steady))
         self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
@@ -113,6 +117,8 @@ class Binder:
     def _send(self, task: Task, node: Node, message: Bind) -> None:
         if self.volume_binds.takes(task):
             self.volume_binds.hold(task, node, message)
+        elif task.cards is not None:
+            self.node_locks.send(task, node, message)
         else:
             self._outbox.send(message)
 
@@ -129,6 +135,7 @@ class Binder:
 
     def _ended(self, task: Task, wrote: Wrote) -> None:
         job = task.job
+        self.node_locks.bind_ended(wrote)
         if wrote.ok:
             if wrote.ended:
                 self.times.append((wrote.seconds, wrote.ended - task.created))

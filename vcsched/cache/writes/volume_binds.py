@@ -57,7 +57,9 @@ class VolumeBinds:
         status_writer: StatusWriter,
         steady: Callable[[], float],
         failed: Callable[[Task, str, bool], None],
+        send: Callable[[Task, Node, Bind], None],
     ) -> None:
+        self._send = send
         self._outbox = outbox
         self._cluster_state = cluster_state
         self._storage = cluster_state.storage
@@ -218,7 +220,7 @@ class VolumeBinds:
             for held in ready:
                 self.forget(held.task)
                 self.times.append((self._steady() - held.since, held.task.created))
-                self._outbox.send(held.message)
+                self._send(held.task, held.node, held.message)
         still_held = self._held.get(gang[0].task.job_key, {}) if self.are_checked and is_slow else {}
         for held in still_held.values():
             if not held.is_nominated:

@@ -19,5 +19,11 @@ def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
     ]
     for number, each in enumerate(answer["resources"]):
         shown.append(words.row("" if number else "free", f"{each['resource']} {each['free']} of {each['of']}"))
+    for number, card in enumerate(answer.get("cards", ())):
+        use = "{containers} containers, memory {memoryUsed} of {memory}, cores {coresUsed} of {cores}".format(**card)
+        shown.append(
+            words.row("" if number else "cards", f"{card['id']}: {use}{'' if card['healthy'] else ', unhealthy'}")
+        )
+    shown += [words.row("problem", problem) for problem in answer.get("cardProblems", ())]
     listed = ", ".join(f"{each['job']} ({each['pods']})" for each in answer["jobs"])
     return [*shown, words.row("pods", f"{answer['pods']:,}" + (f": {listed}" if listed else ""))]

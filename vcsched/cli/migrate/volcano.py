@@ -9,7 +9,6 @@ import msgspec
 from vcsched.cli.check_conf import check
 from vcsched.cli.migrate.model import Migration, Obj, Source, of_kind
 from vcsched.conf import compat
-from vcsched.conf.findings import NOT_YET
 from vcsched.daemon.options.flags import doubts, parse_options
 from vcsched.daemon.options.pflag import FlagError, HelpWanted
 from vcsched.framework.registry import Registry
@@ -19,7 +18,6 @@ GROUP = keys.SCHEDULING_GROUP
 SCHEDULER = "volcano"
 
 _LAST_APPLIED = keys.LAST_APPLIED
-_SHARED_DEVICES = (keys.VGPU_PREFIX, keys.GPU_SHARE_PREFIX)
 
 
 class _Resources(msgspec.Struct):
@@ -59,9 +57,6 @@ def translate(sources: Sequence[Source]) -> Migration:
             migration.note(source, "vcsched's controllers discover HyperNodes from node labels only, not from ufm")
     text = "the scheduler follows it, but vcsched has no sharding controller; keep Volcano's, or write it yourself"
     migration.note_workloads(sources, lambda each: each.kind == "NodeShard", text)
-    if "deviceshare" in NOT_YET:
-        text = "shared devices are not supported; such pods stay Pending with that reason"
-        migration.note_workloads(sources, _needs_devices, text)
     return migration
 
 
@@ -109,14 +104,6 @@ def _note_flags(source: Source, migration: Migration) -> None:
             migration.note(source, "Go plugins in --plugins-dir must be rewritten in Python (docs/tasks/plugins.md)")
         if limit := container.resources.limits.get("memory"):
             migration.note(source, f"its memory limit of {limit} may be too small (docs/tasks/install.md#sizes)")
-
-
-def _needs_devices(source: Source) -> bool:
-    if source.pod_field("spec", "schedulerName") != SCHEDULER:
-        return False
-    path = ("spec",) if source.kind == "Pod" else ("spec", "template", "spec")
-    limits = [name for container in source.read(_PodSpec, *path).containers for name in container.resources.limits]
-    return any(name.startswith(_SHARED_DEVICES) for name in limits)
 
 
 def _copy(queue: Source) -> Obj:

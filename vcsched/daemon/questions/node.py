@@ -6,8 +6,9 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.sharing.reporting import cards_of
 from vcsched.daemon.questions.names import called, shown
-from vcsched.daemon.questions.schema import AboutNode, Free, Holder
+from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
 
 if TYPE_CHECKING:
@@ -44,4 +45,11 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
         ],
         pods=len(found.tasks),
         jobs=[Holder(shown(key, hidden), count) for key, count in jobs.most_common(SHOWN)],
+        cards=[
+            SharedCard(
+                kind, name, card.model, card.is_healthy, use.containers, card.memory, use.memory, card.cores, use.cores
+            )
+            for kind, name, card, use in cards_of(cache.cluster_state.shared, found)
+        ],
+        card_problems=cache.cluster_state.shared.flaws(found),
     )

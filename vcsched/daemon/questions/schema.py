@@ -213,6 +213,20 @@ class Holder(Answer):
     pods: int
 
 
+class SharedCard(Answer):
+    """A card that pods share. For MindCluster chips `memory` counts AI CPUs."""
+
+    kind: str
+    id: str
+    type: str
+    healthy: bool
+    containers: int
+    memory: int
+    memory_used: int
+    cores: int
+    cores_used: int
+
+
 class AboutNode(Answer):
     """`explain` of a node."""
 
@@ -224,6 +238,8 @@ class AboutNode(Answer):
     resources: list[Free]
     pods: int
     jobs: list[Holder]
+    cards: list[SharedCard] = msgspec.field(default_factory=list)
+    card_problems: list[str] = msgspec.field(default_factory=list)
 
 
 # ------------------------------------------------------------------ who holds what

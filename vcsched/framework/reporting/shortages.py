@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING
 from vcsched.kube.keys import PODS
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import CPU, human, in_order, rank
-from vcsched.model.rules import shared_devices
 from vcsched.model.waiting.notes import ANY, LIMIT, NO_ROOM, SHARE, UNFIT, Why
 
 if TYPE_CHECKING:
@@ -128,8 +127,6 @@ def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
         return None
     if not holdings.total(CPU):
         return Why(UNFIT, "there is no node")
-    if unbuilt := shared_devices.problem(missing):
-        return Why("not built", unbuilt)
     return Why(UNFIT, f"no node offers {', '.join(missing)}; add one that does")
 
 

@@ -7,7 +7,7 @@ import math
 import time
 
 from vcsched.kube.http.tally import Tally
-from vcsched.kube.link import SwapIntents
+from vcsched.kube.link import LockNode, SwapIntents
 from vcsched.kube.write.apply import Outcome
 from vcsched.kube.write.lanes import PendingWrite
 
@@ -27,8 +27,8 @@ class Failures:
         """Report a write that is given up. An object that was deleted meanwhile is no failure."""
         if outcome.ok or outcome.status == 404:
             return
-        if outcome.status == 409 and isinstance(job.message, SwapIntents):
-            return  # the normal outcome when two shards choose one node
+        if outcome.status == 409 and isinstance(job.message, SwapIntents | LockNode):
+            return  # the normal outcome when two shards choose one node, or a node is locked
         message, now = job.message, time.monotonic()
         write = type(message).__name__
         count = self._tally.add_failed_write(write, outcome.status)

@@ -1,4 +1,5 @@
-"""The requests of optional features: scheduling gates, shards, NamespaceQueues and the ConfigMaps of plugins.
+"""The requests of optional features: scheduling gates, shards, node locks, NamespaceQueues and the ConfigMaps of
+plugins.
 
 Each uses only verbs that Volcano's role has, too (spec 08 §8.1).
 """
@@ -6,6 +7,7 @@ Each uses only verbs that Volcano's role has, too (spec 08 §8.1).
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
+from datetime import datetime, timedelta
 from typing import Any
 
 import msgspec
@@ -13,12 +15,14 @@ import msgspec
 from vcsched.kube import keys
 from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.link import FeatureWrite, ReadConfigMap, RemoveGate, SetStatus, SwapIntents, WriteConfigMap
+from vcsched.kube.link import FeatureWrite, LockNode, ReadConfigMap, RemoveGate, SetStatus, SwapIntents, WriteConfigMap
 from vcsched.kube.objects import KINDS, ConfigMap, NamespaceQueue, Node, NodeShard, Object, Pod, decode
 from vcsched.kube.watch.known import Known
 
 Fresh = Callable[[type[Object], str, str, str], Awaitable[dict[str, Any]]]
 """Reads the newest version of an object, given kind, namespace, name and uid."""
+
+LOCK_LIFETIME = timedelta(minutes=5)
 
 _encode = msgspec.json.encode
 
@@ -47,6 +51,8 @@ class FeatureWriter:
             await self._remove_gate(message)
         elif isinstance(message, SwapIntents):
             await self._swap_intents(message)
+        elif isinstance(message, LockNode):
+            await self._lock_node(message)
         else:
             await self._set_status(message)
         return None
@@ -77,6 +83,24 @@ class FeatureWriter:
 
     async def _patch_intents(self, write: SwapIntents, version: str) -> None:
         body = _encode({"metadata": {"resourceVersion": version, "annotations": {keys.BIND_INTENTS: write.value}}})
+        await self._client.patch(KINDS[Node].path("", write.name), body, MERGE_PATCH, self._try_s)
+
+    async def _lock_node(self, write: LockNode) -> None:
+        """Take or release a node lock. The resourceVersion guards the patch, and the writer retries a conflict."""
+        meta = (await self._fresh(Node, "", write.name, ""))["metadata"]
+        found = (meta.get("annotations") or {}).get(write.key)
+        if (found == write.value) != write.releases:
+            return  # an earlier attempt has succeeded, or the lock to release is not ours any more
+        if found is not None and not write.releases:
+            try:  # HAMi appends the namespace and name of a pod
+                age = datetime.fromisoformat(write.value) - datetime.fromisoformat(found.partition(",")[0])
+            except (ValueError, TypeError):
+                text = f"annotation {write.key} of node {write.name} is {found[:60]!r}, not an RFC 3339 time; remove it"
+                raise ApiError(422, "Invalid", text) from None
+            if age <= LOCK_LIFETIME:
+                raise Conflict(f"node {write.name} has been locked within 5 minutes")
+        annotations = {write.key: None if write.releases else write.value}
+        body = _encode({"metadata": {"resourceVersion": meta["resourceVersion"], "annotations": annotations}})
         await self._client.patch(KINDS[Node].path("", write.name), body, MERGE_PATCH, self._try_s)
 
     async def _set_status(self, write: SetStatus) -> None:

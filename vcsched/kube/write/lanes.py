@@ -21,6 +21,7 @@ from vcsched.kube.link import (
     FeatureWrite,
     GroupConditions,
     KeepVolume,
+    LockNode,
     PodGroupStatus,
     PodStatus,
     QueueStatus,
@@ -51,7 +52,7 @@ Write = (
 _LANES: dict[type, int] = {
     Bind: 0, KeepVolume: 0, SelectNode: 0, Evict: 1, PodStatus: 2, PodGroupStatus: 2, QueueStatus: 2,
     ReserveClaim: 0, ReleaseClaim: 0, GroupConditions: 2,
-    RemoveGate: 0, SwapIntents: 0, ReadConfigMap: 0, SetStatus: 2, WriteConfigMap: 2,
+    RemoveGate: 0, SwapIntents: 0, LockNode: 0, ReadConfigMap: 0, SetStatus: 2, WriteConfigMap: 2,
 }  # fmt: skip
 
 

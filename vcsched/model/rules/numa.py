@@ -44,6 +44,12 @@ class Layout:
         """How many NUMA nodes some of these CPUs are in."""
         return sum(1 for numa in self.numa if numa & cpus)
 
+    def localities(self, *, with_sockets: bool) -> list[tuple[list[int], int]]:
+        """Return the NUMA ids and the CPUs of each NUMA node, and then of each socket."""
+        nodes = list(zip(self.ids, self.numa, strict=True))
+        sets = (*self.numa, *self._sockets) if with_sockets else self.numa
+        return [([number for number, numa in nodes if numa & cpus], cpus) for cpus in dict.fromkeys(sets)]
+
     def narrowest(self, free: int, count: int) -> Sequence[int] | None:
         """The fewest NUMA nodes that have so many free CPUs together, the first ones among equals; None: not even all
         have."""

@@ -7,6 +7,7 @@ cluster were empty; a device on which more falls than on others costs more.
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -15,7 +16,7 @@ from vcsched.framework.plugin import Nodes, shared_by
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.rules.node_affinity import evaluate, rule_of
 from vcsched.model.rules.taints import tolerations_of, untolerated
-from vcsched.plugins.fragmentation.mix import ONE
+from vcsched.plugins.fragmentation.devices import ONE, Devices
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
@@ -26,20 +27,20 @@ if TYPE_CHECKING:
     from vcsched.plugins.fragmentation.mix import Asked
 
 
-def devices_of(form: Form) -> tuple[tuple[str, float], ...]:
+def devices_of(form: Form) -> Hashable:
     """The part of a form that `Demand.score` reads."""
-    return tuple((name, amount) for name, amount in form.request.by_name.items() if "/" in name)
+    return tuple((name, amount) for name, amount in form.request.by_name.items() if "/" in name), form.limits
 
 
 class Demand:
     """What falls on a device of each node, 1 on average, in points."""
 
-    def __init__(self, device: str, asked: Asked, ssn: Session, points: float) -> None:
+    def __init__(self, device: Devices, asked: Asked, ssn: Session, points: float) -> None:
         cluster = self._cluster = ssn.cluster
         nodes = Nodes(cluster, slice(0, cluster.nodes.n), cluster.nodes.n)
         self._device = device
         self._points = points
-        devices = nodes.alloc[device]
+        devices = device.installed(nodes)
         self._demand: FloatArray = np.zeros(0)
         self._epoch = self._position = -1
         self._prices: dict[Form, float] = {}
@@ -51,10 +52,10 @@ class Demand:
     @shared_by(devices_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """The price of the devices that the pod takes, below 0."""
-        return self._by_row()[nodes.rows] * (ask.request.get(self._device) / ONE * -self._points)
+        return self._by_row()[nodes.rows] * (self._device.requested(ask.form) / ONE * -self._points)
 
     def applies(self, ask: Ask) -> bool:
-        return ask.request.get(self._device) > 0
+        return self._device.requested(ask.form) > 0
 
     def _by_row(self) -> FloatArray:
         """Return the demand on a device of each node. It is cached for all shapes; a row is recomputed when its node
@@ -90,7 +91,8 @@ class Demand:
             return untolerated(taints or (), tolerations_of(form)) is None
 
         suits: BoolArray = nodes.attribute(_taints).where(is_open)
-        for resource in (self._device, CPU, MEMORY):
+        suits &= self._device.suffice(form, nodes)
+        for resource in (CPU, MEMORY):
             suits &= nodes.alloc[resource] >= form.request.get(resource)
         rule = rule_of(form)
         return evaluate(rule, suits, label, name) if rule.restricts else suits

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.rules.node_affinity import rule_of
+from vcsched.plugins.fragmentation.devices import ONE, Devices
 
 if TYPE_CHECKING:
     from vcsched.model.form import Form
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
 JOBS = 300  # the latest ones that count
 PODS = 32  # of a job that count: one large gang is not all that will ever be asked for
 NEWS = 0.2  # part of the jobs that must be new, or of what is asked that must differ, before nodes are valued again
-ONE = 1000  # a whole device: amounts are in thousandths
 
 
 class Asked(NamedTuple):
@@ -43,24 +43,26 @@ class Asked(NamedTuple):
 class Mix:
     """The latest jobs that asked for a device, and what follows from them."""
 
-    def __init__(self, device: str) -> None:
-        self._device = device
+    def __init__(self, devices: Devices, jobs: int = JOBS) -> None:
+        self.devices = devices
+        self._most = jobs
         self._jobs: dict[str, Counter[Form]] = {}  # by key, in the order in which they were seen: pods by form
         self._new = 0
 
     def learn(self, jobs: Iterable[Job]) -> bool:
         """Take in jobs, the latest ones first. True if many are new since `asked` was called."""
-        found = [(job.key, self._forms(job)) for job in islice(jobs, JOBS) if job.key not in self._jobs]
+        found = [(job.key, self._forms(job)) for job in islice(jobs, self._most) if job.key not in self._jobs]
         new = {key: forms for key, forms in reversed(found) if forms}
         self._jobs |= new
-        for key in list(islice(self._jobs, max(0, len(self._jobs) - JOBS))):
+        for key in list(islice(self._jobs, max(0, len(self._jobs) - self._most))):
             del self._jobs[key]
         self._new += len(new)
         return self._new > len(self._jobs) * NEWS
 
     def _forms(self, job: Job) -> Counter[Form]:
         tasks = islice(job.tasks.values(), PODS)
-        return Counter([task.form for task in tasks if task.request.get(self._device)])
+        forms = Counter([task.form for task in tasks])
+        return Counter({form: count for form, count in forms.items() if self.devices.requested(form)})
 
     def asked(self) -> Asked:
         """What is asked, as a mix; of nothing if no job was seen."""
@@ -68,11 +70,12 @@ class Mix:
         pods: Counter[Form] = Counter()
         for forms in self._jobs.values():
             pods.update(forms)
-        devices = {form: count * form.request.get(self._device) for form, count in pods.items()}
+        devices = {form: count * self.devices.requested(form) for form, count in pods.items()}
         total = max(sum(devices.values()), 1.0)
         kinds: Counter[tuple[int, Hashable]] = Counter()
         for form, amount in devices.items():
-            kinds[int(form.request.get(self._device)), rule_of(form)] += amount  # type: ignore[assignment]
+            kind = int(self.devices.requested(form)), (rule_of(form), self.devices.selector(form))
+            kinds[kind] += amount  # type: ignore[assignment]
         per_device = [
             max(sum(count * form.request.get(name) for form, count in pods.items()) / total * ONE, 1.0)
             for name in (CPU, MEMORY)

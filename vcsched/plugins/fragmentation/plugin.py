@@ -1,7 +1,7 @@
 """fragmentation: a pod goes where it spoils least of what later pods could use. Ours; Volcano has none like it.
 
 Counts for pods without devices, too: they leave the CPUs of nodes with free devices to those that need them. Where
-no node has a device, it says nothing.
+no node has a device, it says nothing. With `deviceshare` it also chooses the card.
 """
 
 from __future__ import annotations
@@ -9,7 +9,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import Plugin
+from vcsched.plugins.fragmentation.card_worth import CardWorth
 from vcsched.plugins.fragmentation.demand import Demand
+from vcsched.plugins.fragmentation.devices import Devices, SharedCards
 from vcsched.plugins.fragmentation.mix import Asked, Mix
 from vcsched.plugins.fragmentation.worth import Worth
 
@@ -19,13 +21,15 @@ if TYPE_CHECKING:
 
 DEVICES = "nvidia.com/gpu, amd.com/gpu, habana.ai/gaudi, huawei.com/Ascend910, google.com/tpu, aws.amazon.com/neuron"
 POINTS = 100.0
+SHARING_FACTOR = 10.0  # placements of shares differ by hundredths of a card, which other scores would drown
+SHARING_JOBS = 2_000  # the latest ones that count: shares come in more sizes than whole devices
 
 
 class Values(NamedTuple):
     """What nodes are worth under one mix."""
 
     asked: Asked
-    worth: Worth
+    worth: Worth | CardWorth
     demand: Demand
 
 
@@ -45,21 +49,42 @@ class Fragmentation(Plugin):
     def open(self, ssn: Session) -> None:
         if not self._points:
             return
+        shared = ssn.cluster.shared
+        served = {name for kind in shared.chooser.kinds.values() for name in kind.resources} if shared.pools else ()
         for device in self.devices:
             column = ssn.space.index.get(device)
-            if column is not None and ssn.total[column]:
-                values = self._learned(ssn, device)
-                ssn.node_order.add(self, vector=values.worth.score, reads="room")
-                ssn.node_order.add(self, vector=values.demand.score, reads="node", applies=values.demand.applies)
+            if column is not None and ssn.total[column] and device not in served:
+                if device not in self._mixes:
+                    self._mixes[device] = Mix(Devices(device))
+                self._register(ssn, self._mixes[device])
+        for name in shared.chooser.kinds if shared.pools else ():
+            cards = self._mixes[name].devices if name in self._mixes else None
+            if not isinstance(cards, SharedCards) or cards.chooser is not shared.chooser:
+                cards = SharedCards(name, shared)
+                self._mixes[name] = Mix(cards, SHARING_JOBS)
+                self._values.pop(name, None)
+            if cards.survey(ssn.cluster.node_log.position):
+                self._register(ssn, self._mixes[name])
 
-    def _learned(self, ssn: Session, device: str) -> Values:
+    def _register(self, ssn: Session, mix: Mix) -> None:
+        values = self._learned(ssn, mix)
+        ssn.node_order.add(self, vector=values.worth.score, reads="room")
+        ssn.node_order.add(self, vector=values.demand.score, reads="node", applies=values.demand.applies)
+
+    def _learned(self, ssn: Session, mix: Mix) -> Values:
         """The same objects as before, and with them all scores that are kept, unless the mix has changed."""
-        mix = self._mixes.setdefault(device, Mix(device))
-        values = self._values.get(device)
-        if mix.learn(reversed(ssn.touched.values())) or values is None:
+        values = self._values.get(mix.devices.name)
+        jobs = ssn.touched if values is not None or not isinstance(mix.devices, SharedCards) else ssn.jobs
+        if mix.learn(reversed(jobs.values())) or values is None:
             asked = mix.asked()
             if values is None or asked.differs(values.asked):
-                values = self._values[device] = Values(
-                    asked, Worth(device, asked, self._points), Demand(device, asked, ssn, self._points)
-                )
+                values = self._values[mix.devices.name] = self._valued(ssn, mix.devices, asked)
         return values
+
+    def _valued(self, ssn: Session, devices: Devices, asked: Asked) -> Values:
+        if not isinstance(devices, SharedCards):
+            return Values(asked, Worth(devices.name, asked, self._points), Demand(devices, asked, ssn, self._points))
+        points = self._points * SHARING_FACTOR
+        worth = CardWorth(devices, ssn.cluster.shared, asked, points)
+        devices.chooser.rank_cards(devices.name, worth.cost)
+        return Values(asked, worth, Demand(devices, asked, ssn, points))

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.kube.keys import CPU, MEMORY
-from vcsched.plugins.fragmentation.mix import ONE
+from vcsched.plugins.fragmentation.devices import ONE
 
 if TYPE_CHECKING:
     from vcsched.columns.maths import Maths

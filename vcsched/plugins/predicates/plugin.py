@@ -72,18 +72,20 @@ class Predicates(Plugin):
         self._volume_binding = VolumeBindingFilter(patience_s) if volume_binding else None
         self._volume_score = VolumeScore(args)
         self._dynamic_resources = DynamicResources()
+        self._shared_npus = shared_devices.SharedNpus()
         self._nominated = NominatedFilter()
         self._problems: dict[Form, Fit | None] = {}
 
     def open(self, ssn: Session) -> None:
         self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
         self._nodes = ssn.nodes
+        self._shared = ssn.cluster.shared
         self._ask = ssn.search.ask
         ssn.pre_predicate.add(self, self.problem)
         add = ssn.predicate.add
         add(self, vector=pod_number.refuse, reads="room")
         add(self, vector=unschedulable.refuse, reads="node", applies=unschedulable.applies)
-        add(self, vector=shared_devices.refuse, reads="node", applies=shared_devices.applies)
+        self._shared_npus.register(self, ssn)
         if ssn.options.checks_declared_features:
             add(self, vector=declared_features.refuse, reads="node", applies=declared_features.applies)
         if self._node_affinity:
@@ -144,8 +146,8 @@ class Predicates(Plugin):
             return found
 
     def _problem_of(self, form: Form) -> Fit | None:
-        if form.needs_unbuilt:
-            return Fit.error(form.needs_unbuilt)
+        if message := self._shared.problem(form):
+            return Fit.error(message)
         if self._node_affinity and (message := node_affinity.problem(form)):
             return _failed("NodeAffinity", message)
         if self._pod_affinity is not None and (message := self._pod_affinity.problem(form)):

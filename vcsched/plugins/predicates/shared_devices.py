@@ -1,18 +1,31 @@
-"""Shared NPUs: no pod goes to a node that gives them out in shares, since nobody chooses the card yet (spec 07 §10)."""
+"""Shared NPUs: a node that gives them out in shares takes no pod for which deviceshare chooses no card (spec 07
+§10)."""
 
 from __future__ import annotations
 
-from vcsched.framework.plugin import Ask, Form, Nodes, Verdict, shared_by
+from typing import TYPE_CHECKING
+
+from vcsched.framework.plugin import Ask, Form, Nodes, Plugin, Verdict, shared_by
+from vcsched.kube.keys import ASCEND_PREFIX, HAMI_REGISTER_PREFIX
 from vcsched.model.node import Node
-from vcsched.model.rules.shared_devices import asks_for_npus, shares_npus
+from vcsched.model.rules.sharing.kinds import ASCEND_SWITCH
 from vcsched.model.status import UNRESOLVABLE
 
-REASON = "node(s) share their NPUs, which is not supported yet"
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+
+REASON = f"node(s) share their NPUs, which needs the plugin deviceshare with deviceshare.{ASCEND_SWITCH}"
 
 
-def applies(ask: Ask) -> bool:
-    asked: bool = ask.form.compiled(_asks)
-    return asked
+class SharedNpus:
+    """Made once per plugin object, since cached columns last while the same functions are registered."""
+
+    def register(self, plugin: Plugin, ssn: Session) -> None:
+        self._shared = ssn.cluster.shared
+        ssn.predicate.add(plugin, vector=refuse, reads="node", applies=self.applies)
+
+    def applies(self, ask: Ask) -> bool:
+        return bool(ask.form.compiled(_asks)) and self._shared.need(ask.form) is None
 
 
 def nothing_of(form: Form) -> None:
@@ -25,8 +38,8 @@ def refuse(ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
 
 
 def _asks(form: Form) -> bool:
-    return asks_for_npus(form.request.by_name)
+    return any(name.startswith(ASCEND_PREFIX) for name in form.request.by_name)
 
 
 def _shares(node: Node) -> bool:
-    return shares_npus(node.obj.metadata.annotations)
+    return any(key.startswith(f"{HAMI_REGISTER_PREFIX}Ascend") for key in node.obj.metadata.annotations)

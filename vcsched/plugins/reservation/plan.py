@@ -81,6 +81,7 @@ class _Timeline:
         self._ends: list[tuple[float, Task]] | None = None
         self.kept: dict[int, float] = {}
         self.until = -math.inf
+        self._whole: dict[int, float] = {}
 
     def ends(self) -> list[tuple[float, Task]]:
         """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
@@ -116,10 +117,19 @@ class _Timeline:
         for column, amount in request.items:
             self.kept[column] = self.kept.get(column, 0.0) + amount
 
+    def keep_cards(self, ssn: Session, task: Task) -> None:
+        """Take all of the node's shared devices of the kinds that a task requests. Amounts cannot say which card has to
+        drain, and any new pod could be given that one."""
+        for name in ssn.cluster.shared.resources(task.form):
+            if (column := ssn.space.index.get(name)) is not None:
+                self._whole[column] = ssn.node_table.cells.alloc[column][self.node.row]
+
     def part(self, at: float) -> Part:
         """Return this node's part of a plan whose gang starts at this time."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
-        return Part(self.kept, leaving, tuple([task for end, task in self.ends() if end <= self.until]))
+        return Part(
+            {**self.kept, **self._whole}, leaving, tuple([task for end, task in self.ends() if end <= self.until])
+        )
 
 
 def needed_by(job: Job) -> list[Task]:
@@ -249,6 +259,8 @@ class _Planner:
                 refused.append((when, row))
             else:
                 timeline.keep(task.request, when)
+                if task.cards is not None:
+                    timeline.keep_cards(ssn, task)
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
                 heapq.heappush(slots, (timeline.when(task.request, ssn.now), row))

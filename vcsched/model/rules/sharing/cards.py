@@ -1,0 +1,132 @@
+"""The values of shared devices: cards, their use, what a pod requests and what it is granted."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final, NamedTuple
+
+MOST_CARDS: Final = 256
+"""The most cards of one kind that a node may register."""
+UNKNOWN: Final = -1
+NO_MARKS: Final[frozenset[str]] = frozenset()
+
+
+class SharingError(ValueError):
+    """A registration, request or device configuration cannot be used; the text says why."""
+
+
+class Geometry(NamedTuple):
+    """One way to partition a MIG card: the name of its group, and the memory of the instance in each slot."""
+
+    group: str
+    slots: tuple[int, ...]
+
+
+class Card(NamedTuple):
+    """A card without its id, so that equal nodes have equal cards. `slots` is how many containers may share it."""
+
+    model: str
+    memory: int
+    cores: int
+    slots: int
+    is_healthy: bool = True
+    mode: str = ""
+    geometries: tuple[Geometry, ...] = ()
+    numa: int = UNKNOWN
+    network: int = UNKNOWN
+
+
+class Part(NamedTuple):
+    """What one container requests: a number of cards, and of each `memory`, or else `percent` of it, and `cores`."""
+
+    cards: int
+    memory: int = 0
+    percent: int = 0
+    cores: int = 0
+    template: str = ""
+
+    def memory_on(self, card: Card) -> int:
+        """Return the memory that the container requests of a card."""
+        return card.memory * self.percent // 100 if self.percent else self.memory
+
+
+class Request(NamedTuple):
+    """What a pod requests of one kind of device. It shares no card with pods that have one of its `marks`. With
+    `is_optional` it may also run on a node that gives the devices out whole, without the scheduler's choice."""
+
+    kind: str
+    parts: tuple[Part, ...]
+    mode: str = ""
+    models: tuple[str, ...] = ()
+    not_models: tuple[str, ...] = ()
+    ids: frozenset[str] = NO_MARKS
+    not_ids: frozenset[str] = NO_MARKS
+    marks: frozenset[str] = NO_MARKS
+    is_optional: bool = False
+
+    def allows_id(self, card_id: str) -> bool:
+        """Return whether the pod's lists of UUIDs allow a card."""
+        return card_id not in self.not_ids and (not self.ids or card_id in self.ids)
+
+
+class Grant(NamedTuple):
+    """What the container with the number `part` holds of one card. `label` is its MIG slot or template, and
+    `requested` the memory that it asked for where that is written to the pod."""
+
+    part: int
+    memory: int
+    cores: int = 0
+    label: str = ""
+    marks: frozenset[str] = NO_MARKS
+    requested: int = 0
+
+
+class Use(NamedTuple):
+    """The sum of the grants on one card."""
+
+    containers: int = 0
+    memory: int = 0
+    cores: int = 0
+    marks: frozenset[str] = NO_MARKS
+
+    def plus(self, grant: Grant) -> Use:
+        """Return the use with one more grant."""
+        marks = self.marks | grant.marks if grant.marks else self.marks
+        return Use(self.containers + 1, self.memory + grant.memory, self.cores + grant.cores, marks)
+
+
+UNUSED: Final = Use()
+
+Cards = tuple[Card, ...]
+Uses = tuple[Use, ...]
+Picks = tuple[tuple[int, Grant], ...]
+"""Grants with the positions of their cards on the node."""
+Shares = tuple[tuple[str, Grant], ...]
+"""Grants with the ids of their cards."""
+Cost = Callable[[Card, Use, Grant], float]
+"""Ranks the cards that could take a grant; the lowest is chosen."""
+
+
+class Holding(NamedTuple):
+    """The shares of a pod on a node, by the name of their kind."""
+
+    node: str
+    shares: dict[str, Shares]
+
+
+def with_picks(uses: Uses, picks: Picks) -> Uses:
+    """Return the uses of a node's cards after some grants."""
+    after = list(uses)
+    for position, grant in picks:
+        after[position] = after[position].plus(grant)
+    return tuple(after)
+
+
+def natural(text: str) -> int | None:
+    """Return the number that a text of up to 18 decimal digits stands for, or None."""
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= 18 else None
+
+
+def listed(text: str) -> tuple[str, ...]:
+    """Return the non-blank entries of a list with commas."""
+    return tuple([entry.strip() for entry in text.split(",") if entry.strip()])

@@ -1,0 +1,193 @@
+"""A kind of shared device, and the selection of cards that all kinds have in common (spec 07 §8.3)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any, ClassVar, NamedTuple
+
+from vcsched.kube.objects import Node, Pod, Quantity
+from vcsched.model.amounts.quantity import QuantityError, whole
+from vcsched.model.rules.sharing.cards import (
+    MOST_CARDS,
+    Card,
+    Cards,
+    Cost,
+    Grant,
+    Part,
+    Picks,
+    Request,
+    Shares,
+    SharingError,
+    Use,
+    Uses,
+    natural,
+)
+from vcsched.model.rules.sharing.limits import Limits
+
+BINPACK, SPREAD = "binpack", "spread"
+NS = 1_000_000_000
+
+MapKey = tuple[str, str]
+"""The namespace and name of a ConfigMap."""
+Maps = Mapping[MapKey, Mapping[str, str]]
+
+
+class Candidate(NamedTuple):
+    """A card that could take a grant; the lowest `rank` is preferred."""
+
+    rank: tuple[Any, ...]
+    position: int
+    grant: Grant
+
+
+class Kind:
+    """The protocol of one device plugin. `resources` are the names by which pods request its cards, and `memory` and
+    `cores` those of them that queues are shown as granted, if any."""
+
+    noun: ClassVar[str] = "GPU"
+    memory_noun: ClassVar[str] = "memory"
+    shares_within_pod: ClassVar[bool] = True
+    """Whether two containers of a pod may get the same card."""
+
+    name = ""
+    resources: tuple[str, ...] = ()
+    also_serves: tuple[str, ...] = ()  # resources that a pod may name beside those, without an effect on its cards
+    memory = cores = ""
+
+    # ------------------------------------------------------------------ objects
+
+    def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
+        """Return the cards of a node by id, in the node's order. Raises `SharingError`."""
+        raise NotImplementedError
+
+    def config_maps(self, node: Node) -> tuple[MapKey, ...]:
+        """Return the ConfigMaps that `registered` reads for a node with such cards."""
+        return ()
+
+    def offered(self, cards: Cards) -> dict[str, int]:
+        """Return upper bounds for the resources that pods request and that the kubelet does not advertise."""
+        return {}
+
+    def request(self, limits: Limits) -> Request | None:
+        """Return what a pod requests of this kind, or None. Raises `SharingError`."""
+        raise NotImplementedError
+
+    def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
+        """Return the annotations from which the device plugin reads a pod's cards."""
+        raise NotImplementedError
+
+    def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:
+        """Return what a bound pod holds according to its annotations. Entries that cannot be read are skipped."""
+        raise NotImplementedError
+
+    def lock(self, request: Request) -> str:
+        """Return the node annotation that the device plugin removes when it has served a pod, or ""."""
+        return ""
+
+    # ------------------------------------------------------------------ selection
+
+    def accepts(self, card: Card, request: Request) -> bool:
+        """Return whether a card is of a sort that the pod may use."""
+        return card.is_healthy
+
+    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+        """Return what a container would hold of an accepted card, or None if it does not fit."""
+        raise NotImplementedError
+
+    def rank(self, position: int, card: Card, use: Use, policy: str) -> tuple[Any, ...]:
+        """Return the sort key of a card under a policy."""
+        return (position,)
+
+    def select(self, candidates: list[Candidate], count: int, cards: Cards) -> list[Candidate]:
+        """Return `count` of the sorted candidates."""
+        return candidates[:count]
+
+    def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[Part, ...]]:
+        """Return the forms in which a node may serve a request, the preferred one first."""
+        return (request.parts,)
+
+    def score(self, request: Request, cards: Cards, uses: Uses, picks: Picks, policy: str) -> float:
+        """Return the score of a node on which a pod would get `picks`."""
+        return 0.0
+
+    def choose(
+        self, request: Request, cards: Cards, uses: Uses, policy: str, cost: Cost | None, barred: frozenset[int]
+    ) -> Picks | None:
+        """Choose cards for each container in turn, except those at `barred` positions. Returns None if one gets too
+        few. `cost` goes before the order of the policy."""
+        usable = [at for at, card in enumerate(cards) if at not in barred and self.accepts(card, request)]
+        for parts in self.alternatives(request, cards, uses) if usable else ():
+            now, left = list(uses), usable
+            picks: list[tuple[int, Grant]] = []
+            for number, part in enumerate(parts):
+                found = []
+                for at in left:
+                    card, use = cards[at], now[at]
+                    if (request.marks and self.conflicts(card, uses[at], request)) or use.containers >= card.slots:
+                        continue
+                    if (grant := self.grant(card, use, number, part, request)) is not None:
+                        rank = self.rank(at, card, use, policy)
+                        found.append(Candidate(rank if cost is None else (cost(card, use, grant), *rank), at, grant))
+                if len(found) < part.cards:
+                    break
+                found.sort()
+                for _, at, grant in self.select(found, part.cards, cards):
+                    picks.append((at, grant))
+                    now[at] = now[at].plus(grant)
+                if not self.shares_within_pod:
+                    left = [at for at in left if now[at] is uses[at]]
+            else:
+                return tuple(picks)
+        return None
+
+    def conflicts(self, card: Card, use: Use, request: Request) -> bool:
+        """Return whether a card has a pod that this one must not share it with."""
+        return not request.marks.isdisjoint(use.marks)
+
+
+def has_capacity(card: Card, use: Use, memory: int, cores: int, total_cores: int) -> bool:
+    """Return whether a card has the memory and cores for a container. One that requests 100 % of the cores gets the
+    card to itself, and one that requests none does not go to a card whose cores are all taken."""
+    if use.memory + memory > card.memory or use.cores + cores > total_cores:
+        return False
+    return not (use.containers and cores == total_cores == 100) and not 0 < total_cores <= use.cores
+
+
+def amount_of(amounts: Mapping[str, Quantity], name: str) -> int:
+    """Return a whole amount in the status of a node; 0 if it is missing or cannot be read."""
+    try:
+        return max(0, whole(amounts.get(name, "0")))
+    except QuantityError:
+        return 0
+
+
+def by_id(entries: Sequence[tuple[str, Card]], where: str) -> dict[str, Card]:
+    """Return the cards of a registration by id. Raises `SharingError` if the ids cannot be written to a pod."""
+    if len(entries) > MOST_CARDS:
+        raise SharingError(f"{where} has {len(entries)} cards; at most {MOST_CARDS} are read")
+    cards: dict[str, Card] = {}
+    for card_id, card in entries:
+        if not card_id or card_id in cards or not set(card_id).isdisjoint(",:;["):
+            raise SharingError(f"{where} has the card id {card_id[:60]!r}; ids must be unique, without any of , : ; [")
+        cards[card_id] = card
+    return cards
+
+
+def encode(shares: Shares, card_type: str) -> list[str]:
+    """Return HAMi's `id,type,memory,cores:` for the cards of each container."""
+    texts = [""] * (shares[-1][1].part + 1)
+    for card_id, grant in shares:
+        texts[grant.part] += f"{card_id},{card_type},{grant.requested},{grant.cores}:"
+    return texts
+
+
+def decode(text: str) -> Shares:
+    """Return the shares in a text of `encode`, with `;` between containers. Malformed entries are skipped."""
+    shares = []
+    for number, container in enumerate(text.split(";")):
+        for entry in container.split(":"):
+            fields = entry.split(",")
+            memory, cores = (natural(fields[2]), natural(fields[3])) if len(fields) >= 4 else (None, None)
+            if memory is not None and cores is not None:
+                shares.append((fields[0], Grant(number, memory, cores, requested=memory)))
+    return tuple(shares)

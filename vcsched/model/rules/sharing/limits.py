@@ -1,0 +1,92 @@
+"""What device plugins read of a pod: the limits of extended resources, and some annotations and labels.
+
+It is part of the pod's form, and does not depend on the device configuration, which may change later (spec 07 §6.5).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from vcsched.kube import keys
+from vcsched.kube.objects import Container, Pod
+from vcsched.model.amounts.quantity import QuantityError, whole
+from vcsched.model.rules.sharing.cards import NO_MARKS, Part, SharingError
+
+Amounts = tuple[tuple[str, int], ...]
+
+_ANNOTATIONS = frozenset(
+    (keys.VGPU_MODE, keys.VGPU_USE_UUID, keys.VGPU_NO_USE_UUID, keys.USE_GPU_TYPE, keys.NO_USE_GPU_TYPE, keys.VNPU_MODE)
+)
+_PREFIXES = (keys.HAMI_USE_PREFIX, keys.HAMI_NO_USE_PREFIX)
+_LABELS = (keys.ATLAS_RING, keys.VNPU_LEVEL, keys.VNPU_DVPP)
+
+GROUP_MARK, RULE_MARK = "group ", "rule "
+
+
+class Limits(NamedTuple):
+    """`marks` name the pod's group if that is spread over cards, and the exclusivity rules that the pod matches."""
+
+    containers: tuple[Amounts, ...]
+    init_containers: tuple[Amounts, ...]
+    annotations: tuple[tuple[str, str], ...]
+    labels: tuple[tuple[str, str], ...]
+    marks: frozenset[str]
+
+    def annotation(self, key: str) -> str:
+        return dict(self.annotations).get(key, "")
+
+    def peak(self, resource: str) -> int:
+        """Return the sum of a resource over the containers, or the limit of an init container if that is more."""
+        total = sum(dict(amounts).get(resource, 0) for amounts in self.containers)
+        return max([total, *[dict(amounts).get(resource, 0) for amounts in self.init_containers]])
+
+    def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[Part, ...]:
+        """Return the request of each container that has a limit for the resources `count` or `memory`. One that names
+        no memory gets all of it. Raises `SharingError`."""
+        if any(amount and name in (count, memory) for amounts in self.init_containers for name, amount in amounts):
+            raise SharingError(f"an init container has a limit for {count}; only regular containers can share a card")
+        parts = []
+        for amounts in map(dict, self.containers):
+            cards = amounts.get(count, 1 if amounts.get(memory) else 0)
+            part = Part(cards, amounts.get(memory, 0), amounts.get(percent, 0), amounts.get(cores, 0))
+            for name, value in ((percent, part.percent), (cores, part.cores)):
+                if value > 100:
+                    raise SharingError(f"{name} is {value}; it is a percentage of one card, so at most 100")
+                if value and count not in amounts and not cards:
+                    raise SharingError(f"a container has a limit for {name} but none for {count}; add one")
+            if cards:
+                parts.append(part if part.memory or part.percent else part._replace(percent=100))
+        return tuple(parts)
+
+
+def limits_of(pod: Pod, rules: Sequence[Mapping[str, str]]) -> Limits | None:
+    """Return what device plugins read of a pod, or None if it has no limit for an extended resource."""
+    containers = tuple([found for each in pod.spec.containers if (found := _extended(each))])
+    inits = tuple([found for each in pod.spec.init_containers if (found := _extended(each))])
+    if not (containers or inits):
+        return None
+    labels, annotations = pod.metadata.labels, pod.metadata.annotations
+    marks = [f"{RULE_MARK}{number}" for number, rule in enumerate(rules) if rule.items() <= labels.items()]
+    group = annotations.get(keys.GROUP_NAME) or annotations.get(keys.VOLCANO_GROUP_NAME)
+    if group and annotations.get(keys.VGPU_GROUP_POLICY) == "spread":
+        marks.append(f"{GROUP_MARK}{pod.metadata.namespace}/{group}")
+    return Limits(
+        containers,
+        inits,
+        tuple(
+            sorted([each for each in annotations.items() if each[0] in _ANNOTATIONS or each[0].startswith(_PREFIXES)])
+        ),
+        tuple([(key, labels[key]) for key in _LABELS if key in labels]),
+        frozenset(marks) if marks else NO_MARKS,
+    )
+
+
+def _extended(container: Container) -> Amounts:
+    """Return the limits of extended resources. The API server requires their requests to be equal."""
+    try:
+        return tuple(
+            [(name, max(0, whole(value))) for name, value in container.resources.limits.items() if "/" in name]
+        )
+    except QuantityError:
+        return ()  # the pod waits, because its request cannot be read either

@@ -1,0 +1,79 @@
+"""deviceshare: filters and scores nodes by their cards, chooses the cards, and writes them to the bind.
+
+The cards and their use belong to the cluster state (`cache.sharing`), which gets this plugin's `sharing` settings when
+the configuration is loaded.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.framework.plugin import Fit, Plugin
+from vcsched.framework.sharing import about_cards
+from vcsched.metrics.cards import NodeCards
+from vcsched.model.rules.sharing.limits import Limits, limits_of
+from vcsched.model.rules.sharing.vgpu import VGPU
+from vcsched.plugins.deviceshare.arguments import read_rules, read_settings
+from vcsched.plugins.deviceshare.rules import CardLedger, CardRules
+
+if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
+    from vcsched.framework.session import Session
+    from vcsched.kube.objects import Pod
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+class DeviceShare(Plugin):
+    name = "deviceshare"
+
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self.sharing = read_settings(args)
+        self._weight = args.int("deviceshare.ScheduleWeight", 0, about="Factor of the policy's node score; 0: none.")
+        self._exclusive = read_rules(args)
+        self._rules: CardRules | None = None
+
+    def shape_key(self, pod: Pod) -> Limits | None:
+        return limits_of(pod, self._exclusive)
+
+    def open(self, ssn: Session) -> None:
+        shared = self._shared = ssn.cluster.shared
+        self._nodes, self._now = ssn.nodes, ssn.now
+        if self._rules is None or self._rules.chooser is not shared.chooser:
+            self._rules = CardRules(shared, self._weight)
+        rules = self._rules
+        if shared.awaits_config and ssn.options.is_live:
+            ssn.pre_predicate.add(self, _await_config)
+        ssn.predicate.add(self, vector=rules.refuse, reads="room", applies=rules.applies)
+        if self._weight > 0:
+            ssn.node_order.add(self, vector=rules.score, reads="room", applies=rules.applies)
+        ssn.ledgers.add(self, CardLedger(shared))
+        ssn.binding.add(self, self.annotations)
+
+    def annotations(self, task: Task) -> dict[str, str] | None:
+        """Return the annotations of a pod's bind."""
+        return None if task.cards is None else self._shared.annotations(task, self._now)
+
+    def close(self, ssn: Session) -> None:
+        for name in self._shared.changed:
+            node = ssn.nodes.get(name)
+            ssn.metrics.cards.show(name, None if node is None else self._vgpus(node))
+        self._shared.changed.clear()
+
+    def _vgpus(self, node: Node) -> NodeCards | None:
+        """Return the vGPU cards of a node with the pods that are bound to them, for the metrics."""
+        for pool in self._shared.pools.get(node.name, ()):
+            if pool.board.kind.name == VGPU:
+                pods = [(t.name, t.cards.shares.get(VGPU, ())) for t in node.tasks.values() if t.cards and t.node_name]
+                return NodeCards(pool.ids, pool.board.cards, pods)
+        return None
+
+    def explain(self, task: Task) -> str:
+        """Say how many cards match a pod's request, or which selector matches none."""
+        return about_cards(self._shared, task, list(self._nodes.values())) if self._rules is not None else ""
+
+
+def _await_config(task: Task) -> Fit | None:
+    """Hold back every pod with an extended resource: the device configuration says which of them are shared."""
+    return None if task.form.limits is None else Fit.error("the device configuration of deviceshare is being read")

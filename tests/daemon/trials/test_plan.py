@@ -150,3 +150,20 @@ def test_what_cannot_be_tried_is_one_line(world: SessionWorld, args: dict[str, s
         ask(world, **args)
     assert part in str(refused.value)
     assert "\n" not in str(refused.value)
+
+
+@pytest.mark.parametrize(
+    ("place", "key", "said"),
+    [
+        ("{name: solver", "topology-required", "without --gangs-from=owners; put it on the pod template"),
+        ("{name: solver", "topology-require", "did you mean topology-required"),
+        ("{labels: {}", "segmentsize", "did you mean segment-size"),
+    ],
+)
+def test_a_topology_annotation_that_would_not_be_read_is_refused(world: SessionWorld, place, key, said) -> None:
+    world.nodes(2, cpu=2, labels={"rack": ["a", "b"]})
+    world.session()
+    job = (JOB % 2).replace("  template:\n", "  template:\n    metadata: {labels: {}}\n")
+
+    with pytest.raises(UnusableError, match=said):
+        ask(world, manifest=job.replace(place, f"{place}, annotations: {{vcsched.io/{key}: rack}}"))

@@ -7,12 +7,14 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from vcsched.conf.findings import did_you_mean
 from vcsched.daemon.questions.schema import Planned, Reason
 from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import why_no_pods
-from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
+from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
+from vcsched.kube.workloads.kinds import OWNERS
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.status import SUCCEEDED, TERMINATED
 
@@ -46,6 +48,7 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
         objects = _missing(entry, tasks) if tasks else entry.objects
         tasks = [task for task in tasks if task.status not in TERMINATED]
         _check_claims(state, entry, objects, claims)
+        _check_topology(entry, reads_owners=OWNERS in life.cache.options.gangs_from)
         tasks += _create(life, entry, objects)
         name = f"{entry.namespace}/{entry.name}"
         for task in tasks:
@@ -179,6 +182,23 @@ def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
             return [first]
     life.happen(upserts(objects))
     return [state.tasks[pod.metadata.uid] for pod in pods]
+
+
+def _check_topology(entry: Entry, *, reads_owners: bool) -> None:
+    """Raise `ManifestError` for a topology annotation that the scheduler would not read."""
+    where, prefix = f"{entry.kind} {entry.name}", TOPOLOGY_REQUIRED.partition("/")[0] + "/"
+    on_owner = entry.given["metadata"].get("annotations", {})
+    on_pods = {key for obj in entry.objects if isinstance(obj, Pod | PodGroup) for key in obj.metadata.annotations}
+    own = [key.removeprefix(prefix) for key in TOPOLOGY_ANNOTATIONS if key.startswith(prefix)]
+    for key in sorted({*map(str, on_owner), *on_pods}):
+        if key not in TOPOLOGY_ANNOTATIONS:
+            if key.startswith(prefix) and (hint := did_you_mean(key.removeprefix(prefix), own)):
+                raise ManifestError(f"{where}: annotation {key} is unknown{hint}")
+        elif key not in on_pods and entry.objects and not reads_owners and not _is_vcjob(entry):
+            raise ManifestError(
+                f"{where}: annotation {key} would be ignored, because the scheduler runs without --gangs-from=owners; "
+                "put it on the pod template"
+            )
 
 
 def _check_claims(state: ClusterState, entry: Entry, objects: list[Object], in_manifest: set[str]) -> None:

@@ -135,3 +135,10 @@ def test_comparing_arguments_reads_none_of_them() -> None:
     assert arguments == Arguments({"a": 1}, "somebody else")
     assert arguments != Arguments({"a": 2})
     assert arguments.unasked() == ("a",)
+
+
+def test_a_number_without_a_unit_is_told_how_a_duration_is_written() -> None:
+    assert read(10, "duration_s", "1m") == (
+        60.0,
+        ["plugin p: argument key is 10, not a duration such as 5m; the default '1m' is used"],
+    )

@@ -287,3 +287,14 @@ def test_only_a_name_that_is_near_is_proposed_whatever_its_beginning(name: str, 
     known = ["predicate.NodePortsEnable", "predicate.TaintTolerationEnable"]
 
     assert did_you_mean(name, known) == (f" (did you mean {meant}?)" if meant else "")
+
+
+def test_a_name_without_its_prefix_is_recognised() -> None:
+    assert did_you_mean("resourceKey", ["fairshare.resourceKey"]) == " (did you mean fairshare.resourceKey?)"
+
+
+@pytest.mark.parametrize(("arguments", "warns"), [("{}", True), ("{extender.predicateVerb: p}", False)])
+def test_an_extender_without_a_verb_gets_a_warning(arguments: str, warns: bool) -> None:
+    text = f"actions: allocate\ntiers: [{{plugins: [{{name: extender, arguments: {arguments}}}]}}]"
+
+    assert any("without a verb" in each.message for each in parse(text, ACTIONS, ["extender"]).findings) == warns

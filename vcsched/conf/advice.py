@@ -36,6 +36,7 @@ def advise(
         _eviction(configuration),
         _action_arguments(configuration),
         _load_source(configuration),
+        _extender(configuration),
         _fairshare(configuration),
     )
 
@@ -126,6 +127,13 @@ def _load_source(conf: Configuration) -> Iterator[Finding]:
     for entry in conf.entries():
         if entry.name == "usage" and not conf.metrics.get("type"):
             yield Finding(*_at(entry), "warning", "plugin usage has no effect without a source; set metrics.type")
+
+
+def _extender(conf: Configuration) -> Iterator[Finding]:
+    for entry in conf.entries():
+        if entry.name == "extender" and not any(key.endswith("Verb") for key in entry.arguments):
+            message = "plugin extender calls nothing without a verb; set one, such as extender.predicateVerb"
+            yield Finding(*_at(entry), "warning", message)
 
 
 def _fairshare(conf: Configuration) -> Iterator[Finding]:

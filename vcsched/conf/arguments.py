@@ -183,9 +183,9 @@ class Arguments(Mapping[str, Any]):
     def duration_s(self, key: _Str, default: _Str, *, about: _Str = "", may_be_zero: _Bool = False) -> _Float:
         """The seconds of a duration above 0, written like `5m`; so is `default`."""
         self.declare(key, "duration", default, about)
-        text = self.str(key, default)
+        text = self.get(key, default)
         try:
-            seconds = parse_duration(text)
+            seconds = parse_duration(text) if isinstance(text, _Str) else -1.0
         except ValueError:
             seconds = -1.0
         if seconds > 0 or (may_be_zero and seconds == 0):

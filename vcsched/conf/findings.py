@@ -39,5 +39,7 @@ def did_you_mean(name: str, known: Collection[str]) -> str:
     """` (did you mean X?)` where a known name is near, else ""."""
     home, dot, word = name.rpartition(".")
     words = {each.removeprefix(home + dot).lower(): each for each in known}  # what they share makes nothing near
+    if not home and (prefixed := [each for each in known if each.lower().endswith(f".{word.lower()}")]):
+        return f" (did you mean {prefixed[0]}?)"
     near = difflib.get_close_matches(word.lower(), words, n=1, cutoff=0.7)
     return f" (did you mean {words[near[0]]}?)" if near else ""

@@ -325,3 +325,10 @@ def test_the_history_is_asked_for_before_the_first_session():
     world.writes += world.cache.link.take()
     answer_read(world, {"vcsched.json": OWN})
     assert winner(world) == "b"
+
+
+def test_a_fraction_of_a_device_is_shown_as_a_decimal_number():
+    world = fair(gpus=8)
+    use(world, "a", hours=4, gpus=1)
+
+    assert [each.average for each in queues(world.cache, world.scheduler, {}).queues if each.average] == ["0.5"]

@@ -30,4 +30,8 @@ def history(scheduler: Scheduler, queue: Queue, hidden: Container[str] = (), nam
 
 
 def _written(resource: str, amount: float) -> str:
-    return resources.human(resource, round(amount))
+    """Write an average as a decimal number, because `500m` beside a half-life reads as minutes."""
+    text = resources.human(resource, round(amount))
+    if not text.endswith("m"):
+        return text
+    return f"{int(text[:-1]) / 1000:.2f}".rstrip("0").rstrip(".")

@@ -333,3 +333,35 @@ def test_kubectl_finds_the_plugin_and_its_completion():
 
     assert run("kubectl-vcsched", "-h").startswith("Usage: kubectl vcsched")
     assert run("kubectl_complete-vcsched", "su").split() == ["submit", "suspend", ":4"]
+
+
+def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage):
+    stage.run("queue create shut")
+    fine = stage.run("submit --image a --name fine -q shut --rack rack")
+    stage.run("queue close shut")
+    waits = stage.run("submit --image a --name waits -q shut --rack rakc")
+    stage.server.fault(verb="list", resource="nodes", code=403)
+    unchecked = stage.run("submit --image a --name unchecked --rack rakc")
+    stage.run("cancel fine waits unchecked")
+
+    assert [(each.exit_code, each.stderr) for each in (fine, unchecked)] == [(0, "")] * 2
+    assert (waits.exit_code, waits.stdout) == (0, "job.batch/waits created\n")
+    assert "queue shut is Closed" in waits.stderr
+    assert "no node has the label rakc" in waits.stderr
+
+
+@pytest.mark.parametrize(
+    ("line", "status", "said"),
+    [
+        ("submit --image a --memory 64", 2, "less than a megabyte"),
+        ("submit --image a --memory 512m", 2, "less than a megabyte"),
+        ("submit --image a --rack rack=a", 2, "not the key of a node label"),
+        ("jobs -q reserch", 1, "there is no queue reserch"),
+        ("nodes --by rakc", 0, "has a value for the label rakc"),
+        ("explain job/paused", 1, "it may be suspended"),
+    ],
+)
+def test_a_likely_mistake_is_named(stage, line, status, said):
+    done = stage.run(line)
+
+    assert (done.exit_code, said in done.stderr) == (status, True), done.output

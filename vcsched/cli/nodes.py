@@ -10,6 +10,7 @@ from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.options import SELECTOR
 from vcsched.cli.tables import table
 from vcsched.kube.keys import ZONE
+from vcsched.kube.printable import printable
 
 
 @click.command(epilog="Example: vcsched nodes --by nvidia.com/gpu.clique")
@@ -24,7 +25,11 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned or not
     ready, and nothing on them counts as free.
     """
-    show(ask(daemon, token, "/nodes", {"by": by, "selector": selector}), output, _lines)
+    answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
+    show(answer, output, _lines)
+    domains = {each.get("domain") for each in answer.get("groups", ())}
+    if domains == {""} and answer.get("by") != ZONE:
+        click.echo(printable(f"Warning: none of these nodes has a value for the label {by}"), err=True)
 
 
 def _lines(answer: dict[str, Any], wide: bool) -> list[str]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 import random
 import re
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -17,7 +19,7 @@ from vcsched.cli.options import NAMESPACE, checked_name, default_namespace
 from vcsched.cli.plan import job_lines
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, Queue
+from vcsched.kube.objects import KINDS, Node, Queue
 from vcsched.kube.printable import printable
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.gotext import parse_duration
@@ -27,6 +29,7 @@ Obj = dict[str, Any]
 PORT = "29500"
 RETRIES = 3
 _NAME = re.compile(r"[a-z]([-a-z0-9]{0,55}[a-z0-9])?")  # of a Service, and with "-<index>" of a host
+_LABEL_KEY = re.compile(r"([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?")
 
 
 def _quantity(_: click.Context, __: click.Parameter, text: str) -> str:
@@ -36,6 +39,18 @@ def _quantity(_: click.Context, __: click.Parameter, text: str) -> str:
     except QuantityError:
         pass
     raise click.BadParameter(f"{text!r} is no amount above 0; write 4, 500m or 16Gi")
+
+
+def _memory(ctx: click.Context, option: click.Parameter, text: str) -> str:
+    if _quantity(ctx, option, text) and exact(text) < 10**6:
+        raise click.BadParameter(f"{text!r} is less than a megabyte; write it with a unit such as Mi or Gi")
+    return text
+
+
+def _label_key(_: click.Context, __: click.Parameter, text: str) -> str:
+    if text and not _LABEL_KEY.fullmatch(text):
+        raise click.BadParameter(f"{text!r} is not the key of a node label, such as nvidia.com/gpu.clique")
+    return text
 
 
 def _pairs(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> dict[str, str]:
@@ -67,10 +82,16 @@ def _seconds(_: click.Context, __: click.Parameter, text: str) -> int:
 @click.option("--gpus", default=0, type=click.IntRange(0), help="GPUs of each pod.")
 @click.option("--gpu-resource", default=keys.NVIDIA_GPU, show_default=True, help="Resource name that --gpus requests.")
 @click.option("--cpu", default="1", show_default=True, callback=_quantity, help="CPUs of each pod.")
-@click.option("--memory", default="", callback=_quantity, help="Memory of each pod, such as 64Gi.")
+@click.option("--memory", default="", callback=_memory, help="Memory of each pod, such as 64Gi.")
 @click.option("-q", "--queue", default="", help="Default: the namespace's queue, or the default queue.")
 @click.option("--priority-class", default="", help="The name of a PriorityClass.")
-@click.option("--rack", default="", metavar="LABEL", help="Keep all pods on nodes with one value of this label.")
+@click.option(
+    "--rack",
+    default="",
+    metavar="LABEL",
+    callback=_label_key,
+    help="Keep all pods on nodes with one value of this label.",
+)
 @click.option(
     "--time", "time_s", default="", callback=_seconds, help="Run time, such as 2h; then its pods are stopped."
 )
@@ -91,7 +112,7 @@ def _seconds(_: click.Context, __: click.Parameter, text: str) -> int:
     multiple=True,
     callback=_pairs,
     metavar="KEY=VALUE",
-    help="Environment variable of the pods. Repeatable.",
+    help="Label of the Job and its pods. Repeatable.",
 )
 @click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name.")
 @click.option("--dry-run", is_flag=True, help="Print the YAML, and say on stderr whether the job would start now.")
@@ -115,7 +136,10 @@ def submit(dry_run: bool, daemon: str, token: str, output: str, **wanted: Any) -
         _try(objects, daemon, token, output)
         return
     with connected() as cluster:
-        job = _create(cluster, objects, wanted["queue"])
+        warnings = [*_check_queue(cluster, wanted["queue"]), *_check_rack(cluster, wanted["rack"])]
+        job = _create(cluster, objects)
+    for warning in warnings:
+        click.echo(printable(f"Warning: {warning}"), err=True)
     show(job, output, lambda *_: [f"job.batch/{wanted['name']} created"])
 
 
@@ -210,12 +234,10 @@ def _try(objects: list[Obj], daemon: str, token: str, output: str) -> None:
         raise SystemExit(1)
 
 
-def _create(cluster: Cluster, objects: list[Obj], queue: str) -> Obj:
+def _create(cluster: Cluster, objects: list[Obj]) -> Obj:
     """Create the Job, then its Service, which it owns. If that fails the Job is deleted, as its pods could not meet."""
     job, *services = objects
     name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]
-    if queue and _lacks(cluster, queue):
-        raise click.ClickException(f"queue {queue} does not exist; `vcsched queues` lists those that do")
     jobs = f"/apis/batch/v1/namespaces/{namespace}/jobs"
     made: Obj = cluster.request("POST", jobs, job)
     for service in services:
@@ -229,10 +251,32 @@ def _create(cluster: Cluster, objects: list[Obj], queue: str) -> Obj:
     return made
 
 
-def _lacks(cluster: Cluster, queue: str) -> bool:
+def _check_queue(cluster: Cluster, queue: str) -> Iterator[str]:
+    """Yield a warning if the queue is closed. Raises `click.ClickException` if it does not exist."""
+    if not queue:
+        return
+    with _if_permitted():
+        found = cluster.find(KINDS[Queue].path(name=queue))
+        if found is None:
+            raise click.ClickException(f"queue {queue} does not exist; `vcsched queues` lists those that do")
+        if (state := (found.get("status") or {}).get("state")) in ("Closed", "Closing"):
+            yield f"queue {queue} is {state}; the job waits until `vcsched queue open {queue}`"
+
+
+def _check_rack(cluster: Cluster, label: str) -> Iterator[str]:
+    """Yield a warning if no node has the label. That is no error, since an autoscaler may add such nodes."""
+    if not label:
+        return
+    with _if_permitted():
+        if not cluster.request("GET", KINDS[Node].path(), query={"labelSelector": label, "limit": "1"}).get("items"):
+            yield f"no node has the label {label}; the job waits until one does"
+
+
+@contextmanager
+def _if_permitted() -> Iterator[None]:
+    """Skip a check that the user has no right to make."""
     try:
-        return cluster.find(KINDS[Queue].path(name=queue)) is None
+        yield
     except ApiError as error:
         if error.status != 403:
             raise
-    return False

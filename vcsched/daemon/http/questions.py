@@ -93,6 +93,8 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             raise Refused(_EXPLAIN, 400)
         sight = await sight_of(asked, namespace, see)
         hint = ", or another scheduler places it: see its spec.schedulerName" if kind == "pod" else ""
+        if kind == "job":
+            hint = ", or it has no pods of this scheduler: it may be suspended, or have another spec.schedulerName"
         if kind == "waiting":
             return await told(ask, kind, {"key": key, "hidden": sight.hidden})
         args = {"kind": kind, "key": key, "hidden": sight.hidden}
@@ -128,7 +130,8 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
     async def jobs(asked: Asked) -> Any:
         args = {name: asked.query.get(name, "") for name in ("namespace", "queue", "state", "start")}
         sight = await sight_of(asked, args["namespace"], see)
-        return await told(ask, "listing", {**args, "selector": _selector(asked), "hidden": sight.hidden})
+        unknown = f"there is no queue {args['queue']}; `vcsched queues` lists those that exist"
+        return await told(ask, "listing", {**args, "selector": _selector(asked), "hidden": sight.hidden}, unknown)
 
     async def nodes(asked: Asked) -> Any:
         await sight_of(asked, "", see)

@@ -34,8 +34,9 @@ ESTIMATE_S = 3.0
 """CPU time for the expected starts; jobs that have not started by then get none."""
 
 
-def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList:
-    """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position."""
+def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
+    """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position.
+    None if there are none and the queue does not exist."""
     namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
     rule = compile_label_selector(parse_selector(args["selector"])) if args.get("selector") else None
     jobs = [
@@ -49,6 +50,8 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
         and (job.obj is not None or job.bare or job.pending)
         and (rule is None or _matches(job, rule))
     ]
+    if queue and not jobs and queue not in cache.cluster_state.queues:
+        return None
     life = Life(cache, scheduler)
     pending = {job for job in jobs if _state(job) == "Pending"}
     positions = _positions(life, {job.queue_name for job in pending}) if pending else {}

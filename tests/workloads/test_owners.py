@@ -300,3 +300,14 @@ def test_plan_knows_a_job_set_that_exists(world):
     obj["spec"]["replicatedJobs"][0]["replicas"] = -1
     with pytest.raises(UnusableError, match="replicas is -1"):
         planned(world, yaml.safe_dump(obj))
+
+
+def test_plan_follows_the_topology_of_an_owner_unless_its_pods_name_a_podgroup(world):
+    world.nodes(2, cpu=1, labels={"rack": ["a", "b"]})
+    world.session()
+    train = job(indexed(2), annotations={keys.TOPOLOGY_REQUIRED: "rack"})
+
+    assert not planned(world, yaml.safe_dump(train))[0]["starts"]
+    train["spec"]["template"]["metadata"] = {"annotations": {keys.GROUP_NAME: "own"}}
+    with pytest.raises(UnusableError, match="would be ignored, as its pods name a PodGroup"):
+        planned(world, yaml.safe_dump(train))

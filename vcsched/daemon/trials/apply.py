@@ -15,6 +15,7 @@ from vcsched.daemon.trials.workloads import why_no_pods
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
 from vcsched.kube.workloads.kinds import OWNERS
+from vcsched.kube.workloads.references import has_podgroup
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.status import SUCCEEDED, TERMINATED
 
@@ -190,15 +191,15 @@ def _check_topology(entry: Entry, *, reads_owners: bool) -> None:
     on_owner = entry.given["metadata"].get("annotations", {})
     on_pods = {key for obj in entry.objects if isinstance(obj, Pod | PodGroup) for key in obj.metadata.annotations}
     own = [key.removeprefix(prefix) for key in TOPOLOGY_ANNOTATIONS if key.startswith(prefix)]
+    cause = "" if reads_owners else "the scheduler runs without --gangs-from=owners"
+    if any(isinstance(obj, Pod) and has_podgroup(obj.metadata) for obj in entry.objects):
+        cause = "its pods name a PodGroup"
     for key in sorted({*map(str, on_owner), *on_pods}):
         if key not in TOPOLOGY_ANNOTATIONS:
             if key.startswith(prefix) and (hint := did_you_mean(key.removeprefix(prefix), own)):
                 raise ManifestError(f"{where}: annotation {key} is unknown{hint}")
-        elif key not in on_pods and entry.objects and not reads_owners and not _is_vcjob(entry):
-            raise ManifestError(
-                f"{where}: annotation {key} would be ignored, because the scheduler runs without --gangs-from=owners; "
-                "put it on the pod template"
-            )
+        elif key not in on_pods and cause and entry.objects and not _is_vcjob(entry):
+            raise ManifestError(f"{where}: annotation {key} would be ignored, as {cause}; put it on the pod template")
 
 
 def _check_claims(state: ClusterState, entry: Entry, objects: list[Object], in_manifest: set[str]) -> None:

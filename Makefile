@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs format clean
+.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -22,7 +22,7 @@ $(READY): pyproject.toml
 	PYTHONWARNINGS=ignore $(BIN)/python -m pip install --quiet --disable-pip-version-check --editable '.[test]'
 	@touch $@
 
-demo: $(READY) ## Show the scheduler at work on an embedded cluster, in under a minute
+demo: $(READY) ## Run a demonstration on an embedded cluster, in under a minute
 	@$(BIN)/vcsched demo
 
 test: $(READY) ## Run every test that needs no other program
@@ -59,13 +59,13 @@ e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once wit
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
 	tests/cluster/run.sh $(ARGS)
 
-page: $(READY) ## Look at the page in a real browser (Chromium)
+page: $(READY) ## Test the web page in a real browser (Chromium)
 	$(BIN)/pytest tests/page -m browser
 
 fuzz: $(READY) ## Run the long random tests; those beside kube-scheduler need Go, too
 	$(BIN)/pytest -m fuzz -n 2 --dist worksteal
 
-soak: $(READY) ## Let everything go wrong for ten minutes and count (MINUTES=1 SEED=7)
+soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
 	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)
 
 bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.json
@@ -77,16 +77,19 @@ bench-full: $(READY) ## Measure at full size
 bench-campus: native ## Measure a realistic cluster on the compiled wheel (ONLY=capacity)
 	cd build/compiled && PYTHONPATH=$$PWD ../../$(BIN)/python -m benchmarks campus $(addprefix --only ,$(ONLY))
 
-bench-worlds: $(READY) ## Measure seven other workloads (ONLY=backlog BASELINE=a5bf563)
+bench-worlds: $(READY) ## Measure seven other workloads (ONLY=backlog BASELINE=main)
 	$(BIN)/python -m benchmarks worlds $(addprefix --only ,$(ONLY)) $(addprefix --baseline ,$(BASELINE))
 
 bench-e2e: $(READY) ## Measure the daemon on a real kube-apiserver and etcd
 	$(BIN)/python -m benchmarks e2e
 
-docs: $(READY) ## Write the generated parts of the pages anew
+docs: $(READY) ## Regenerate the generated parts of the manual
 	$(BIN)/python -m tests.docs
 
-format: $(READY) ## Mend style where that needs no thought
+site: $(READY) ## Build the manual as a website in build/site; a broken link fails
+	$(BIN)/mkdocs build
+
+format: $(READY) ## Fix formatting and simple lint findings
 	$(BIN)/ruff check --fix
 	$(BIN)/ruff format
 

@@ -1,4 +1,4 @@
-"""Parts of the pages that are written from the code, each between two comments that name it."""
+"""What `make docs` writes: whole files, and parts of pages between two comments that name them."""
 
 from __future__ import annotations
 
@@ -11,10 +11,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
+import yaml
 
+from tests.docs import reference, results
 from vcsched.conf.action_arguments import DECLARE
 from vcsched.conf.arguments import Arguments
-from vcsched.conf.compat import SWITCHES, CompatibilitySwitch
+from vcsched.conf.compat import CompatibilitySwitch
 from vcsched.daemon.options.flags import SILENT_VARIABLES, Options
 from vcsched.daemon.options.gates import READ
 from vcsched.daemon.questions.schema import ANSWERS
@@ -34,22 +36,13 @@ class Part(NamedTuple):
     text: Callable[[], str]
 
 
-def compatibility() -> str:
-    """Every compatibility switch; one that nothing reads says so."""
-    rows = ["| switch | default | reference | |", "|---|---|---|---|"]
-    rows += [f"| `{s.key}` | {_shown(s.default)} | {_shown(s.reference)} | {_what(s)} |" for s in SWITCHES]
-    return _lines(rows)
-
-
-def built() -> str:
-    """The built-in actions and plugins."""
-    registry = Registry()
-    rows = ["| | |", "|---|---|"]
-    for title, there in (
-        ("actions", registry.action_names()),
-        ("plugins", registry.plugin_names()),
-    ):
-        rows.append(f"| {title} | {_listed(there)} |")
+def contents() -> str:
+    """The README's table of all pages, from the site's navigation."""
+    rows = ["| part | pages |", "|---|---|"]
+    for section in yaml.safe_load((ROOT / "mkdocs.yml").read_text())["nav"][1:]:
+        ((title, pages),) = section.items()
+        links = [f"[{name}]({path})" for page in pages for name, path in page.items()]
+        rows.append(f"| {title} | {' · '.join(links)} |")
     return _lines(rows)
 
 
@@ -58,7 +51,7 @@ def what_for() -> str:
     registry = Registry()
     rows: list[str] = []
     for title, names in (("action", registry.action_names()), ("plugin", registry.plugin_names())):
-        rows += ["", f"| {title} | |", "|---|---|"]
+        rows += ["", f"| {title} | purpose |", "|---|---|"]
         for name in sorted(names):
             doc = import_module(f"vcsched.{title}s.{name.replace('-', '_')}").__doc__ or ""
             said = re.match(rf"{name}: (.+?)(?: \(spec [^)]+\))?\.\n", f"{doc}\n", re.DOTALL)
@@ -73,11 +66,12 @@ def silent_flags() -> str:
     read = set(re.findall(r"(?:options|_options|self)\.(\w+)\b", text))
     names = [f"`--{field.replace('_', '-')}`" for field in Options.__slots__ if field not in read]
     return _filled(
-        f"Accepted so that an existing Deployment works, and without effect: {', '.join(sorted(names))},",
-        "klog's flags other than -v; of the environment",
-        f"{_ticked(SILENT_VARIABLES)}; and all feature gates but {_ticked(READ)}.",
-        f"Without effect are also these arguments of plugins: {_ticked(_silent_arguments())}.",
-        "Whoever sets one of them is told in the log.",
+        "These settings are accepted so that an existing Deployment works, but have no effect:",
+        f"the flags {', '.join(sorted(names))} and klog's other than `-v`;",
+        f"the environment variables {_ticked(SILENT_VARIABLES)};",
+        f"and the plugin arguments {_ticked(_silent_arguments())}.",
+        f"The feature gates with an effect are {_ticked(READ)}.",
+        "The log names each setting that is ignored.",
     )
 
 
@@ -102,13 +96,13 @@ def silent_points() -> str:
         if "class Points:" not in text:
             asked |= set(re.findall(r"\.(\w+)\b(?!\.add\()", text))
     names = [f"`{name}`" for name, value in vars(Points()).items() if isinstance(value, Point) and name not in asked]
-    return _filled(f"Nobody asks yet: {', '.join(sorted(names)) or 'none'}.")
+    return _filled(f"No built-in action calls these points: {', '.join(sorted(names)) or 'none'}.")
 
 
-def sources(*rooms: str) -> Iterator[str]:
-    """The text of every file of these rooms of the package."""
-    for room in rooms:
-        for path in (ROOT / "vcsched" / room).rglob("*.py"):
+def sources(*packages: str) -> Iterator[str]:
+    """The text of every file of these sub-packages."""
+    for package in packages:
+        for path in (ROOT / "vcsched" / package).rglob("*.py"):
             yield path.read_text()
 
 
@@ -127,11 +121,11 @@ def is_read(switch: CompatibilitySwitch) -> bool:
 
 
 PARTS = (
-    Part("README.md", "built", built),
+    Part("README.md", "headlines", results.headlines),
+    Part("README.md", "contents", contents),
     Part("docs/reference/configuration.md", "what for", what_for),
-    Part("docs/reference/configuration.md", "compatibility", compatibility),
     Part("docs/reference/operations.md", "silent flags", silent_flags),
-    Part("docs/tasks/plugins.md", "silent points", silent_points),
+    Part("docs/reference/extension-points.md", "silent points", silent_points),
 )
 
 
@@ -177,7 +171,18 @@ def plugin_arguments() -> str:
     return _lines(rows)
 
 
-FILES = {"docs/reference/answers.schema.json": answers_schema, "docs/reference/plugin-arguments.md": plugin_arguments}
+FILES = {
+    "benchmarks/RESULTS.md": results.page,
+    "docs/reference/annotations.md": reference.annotations,
+    "docs/reference/answers.schema.json": answers_schema,
+    "docs/reference/api.md": reference.api,
+    "docs/reference/cli.md": reference.cli,
+    "docs/reference/compatibility.md": reference.compatibility,
+    "docs/reference/formats.md": reference.file_formats,
+    "docs/reference/limits.md": reference.limits,
+    "docs/reference/metrics.md": reference.metrics,
+    "docs/reference/plugin-arguments.md": plugin_arguments,
+}
 """Files that are written as a whole."""
 
 
@@ -192,20 +197,8 @@ def renewed(page: str, text: str) -> str:
     return text
 
 
-def _what(switch: CompatibilitySwitch) -> str:
-    return switch.why if is_read(switch) else f"{switch.why} *Accepted, not in force yet.*"
-
-
-def _shown(value: bool | str) -> str:
-    return f"`{str(value).lower()}`" if isinstance(value, bool) else f"`{value}`"
-
-
 def _ticked(names: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in sorted(names))
-
-
-def _listed(names: frozenset[str]) -> str:
-    return ", ".join(sorted(names)) or "none"
 
 
 def _filled(*sentences: str) -> str:

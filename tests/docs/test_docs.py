@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
+import tomllib
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.docs.generated import FILES, PARTS, ROOT, renewed, sources, specified
-from vcsched.cli.main import main
+from tests.docs.generated import FILES, PARTS, ROOT, is_read, renewed, sources, specified
 from vcsched.conf.compat import SWITCHES
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
@@ -19,9 +19,12 @@ from vcsched.daemon.options.gates import READ
 from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
-from vcsched.metrics.metrics import Metrics
+from vcsched.kube import keys
 
-PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").glob("*.md")])
+OUR_KEY = r"(.*volcano\.sh|vcsched\.io)/[\w-]*\w"
+PAGES = sorted(
+    path for each in ("*.md", "docs/**/*.md", "examples/*.md", "benchmarks/*.md") for path in ROOT.glob(each)
+)
 
 
 def page(name: str) -> str:
@@ -91,8 +94,47 @@ def test_every_gate_that_is_asked_about_is_named_as_such() -> None:
     assert asked == READ
 
 
-def test_every_compatibility_switch_is_explained() -> None:
-    assert {switch.key for switch in SWITCHES} <= ticked(page("reference/configuration.md"))
+def test_every_compatibility_switch_has_an_effect() -> None:
+    assert [switch.key for switch in SWITCHES if not is_read(switch)] == []
+
+
+def test_the_page_of_differences_does_not_repeat_the_switches() -> None:
+    assert ticked(page("reference/differences.md")) & {switch.key for switch in SWITCHES} == set()
+
+
+def test_every_annotation_of_volcano_and_vcsched_is_described() -> None:
+    ours = {value for value in vars(keys).values() if isinstance(value, str) and re.fullmatch(OUR_KEY, value)}
+
+    assert ours - {keys.SCHEDULING_API} - ticked(page("reference/annotations.md")) == set()
+
+
+def test_every_page_that_the_code_cites_exists() -> None:
+    files = [path for folder in ("vcsched", "tests", "benchmarks") for path in (ROOT / folder).rglob("*.py")]
+    text = "".join(path.read_text() for path in [*files, *(ROOT / "deploy").rglob("*.yaml")])
+    cited = set(re.findall(r"(?<![\w/])(docs/[\w/-]+\.md)(?:#([\w-]+))?", text))
+
+    assert [each for each in cited if not is_there(ROOT / "README.md", *each)] == []
+    assert re.findall(r"(?i:design[-]notes)|DESIGN[ .]\w", text) == []
+
+
+def test_the_manual_does_not_send_users_to_volcano_s_specification() -> None:
+    assert [path.name for path in PAGES if re.search(r"\]\([./]*spec\b", path.read_text())] == []
+
+
+def test_the_tests_of_each_promise_exist() -> None:
+    rows = re.findall(r"(?m)^\|.*\|.*\| (`.*`) \|$", page("reliability.md"))
+    named = ticked(" ".join(rows))
+
+    assert len(named) > 20
+    assert [name for name in named if not any((ROOT / "tests" / f"{name}{end}").exists() for end in ("", ".py"))] == []
+
+
+def test_the_version_is_the_same_everywhere() -> None:
+    version = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
+    files = [*(path for path in PAGES if path.name != "CHANGELOG.md"), *(ROOT / "deploy").rglob("*.yaml")]
+    text = "".join(path.read_text() for path in files)
+
+    assert set(re.findall(r"(?:vcsched:|newTag: |appVersion: |tag_version: )(\d+\.\d+\.\d+)", text)) == {version}
 
 
 def test_every_switch_of_a_plugin_is_named() -> None:
@@ -114,7 +156,9 @@ def test_a_configuration_that_is_shown_is_good(number: int) -> None:
 def test_every_point_is_in_the_list() -> None:
     points = {name for name, value in vars(Points()).items() if isinstance(value, Point)}
 
-    first_column = "".join(line.split("|")[1] for line in between(page("tasks/plugins.md"), "points").splitlines()[3:])
+    first_column = "".join(
+        line.split("|")[1] for line in between(page("reference/extension-points.md"), "points").splitlines()[3:]
+    )
     assert ticked(first_column) == points
 
 
@@ -134,20 +178,9 @@ def test_flags_that_are_named_exist() -> None:
 
 
 def test_metrics_that_are_named_exist() -> None:
-    exposed = Metrics().exposition().decode()
-    named = re.findall(r"`((?:volcano|vcsched)_\w+)", page("reference/operations.md"))
+    named = {name for path in PAGES for name in re.findall(r"`((?:volcano|vcsched)_\w+\w)[`{]", path.read_text())}
 
-    assert named
-    assert [name for name in named if f"# TYPE {name} " not in exposed] == []
-
-
-def test_the_readme_s_commands_exist() -> None:
-    text = (ROOT / "README.md").read_text()
-    targets = set(re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
-
-    assert set(re.findall(r"^    make ([a-z-]+)", text, re.MULTILINE)) <= targets
-    commands = set(main.list_commands(None))  # type: ignore[arg-type]
-    assert set(re.findall(r"vcsched (run|demo|simulate|explain|check-conf)\b", text)) <= commands
+    assert named - ticked(page("reference/metrics.md")) == set()
 
 
 def test_the_readme_s_gang_is_the_example() -> None:

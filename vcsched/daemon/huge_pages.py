@@ -1,7 +1,7 @@
 """The cluster state is moved into huge pages once it is complete.
 
 A session walks over hundreds of megabytes of small objects. With pages of 4 KiB a tenth of its time is spent on finding
-the pages (benchmarks/README.md). Linux can move memory that is in use since 6.1; elsewhere nothing happens.
+the pages. Linux can move memory that is in use since 6.1; elsewhere nothing happens.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Every label, annotation, gate, resource and condition name that the scheduler reads or writes.
 
-Spec 01 §13 has the catalogue with who sets what; spec 08 §9 the conditions. No key is spelled elsewhere, and none
-stands here before somebody reads it; `tests/kube/test_keys.py` holds both.
+A key with a docstring of the form "Where: Meaning." appears in docs/reference/annotations.md (`make docs`). Spec 01 §13
+has Volcano's catalogue, and spec 08 §9 its conditions. `tests/kube/test_keys.py` checks that no key is spelled
+elsewhere, and that each is used.
 """
 
 from __future__ import annotations
@@ -16,24 +17,39 @@ SCHEDULING_API = "scheduling.volcano.sh/v1beta1"
 
 # ---------------------------------------------------------------- membership, roles, queues
 
-GROUP_NAME = "scheduling.k8s.io/group-name"  # pod annotation: name of its PodGroup
-GROUP_MIN_MEMBER = "scheduling.volcano.sh/group-min-member"  # pod annotation: minimum of a gang without PodGroup
-QUEUE_NAME = "scheduling.volcano.sh/queue-name"  # pod or namespace annotation
-QUEUE_ALLOCATION_GATE = "scheduling.volcano.sh/queue-allocation-gate"  # pod annotation and gate name
-TASK_SPEC = "volcano.sh/task-spec"  # pod annotation, then label: role of the pod
-TASK_PRIORITY = "volcano.sh/task-priority"  # pod annotation: overrides the pod's priority
+GROUP_NAME = "scheduling.k8s.io/group-name"
+"""Pod annotation: The name of the pod's PodGroup."""
+GROUP_MIN_MEMBER = "scheduling.volcano.sh/group-min-member"
+"""Pod or owner annotation: The minimum of a gang that has no PodGroup."""
+QUEUE_NAME = "scheduling.volcano.sh/queue-name"
+"""Pod, owner or namespace annotation: The queue of pods that have no PodGroup."""
+QUEUE_ALLOCATION_GATE = "scheduling.volcano.sh/queue-allocation-gate"
+"""Pod annotation: `"true"` lets the scheduler remove the scheduling gate of this name when the queue can hold the
+pod."""
+TASK_SPEC = "volcano.sh/task-spec"
+"""Pod annotation or label: The pod's role in its job."""
+TASK_PRIORITY = "volcano.sh/task-priority"
+"""Pod annotation: A number that replaces the pod's priority."""
 JOB_NAME = "volcano.sh/job-name"
-SCORING_TYPE = "volcano.sh/resource-strategy-scoring-type"  # pod annotation: LeastAllocated or MostAllocated
-SCORING_WEIGHTS = "volcano.sh/resource-strategy-weight"  # pod annotation: JSON, resource -> weight
+"""Pod label, written by vcsched: The name of the pod's vcjob."""
+SCORING_TYPE = "volcano.sh/resource-strategy-scoring-type"
+"""Pod annotation: `LeastAllocated` or `MostAllocated`, for the plugin `resource-strategy-fit`."""
+SCORING_WEIGHTS = "volcano.sh/resource-strategy-weight"
+"""Pod annotation: A JSON map from resource to weight, for the plugin `resource-strategy-fit`."""
 
 # ---------------------------------------------------------------- gangs without a Volcano PodGroup (spec 10)
 
-PLUGINS_GROUP = "scheduling.x-k8s.io/pod-group"  # pod label: name of its PodGroup of scheduler-plugins
+PLUGINS_GROUP = "scheduling.x-k8s.io/pod-group"
+"""Pod label: The name of the pod's PodGroup of scheduler-plugins."""
 OLD_PLUGINS_GROUP = "pod-group.scheduling.sigs.k8s.io"
-KAI_MIN_MEMBER = "kai.scheduler/batch-min-member"  # this and the next: annotations of an owner
+KAI_MIN_MEMBER = "kai.scheduler/batch-min-member"
+"""Owner annotation: The gang's minimum, in KAI's spelling."""
 KUEUE_MIN_PARALLELISM = "kueue.x-k8s.io/job-min-parallelism"
-KUEUE_GROUP = "kueue.x-k8s.io/pod-group-name"  # label of plain pods
-KUEUE_GROUP_SIZE = "kueue.x-k8s.io/pod-group-total-count"  # their annotation
+"""Owner annotation: The gang's minimum, in Kueue's spelling."""
+KUEUE_GROUP = "kueue.x-k8s.io/pod-group-name"
+"""Pod label: Plain pods with the same value form a gang."""
+KUEUE_GROUP_SIZE = "kueue.x-k8s.io/pod-group-total-count"
+"""Pod annotation: The minimum of a gang of plain pods."""
 JOBSET_ROLE = "jobset.sigs.k8s.io/replicatedjob-name"
 JOBSET_EXCLUSIVE = "alpha.jobset.sigs.k8s.io/exclusive-topology"  # annotation of a JobSet or of a Job template
 LWS_NAME = "leaderworkerset.sigs.k8s.io/name"
@@ -62,35 +78,54 @@ OLD_GROUP_SCHEDULED = "PodGroupScheduled"  # its name in v1alpha2
 
 # ---------------------------------------------------------------- eviction
 
-PREEMPTABLE = "volcano.sh/preemptable"  # pod and PodGroup, annotation then label
-REVOCABLE_ZONE = "volcano.sh/revocable-zone"  # pod and PodGroup annotation, node label
-COOLDOWN_TIME = "volcano.sh/cooldown-time"  # pod label, then annotation
-JDB_MIN_AVAILABLE = "volcano.sh/jdb-min-available"  # PodGroup annotation
+PREEMPTABLE = "volcano.sh/preemptable"
+"""Pod or PodGroup annotation or label: `"false"` protects the pods from eviction."""
+REVOCABLE_ZONE = "volcano.sh/revocable-zone"
+"""Node label, pod or PodGroup annotation: The node's zone for the plugin `tdm`; `"*"` lets pods use such nodes."""
+COOLDOWN_TIME = "volcano.sh/cooldown-time"
+"""Pod label or annotation: How long after its placement the plugin `cdp` protects the pod, such as `10m`."""
+JDB_MIN_AVAILABLE = "volcano.sh/jdb-min-available"
+"""PodGroup annotation: How many pods the plugin `tdm` must leave running, as a number or a percentage."""
 JDB_MAX_UNAVAILABLE = "volcano.sh/jdb-max-unavailable"
+"""PodGroup annotation: How many pods the plugin `tdm` may evict, as a number or a percentage."""
 
 # ---------------------------------------------------------------- jobs
 
-SLA_WAITING_TIME = "volcano.sh/sla-waiting-time"  # PodGroup annotation
+SLA_WAITING_TIME = "volcano.sh/sla-waiting-time"
+"""PodGroup annotation: The wait after which the plugin `sla` favours the job, such as `1h`."""
 SLA_WAITING_TIME_SHORT = "sla-waiting-time"  # read where the long one is missing
-RUNNING_ESTIMATE = "volcano.sh/running-estimate"  # pod or PodGroup annotation: how long the pods will run
-GUEST_OF = "volcano.sh/guest-of"  # pod annotation, written by us: uid of the gang whose reserved node it borrows
-JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"  # PodGroup annotation, written by us
+RUNNING_ESTIMATE = "volcano.sh/running-estimate"
+"""Pod or PodGroup annotation: How long the pods will run, such as `45m`."""
+GUEST_OF = "volcano.sh/guest-of"
+"""Pod annotation, written by vcsched: The UID of the gang whose reserved node the pod borrows."""
+JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"
+"""PodGroup annotation, written by vcsched: The HyperNode in which the job runs."""
 
 # ---------------------------------------------------------------- queues
 
-HIERARCHY = "volcano.sh/hierarchy"  # queue annotation: "root/a/b"
-HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"  # queue annotation: "1/2/4"
-FAIRSHARE_WEIGHT = "volcano.sh/fairshare-weight"  # namespace annotation, ours: its use counts divided by this
-NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"  # queue annotation: JSON, group -> resource -> quantity
+HIERARCHY = "volcano.sh/hierarchy"
+"""Queue annotation: The queue's path for hierarchical `drf`, such as `root/a/b`."""
+HIERARCHY_WEIGHTS = "volcano.sh/hierarchy-weights"
+"""Queue annotation: The weights along that path, such as `1/2/4`."""
+FAIRSHARE_WEIGHT = "volcano.sh/fairshare-weight"
+"""Namespace annotation: The plugin `fairshare` divides the namespace's usage by this number."""
+NODE_GROUP_LIMITS = "volcano.sh/nodegroup-resource-limits"
+"""Queue annotation: A JSON map from node group to resource limits, for the plugin `nodegroup`."""
 
 # ---------------------------------------------------------------- nodes
 
-OVERSUBSCRIPTION = "volcano.sh/oversubscription"  # node label, informational
-OVERSUBSCRIPTION_CPU = "volcano.sh/oversubscription-cpu"  # node annotation: milli-cores
-OVERSUBSCRIPTION_MEMORY = "volcano.sh/oversubscription-memory"  # node annotation: bytes
-BIND_INTENTS = "volcano.sh/bind-intents"  # node annotation, ours: JSON, pods that a shard is about to bind there
-NODE_GROUP = "volcano.sh/nodegroup-name"  # node label
+OVERSUBSCRIPTION = "volcano.sh/oversubscription"
+"""Node label: Marks a node that Volcano's agent oversubscribes. It is only shown in dumps."""
+OVERSUBSCRIPTION_CPU = "volcano.sh/oversubscription-cpu"
+"""Node annotation: Millicores that are added to the node's allocatable CPU."""
+OVERSUBSCRIPTION_MEMORY = "volcano.sh/oversubscription-memory"
+"""Node annotation: Bytes that are added to the node's allocatable memory."""
+BIND_INTENTS = "volcano.sh/bind-intents"
+"""Node annotation, written by vcsched: The pods that the scheduler of a NodeShard is about to bind there."""
+NODE_GROUP = "volcano.sh/nodegroup-name"
+"""Node label: The node's group, for the plugin `nodegroup`."""
 OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
+"""Node annotation: Volcano's agent sets it while it evicts offline jobs. It is only shown in dumps."""
 
 HOSTNAME = "kubernetes.io/hostname"
 ZONE = "topology.kubernetes.io/zone"
@@ -111,33 +146,55 @@ OLD_STORAGE_CLASS = "volume.beta.kubernetes.io/storage-class"  # annotation of c
 
 # ---------------------------------------------------------------- NUMA, devices
 
-NUMA_TOPOLOGY_POLICY = "volcano.sh/numa-topology-policy"  # pod annotation
-TOPOLOGY_DECISION = "volcano.sh/topology-decision"  # pod annotation, written by us: how many CPUs of which NUMA node
-NUMA_CPUS = "volcano.sh/numa-cpus"  # pod annotation, written by us: which CPUs
+NUMA_TOPOLOGY_POLICY = "volcano.sh/numa-topology-policy"
+"""Pod annotation: `single-numa-node`, `restricted`, `best-effort` or `none`, for the plugin `numa-aware`."""
+TOPOLOGY_DECISION = "volcano.sh/topology-decision"
+"""Pod annotation, written by vcsched: How many CPUs the pod gets on each NUMA node."""
+NUMA_CPUS = "volcano.sh/numa-cpus"
+"""Pod annotation, written by vcsched: The CPUs that were chosen for the pod."""
 
-GPU_PRODUCT = "nvidia.com/gpu.product"  # node label: which GPUs it has
+GPU_PRODUCT = "nvidia.com/gpu.product"
+"""Node label: The GPU model that `vcsched nodes` shows."""
 
 # ---------------------------------------------------------------- controllers (spec 08 §1 to §5, 09)
 
 VOLCANO_PREFIX = "volcano.sh/"  # a PodGroup inherits the annotations of its pods' owner that begin with this
-TASK_INDEX = "volcano.sh/task-index"  # this and the next seven: labels and annotations of the pods of a vcjob
+TASK_INDEX = "volcano.sh/task-index"
+"""Pod label and annotation, written by vcsched: The pod's index in its task of a vcjob."""
 JOB_NAMESPACE = "volcano.sh/job-namespace"
+"""Pod label, written by vcsched: The namespace of the pod's vcjob."""
 JOB_QUEUE_NAME = "volcano.sh/queue-name"
+"""Pod label and annotation, written by vcsched: The queue of the pod's vcjob."""
 JOB_VERSION = "volcano.sh/job-version"
+"""Pod annotation, written by vcsched: The version of the vcjob for which the pod was created."""
 JOB_RETRY_COUNT = "volcano.sh/job-retry-count"
+"""Pod annotation, written by vcsched: The vcjob's retry count when the pod was created."""
 TEMPLATE_UID = "volcano.sh/template-uid"
+"""Pod annotation, written by vcsched: The vcjob and task whose template the pod has."""
 PARTITION_ID = "volcano.sh/partition-id"
+"""Pod label, written by vcsched: The pod's partition in its task of a vcjob."""
 HCCL_RANK = "hccl/rankIndex"
-OUT_OF_SYNC = "volcano.sh/controller-out-of-sync"  # pod annotation: the job controller itself deletes the pod
-REPLACES = "volcano.sh/replaces"  # pod annotation, ours: "<event>,<exit code>,<Unix time>" of the pod's predecessor
-CRON_SCHEDULED = "volcano.sh/cronjob-scheduled-timestamp"  # this and the next two: on a vcjob, where it came from
+"""Pod annotation, written by vcsched: The rank from the job plugin `hcclrank`."""
+OUT_OF_SYNC = "volcano.sh/controller-out-of-sync"
+"""Pod annotation, written by vcsched: The job controller itself is deleting the pod."""
+REPLACES = "volcano.sh/replaces"
+"""Pod annotation, written by vcsched: The event, exit code and Unix time of the pod's predecessor."""
+CRON_SCHEDULED = "volcano.sh/cronjob-scheduled-timestamp"
+"""vcjob annotation, written by vcsched: The time for which a CronJob scheduled the job."""
 CREATED_BY_TEMPLATE = "volcano.sh/createdByJobTemplate"
+"""vcjob label and annotation, written by vcsched: The JobTemplate from which the job was created."""
 CREATED_BY_FLOW = "volcano.sh/createdByJobFlow"
-CLOSED_BY_PARENT = "volcano.sh/closed-by-parent"  # queue annotation
-TOPOLOGY_MODE = "volcano.sh/network-topology-mode"  # pod annotation
-TOPOLOGY_HIGHEST_TIER = "volcano.sh/network-topology-highest-tier"  # pod annotation
-TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"  # HyperNode label: which discovery made it
-RESOURCE_GROUP = "volcano.sh/resource-group"  # pod annotation, read by the webhook
+"""vcjob label and annotation, written by vcsched: The JobFlow that created the job."""
+CLOSED_BY_PARENT = "volcano.sh/closed-by-parent"
+"""Queue annotation, written by vcsched: Whether the queue is closed because its parent is."""
+TOPOLOGY_MODE = "volcano.sh/network-topology-mode"
+"""Pod annotation: `hard` or `soft`, for the `networkTopology` of the PodGroup that the controller creates."""
+TOPOLOGY_HIGHEST_TIER = "volcano.sh/network-topology-highest-tier"
+"""Pod annotation: The `highestTierAllowed` of the PodGroup that the controller creates."""
+TOPOLOGY_SOURCE = "volcano.sh/network-topology-source"
+"""HyperNode label, written by vcsched: The discovery source that created the HyperNode."""
+RESOURCE_GROUP = "volcano.sh/resource-group"
+"""Pod annotation: Selects a resource group of the webhook's `--admission-conf`."""
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 # ---------------------------------------------------------------- what Kubernetes itself puts on pods
@@ -170,29 +227,52 @@ IMPLICIT_DEVICE_PREFIX = "deviceclass.resource.kubernetes.io/"  # and a class: t
 # ---------------------------------------------------------------- shared devices
 
 GPU_SHARE_MEMORY = "volcano.sh/gpu-memory"
+"""Container resource: Memory of one card, with gpu-share."""
 GPU_SHARE_NUMBER = "volcano.sh/gpu-number"
+"""Container resource: A number of whole cards, with gpu-share."""
 GPU_UNHEALTHY_IDS = "volcano.sh/gpu-unhealthy-ids"
+"""Node annotation: The cards that gpu-share reports as unhealthy."""
 GPU_INDEX = "volcano.sh/gpu-index"
+"""Pod annotation, written by vcsched: The pod's cards, for gpu-share."""
 GPU_PREDICATE_TIME = "volcano.sh/predicate-time"
+"""Pod annotation, written by vcsched: When the cards were chosen, for gpu-share."""
 
 VGPU_NUMBER = "volcano.sh/vgpu-number"
+"""Container resource: The number of cards of which the container gets a part."""
 VGPU_MEMORY = "volcano.sh/vgpu-memory"
+"""Container resource: MiB on each card."""
 VGPU_MEMORY_PERCENTAGE = "volcano.sh/vgpu-memory-percentage"
+"""Container resource: The percentage of each card's memory."""
 VGPU_CORES = "volcano.sh/vgpu-cores"
+"""Container resource: The percentage of each card's cores."""
 VGPU_REGISTER = "volcano.sh/node-vgpu-register"
+"""Node annotation: The cards that the vGPU device plugin offers."""
 VGPU_MODE = "volcano.sh/vgpu-mode"
+"""Pod annotation: Use only cards in the mode `hami-core` or `mig`."""
 VGPU_USE_UUID = "volcano.sh/vgpu-use-gpuuuid"
+"""Pod annotation: Use only these cards."""
 VGPU_NO_USE_UUID = "volcano.sh/vgpu-nouse-gpuuuid"
+"""Pod annotation: Never use these cards."""
 VGPU_GROUP_POLICY = "volcano.sh/vgpu-podgroup-policy"
+"""Pod annotation: `spread` keeps the pods of a PodGroup on different cards."""
 VOLCANO_GROUP_NAME = "scheduling.volcano.sh/group-name"
+"""Pod annotation: The PodGroup that the vGPU policy `spread` refers to."""
 USE_GPU_TYPE = "nvidia.com/use-gputype"
+"""Pod annotation: Use only cards whose type contains one of these names."""
 NO_USE_GPU_TYPE = "nvidia.com/nouse-gputype"
+"""Pod annotation: Never use cards whose type contains one of these names."""
 VGPU_NODE = "volcano.sh/vgpu-node"
+"""Pod annotation, written by vcsched: The node of the pod's vGPUs."""
 VGPU_TIME = "volcano.sh/vgpu-time"
+"""Pod annotation, written by vcsched: When the vGPUs were chosen."""
 VGPU_IDS = "volcano.sh/vgpu-ids-new"
+"""Pod annotation, written by vcsched: The cards of each container, with memory and cores."""
 VGPU_TO_ALLOCATE = "volcano.sh/devices-to-allocate"
+"""Pod annotation, written by vcsched: The vGPUs that the device plugin has yet to allocate."""
 VGPU_BIND_PHASE = "volcano.sh/bind-phase"
+"""Pod annotation, written by vcsched: `allocating` until the device plugin has served the pod."""
 VGPU_BIND_TIME = "volcano.sh/bind-time"
+"""Pod annotation, written by vcsched: When the pod was bound, for the device plugin."""
 
 HUAWEI_PREFIX = "huawei.com/"
 HAMI_PREFIX = "hami.io/"
@@ -206,6 +286,7 @@ HAMI_TIME = "hami.io/vgpu-time"
 HAMI_BIND_PHASE = "hami.io/bind-phase"
 HAMI_BIND_TIME = "hami.io/bind-time"
 VNPU_MODE = "huawei.com/vnpu-mode"
+"""Pod annotation: `hami-core` takes Ascend memory as requested, without rounding it to a template."""
 NPU_PREDICATE_TIME = "predicate-time"
 
 ATLAS_RING = "ring-controller.atlas"
@@ -249,11 +330,16 @@ REASON_LEADER_ELECTION = "LeaderElection"
 TOKEN_HEADER = "X-Vcsched-Token"  # the bearer token of a question that comes through the API server's proxy
 EXEC_EXTENSION = "client.authentication.k8s.io/exec"  # of a cluster in a kubeconfig: data for exec plugins
 
-# Topology by node label. The value of a "required" or "preferred" annotation is the key of a node label.
+# ---------------------------------------------------------------- topology
+
 TOPOLOGY_REQUIRED = "vcsched.io/topology-required"
+"""Pod, owner or PodGroup annotation: A node label whose value all pods must share."""
 TOPOLOGY_PREFERRED = "vcsched.io/topology-preferred"
+"""Pod, owner or PodGroup annotation: A node label of which the pods should span few values."""
 SEGMENT_SIZE = "vcsched.io/segment-size"
+"""Pod, owner or PodGroup annotation: The number of pods in a segment."""
 SEGMENT_TOPOLOGY_REQUIRED = "vcsched.io/segment-topology-required"
+"""Pod, owner or PodGroup annotation: A node label whose value the pods of a segment must share."""
 KUEUE_TOPOLOGY_REQUIRED = "kueue.x-k8s.io/podset-required-topology"
 KUEUE_TOPOLOGY_PREFERRED = "kueue.x-k8s.io/podset-preferred-topology"
 KUEUE_SLICE_SIZE = "kueue.x-k8s.io/podset-slice-size"
@@ -264,9 +350,12 @@ KAI_TOPOLOGY_REQUIRED = "kai.scheduler/topology-required-placement"
 KAI_TOPOLOGY_PREFERRED = "kai.scheduler/topology-preferred-placement"
 KAI_SEGMENT_SIZE = "kai.scheduler/segment-size"
 KAI_SEGMENT_TOPOLOGY_REQUIRED = "kai.scheduler/segment-topology-required-placement"
-TASK_TOPOLOGY_AFFINITY = "volcano.sh/task-topology-affinity"  # this and the next two: PodGroup annotations
+TASK_TOPOLOGY_AFFINITY = "volcano.sh/task-topology-affinity"
+"""PodGroup annotation: Roles that should share nodes, for the plugin `task-topology`."""
 TASK_TOPOLOGY_ANTI_AFFINITY = "volcano.sh/task-topology-anti-affinity"
+"""PodGroup annotation: Roles that should not share nodes, for the plugin `task-topology`."""
 TASK_TOPOLOGY_ORDER = "volcano.sh/task-topology-task-order"
+"""PodGroup annotation: The order in which roles are placed, for the plugin `task-topology`."""
 TOPOLOGY_ANNOTATIONS = (
     TOPOLOGY_REQUIRED,
     TOPOLOGY_PREFERRED,

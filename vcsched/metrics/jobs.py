@@ -1,6 +1,9 @@
 """Metrics of jobs; the series of a job are removed when it is deleted (spec 02 §20).
 
-Two families tell jobs apart by name only. Volcano lets same-named jobs of two namespaces overwrite
+A labelled child of a Prometheus metric costs more to create than a placement. Sessions therefore update one record for
+each job, and a scrape turns the records into lines.
+
+Two families distinguish jobs by name only. Volcano lets same-named jobs of two namespaces overwrite
 each other there; here `unschedule_task_count` is their sum and `job_retry_counts` counts both.
 """
 

@@ -34,7 +34,8 @@ if TYPE_CHECKING:
     from vcsched.search.failures import Openable
 
 OWN_BYTES, ANSWER_BYTES = 12 << 10, 250  # memory besides the columns: fixed, and for each cached answer
-MOVE_LIMIT = 256  # the most changed rows that `pick` updates one by one
+# The most changed rows that `pick` updates one by one. That costs 1 µs a row, and all rows at once half a millisecond.
+MOVE_LIMIT = 256
 MANY = 8  # if more than one row in this many has changed, all rows are recomputed
 FEW = 16  # if fewer than one row in this many is feasible, the other rows are scored only when they are read
 

@@ -15,7 +15,7 @@
 {{- $isOurs := eq .metadata.name (print $.Release.Name "-scheduler") }}
 {{- $renamed := and (contains "--scheduler-name" (join " " $args)) (not (has "--scheduler-name=volcano" $args)) }}
 {{- if and $isVolcano (not $isOurs) (not $renamed) .spec.replicas (has "--leader-elect=false" $args) }}
-{{- fail (printf "Deployment %s/%s schedules without a lease; scale it to 0 first (docs/tasks/upgrade.md)" $namespace .metadata.name) }}
+{{- fail (printf "Deployment %s/%s schedules without a lease; scale it to 0 first (docs/tasks/replace-volcano.md)" $namespace .metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}

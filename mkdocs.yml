@@ -1,0 +1,78 @@
+# `make site` builds the manual. Paths are relative to the repository, as tests/docs/site_hook.py arranges.
+site_name: vcsched
+site_dir: build/site
+use_directory_urls: false
+strict: true
+hooks: [tests/docs/site_hook.py]
+theme: { name: readthedocs, highlightjs: false, navigation_depth: 2 }
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+nav:
+  - Overview: README.md
+  - Concepts:
+      - Gangs: docs/concepts/gangs.md
+      - Workloads as gangs: docs/concepts/workloads.md
+      - Queues: docs/concepts/queues.md
+      - Fair share over time: docs/concepts/fairshare.md
+      - Admission and reservation: docs/concepts/waiting.md
+      - Preemption and reclaim: docs/concepts/preemption.md
+      - Bin packing: docs/concepts/packing.md
+      - Network topology: docs/concepts/topology.md
+      - Devices (DRA): docs/concepts/devices.md
+      - Shared GPUs: docs/concepts/shared-gpus.md
+      - NUMA: docs/concepts/numa.md
+      - Volumes: docs/concepts/volumes.md
+      - Controllers and vcjobs: docs/concepts/controllers.md
+      - Glossary: docs/concepts/glossary.md
+  - Set up a cluster:
+      - Install: docs/tasks/install.md
+      - Replace Volcano: docs/tasks/replace-volcano.md
+      - Migrate from Kueue, KAI or YuniKorn: docs/tasks/migrate.md
+      - Upgrade and uninstall: docs/tasks/upgrade.md
+      - Run beside kube-scheduler and an autoscaler: docs/tasks/coexist.md
+      - Scheduling gates: docs/tasks/scheduling-gates.md
+      - Namespace queues: docs/tasks/namespace-queues.md
+      - Node groups: docs/tasks/node-groups.md
+      - Node load: docs/tasks/node-load.md
+      - NodeShards: docs/tasks/node-shards.md
+  - Run jobs:
+      - Submit with kubectl: docs/tasks/kubectl.md
+      - Troubleshoot a pending job: docs/tasks/troubleshoot.md
+      - PyTorch: docs/tasks/pytorch.md
+      - Ray: docs/tasks/ray.md
+      - Spark: docs/tasks/spark.md
+      - MPI: docs/tasks/mpi.md
+      - Argo: docs/tasks/argo.md
+      - Model serving: docs/tasks/serving.md
+      - Examples: examples/README.md
+  - Extend:
+      - Use the simulator: docs/tasks/simulator.md
+      - Write a plugin: docs/tasks/plugins.md
+      - Call an extender: docs/tasks/extender.md
+  - Reference:
+      - Command line: docs/reference/cli.md
+      - explain, when, plan and replay: docs/reference/questions.md
+      - Configuration: docs/reference/configuration.md
+      - Plugin arguments: docs/reference/plugin-arguments.md
+      - Annotations and labels: docs/reference/annotations.md
+      - Operations: docs/reference/operations.md
+      - Metrics: docs/reference/metrics.md
+      - Alert runbook: docs/reference/runbook.md
+      - Limits: docs/reference/limits.md
+      - Compatibility switches: docs/reference/compatibility.md
+      - Differences from Volcano: docs/reference/differences.md
+      - File formats: docs/reference/formats.md
+      - Public API: docs/reference/api.md
+      - Extension points: docs/reference/extension-points.md
+  - Project:
+      - Architecture: docs/architecture.md
+      - Design: docs/design.md
+      - Reliability: docs/reliability.md
+      - Benchmark results: benchmarks/RESULTS.md
+      - Benchmark method: benchmarks/README.md
+      - Contributing: CONTRIBUTING.md
+      - Cluster tests: tests/cluster/README.md
+      - Changelog: CHANGELOG.md

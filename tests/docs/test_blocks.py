@@ -1,0 +1,125 @@
+"""The code blocks of the README and the task pages work as printed. tests/e2e/test_manual.py runs the installs."""
+
+import re
+import shutil
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.deploy.rendering import chart
+from tests.docs.blocks import PAGES, Shell, blocks_of
+from tests.docs.generated import ROOT
+from tests.e2e.daemon import Daemon
+from tests.e2e.embedded.test_workloads import install, load
+from tests.harness import wire
+from tests.workloads.operators import example, operate
+from vcsched.cli.check_conf import check_conf
+from vcsched.kube.keys import NVIDIA_GPU
+from vcsched.simulator.cluster import ApiServer, Settings
+from vcsched.simulator.workers.kubelet import Pace
+from vcsched.simulator.world import World
+
+WORKLOADS = ("argo", "mpi", "pytorch", "ray", "serving", "spark")
+
+RUN_ELSEWHERE = {
+    r"pip install \.": ("Makefile", "pip install --quiet --disable-pip-version-check --editable"),
+    r"make demo": ("tests/cli/test_demo.py", "demo"),
+    r"make test": (".ci/run", "step test"),
+    r"docker build -t \S+ -f deploy/Dockerfile \.": ("tests/cluster/run.sh", "deploy/Dockerfile"),
+}
+"""Commands that change the host, with the file that does the same and a text from it."""
+
+NOT_RUN = "docker push "  # it needs a registry
+
+
+def pages_with(wanted, long=()):
+    pages = [page for page in PAGES if any(map(wanted, blocks_of(page)))]
+    marked = [pytest.param(page, id=page.stem, marks=[pytest.mark.fuzz] * (page.stem in long)) for page in pages]
+    return pytest.mark.parametrize("page", marked)
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """An embedded cluster that serves the operators' kinds, and a scheduler with the shipped flags."""
+    world = World()
+    for number in range(12):
+        world.node(f"node-{number}", cpu=32, memory="256Gi", resources={NVIDIA_GPU: 8})
+    with ApiServer(world.objects(), Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
+        tops = [example(name)[-1] for name in WORKLOADS]
+        install(server, [obj for top in tops for obj in (top, *next(operate(top)))])
+        kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("manual") / "kubeconfig")
+        daemon = Daemon(kubeconfig)
+        try:
+            daemon.wait_until()
+            yield server, kubeconfig, daemon.healthz
+        finally:
+            daemon.close()
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
+def test_every_block_has_a_language_that_is_tested(page):
+    prose = re.sub(r"(?ms)^```.*?^```$", "", page.read_text())
+
+    assert re.findall(r"\n\n    \S.*|.*```", prose) == []
+    assert {block.language for block in blocks_of(page)} <= {"sh", "yaml", "python"}
+    assert page.read_text().count("```text") == sum(bool(b.output and b.commands) for b in blocks_of(page))
+
+
+@pages_with(lambda block: block.commands and block.needs == "simulator", long=set(WORKLOADS) - {"pytorch"})
+def test_the_commands_succeed_and_print_what_is_shown(page, cluster, tmp_path):
+    server, kubeconfig, daemon = cluster
+
+    def operator(command):
+        if page.stem in WORKLOADS and re.search("kubectl (apply|create)", command):
+            top = example(page.stem)[-1]
+            (created,) = server.objects(top["kind"], top["apiVersion"])
+            load(server, next(operate(created)))
+
+    with Shell(tmp_path, kubeconfig, None if page.stem == "simulator" else daemon) as shell:
+        if page.stem == "migrate":  # a cluster and a folder of another scheduler's objects
+            (tmp_path / "manifests").mkdir()
+            shutil.copy(ROOT / "tests/cli/migrate/kueue.yaml", tmp_path / "manifests")
+            queues = list(yaml.safe_load_all((tmp_path / "manifests/kueue.yaml").read_text()))
+            queues = [obj for obj in queues if obj["apiVersion"] == queues[0]["apiVersion"]]
+            with ApiServer() as other:
+                install(other, queues)
+                other.load(queues)
+                shell.environment["KUBECONFIG"] = str(other.write_kubeconfig(tmp_path / "kubeconfig"))
+                shell.play(page, "simulator")
+        else:
+            shell.play(page, "simulator", operator)
+
+
+@pages_with(lambda block: block.needs == "tools")
+def test_commands_that_need_the_host_s_tools_have_a_counterpart(page):
+    for command in [each for block in blocks_of(page) if block.needs == "tools" for each in block.commands]:
+        if command.startswith(NOT_RUN):
+            continue
+        (pattern,) = [each for each in RUN_ELSEWHERE if re.fullmatch(each, command.partition("#")[0].strip())]
+        file, text = RUN_ELSEWHERE[pattern]
+        assert text in (ROOT / file).read_text()
+
+
+@pages_with(lambda block: block.language == "python")
+def test_the_python_runs(page):
+    for block in blocks_of(page):
+        if block.language == "python":
+            exec(block.text, {})
+
+
+@pages_with(lambda block: block.language == "yaml")
+def test_the_yaml_is_valid_for_its_reader(page):
+    for block in blocks_of(page):
+        if block.language != "yaml" or re.match(r"# \S+\n", block.text):  # a named file is read by a command
+            continue
+        for document in yaml.safe_load_all(block.text):
+            if isinstance(document, list):
+                document = {"actions": "allocate", "tiers": [{"plugins": [{"name": "predicates"}, *document]}]}
+            if "tiers" in document:
+                done = CliRunner().invoke(check_conf, ["-"], input=yaml.safe_dump(document))
+                assert (done.exit_code, re.findall(r"(?m)^\S+ +(?:warning|error) .*", done.output)) == (0, [])
+            elif "kind" not in document:
+                assert chart(**document) != chart()
+            elif document["kind"] != "Job":  # the scheduler reads only the outline of a Job
+                assert wire(document).metadata.name == document["metadata"]["name"]

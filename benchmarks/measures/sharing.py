@@ -14,6 +14,7 @@ from vcsched.simulator.world import World
 
 NODES, GANGS, PODS = 5_000, 50, 100
 LAPS = 5
+SEEDS = 42, 43, 44
 MEMORY = 24_000
 PLUGIN = "{name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}"
 WITH_PLUGIN = f"{BUILT_IN}  - {PLUGIN}\n"
@@ -83,8 +84,8 @@ def _place(objects: list[Any], configuration: str, watch: Watch) -> None:
 
 
 def mixes() -> list[Figure]:
-    """The percentage of GPUs that is given out once 100 % were asked for, on each mix of the trace, in one order."""
-    given = {name: given_out(name, 42) for name in PUBLISHED}
+    """The percentage of GPUs that is given out once 100 % were asked for, by mix; the mean of three orders."""
+    given = {name: sum(given_out(name, seed) for seed in SEEDS) / len(SEEDS) for name in PUBLISHED}
     figures = [Figure(name, "% given out", [given[name]], True, gate=Gate(PUBLISHED[name])) for name in given]
     return [*figures, Figure("mean", "% given out", [sum(given.values()) / len(given)], True, gate=Gate(94.5))]
 

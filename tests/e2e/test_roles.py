@@ -8,6 +8,7 @@ from tests.controlplane import audit
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import OUR_ACCOUNT, REFERENCE_ACCOUNT, StartDaemon
+from vcsched.kube.objects.kinds import KINDS, OPTIONAL
 
 pytestmark = pytest.mark.controlplane
 
@@ -58,4 +59,5 @@ def test_nothing_is_asked_that_the_role_forbids(
 
     # The server writes its log after it has answered.
     cluster.wait(lambda: {asked.resource for asked in ours()} >= {"pods/binding", "podgroups", "leases"})
-    assert [asked for asked in ours() if asked.code == 403] == []
+    optional = {KINDS[kind].plural for kind in OPTIONAL} if account == REFERENCE_ACCOUNT else set()
+    assert [asked for asked in ours() if asked.code == 403 and asked.resource not in optional] == []

@@ -18,7 +18,7 @@ _COMMANDS = {
     "controllers": "Run the controllers of vcjobs, queues, PodGroups, HyperNodes, CronJobs and JobFlows.",
     "demo": "Run a demonstration on an embedded cluster, in under a minute.",
     "simulate": "Serve a Kubernetes API from memory, with nodes and pods that run.",
-    "submit": "Start a gang of pods in one line.",
+    "submit": "Submit a gang of pods.",
     "jobs": "List running and pending jobs with queue, position, expected start and reason.",
     "cancel": "Delete jobs of any kind, with their pods.",
     "suspend": "Stop the pods of jobs, and keep the jobs.",

@@ -77,7 +77,7 @@ if TYPE_CHECKING:
 
 
 class EvictionContext(NamedTuple):
-    """Who evicts, given to `unified_evictable`; `task` is None for the gang kinds."""
+    """The preemptor, as given to `unified_evictable`; `task` is None for the gang kinds."""
 
     kind: str  # "gangpreempt", "gangreclaim", "preempt" or "reclaim"
     job: Job

@@ -26,7 +26,8 @@ T = TypeVar("T")
 
 @mypyc_attr(weakrefs=True)
 class Form:
-    """Interned; identity is equality. `spec` is the pod spec of the first pod seen with this form.
+    """What a pod's spec asks of a node. Interned; identity is equality. `spec` is the pod spec of the first pod seen
+    with this form.
 
     `extra` holds what enabled plugins declared with `shape_key`; `pinned` is what of it is about CPUs that the kubelet
     pins, None for most pods. `limits` is what of it device plugins read. `needs_unbuilt` is always "".
@@ -54,9 +55,9 @@ class Form:
 
 @mypyc_attr(weakrefs=True)
 class Shape:
-    """`match` is the set of registered selectors (by number) that the pod's labels meet; `need` is None for a pod
-    without volume claims, and `devices` for one without resource claims. `of_queue` has what plugins with a `queue_key`
-    read of the pod's queue."""
+    """A form, with the selectors that its pods match and what their claims need. `match` is the set of registered
+    selectors (by number) that the pod's labels meet; `need` is None for a pod without volume claims, and `devices` for
+    one without resource claims. `of_queue` has what plugins with a `queue_key` read of the pod's queue."""
 
     __slots__ = ("__weakref__", "devices", "form", "match", "need", "of_queue", "request")
 

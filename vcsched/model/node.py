@@ -10,7 +10,8 @@ if TYPE_CHECKING:
 
 
 class Node:
-    """`tasks` has every task that uses room here or is promised room, by uid, including those of other schedulers."""
+    """A node with its tasks. `tasks` has every task that is placed or pipelined here, by uid, including those of other
+    schedulers."""
 
     __slots__ = ("name", "obj", "row", "tasks")
 

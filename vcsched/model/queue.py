@@ -15,7 +15,8 @@ ROOT = "root"
 
 
 class Queue:
-    """`row` is its row in the queue table, `obj` the API object, `jobs` the jobs attached to it by key."""
+    """A queue with its jobs. `row` is its row in the queue table, `obj` the API object, `jobs` the jobs attached to it
+    by key."""
 
     __slots__ = (
         "_state",

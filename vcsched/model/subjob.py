@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 class SubJob:
-    """Tasks by uid, counts per status; `policy` is "" for the default sub-job. `collected` of the succeeded pods in
-    `counts` have been deleted."""
+    """A sub-group of a gang. Tasks by uid, counts per status; `policy` is "" for the default sub-job. `collected` of
+    the succeeded pods in `counts` have been deleted."""
 
     __slots__ = (
         "allocated_hypernode", "collected", "counts", "job", "key", "match_index",

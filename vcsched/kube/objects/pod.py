@@ -165,5 +165,7 @@ class PodStatus(Wire, frozen=True, kw_only=True):
 
 
 class Pod(Object, frozen=True, kw_only=True):
+    """The fields of a pod that the scheduler reads."""
+
     spec: PodSpec = part(PodSpec)
     status: PodStatus = part(PodStatus)

@@ -69,7 +69,7 @@ NOTHING = Why()
 
 
 class Invalid(NamedTuple):
-    """Why a job cannot take part; reason and message of spec 05 §3.1."""
+    """Why a job is invalid. It has the reason and message of spec 05 §3.1."""
 
     reason: str
     message: str

@@ -1,4 +1,4 @@
-"""deviceshare: pods get parts of GPUs and NPUs, and are told which card (spec 07 §6-11)."""
+"""deviceshare: assigns parts of GPUs and NPUs to pods (spec 07 §6-11)."""
 
 from vcsched.plugins.deviceshare.plugin import DeviceShare
 

@@ -1,4 +1,4 @@
-"""drf: the job with the smallest share of what it needs most goes first, "dominant resource fairness" (spec 05 §6)."""
+"""drf: puts the job with the smallest dominant resource share first (spec 05 §6)."""
 
 from vcsched.plugins.drf.plugin import Drf
 

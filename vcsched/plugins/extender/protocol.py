@@ -6,17 +6,17 @@ import msgspec
 
 VERBS = {
     "onSessionOpen": "is sent the whole cluster when a session has something to do",
-    "onSessionClose": "is told that this session has ended",
+    "onSessionClose": "is called when a session ends",
     "predicate": "says whether a pod may run on a node",
     "prioritize": "scores nodes for a pod",
     "preemptable": "chooses among the victims of preempt",
     "reclaimable": "chooses among the victims of reclaim",
     "queueOverused": "says whether a queue gets no more",
     "jobEnqueueable": "votes on the admission of a job",
-    "jobEnqueued": "is told that a job was admitted",
+    "jobEnqueued": "is called when a job is admitted",
     "jobReady": "says whether a job may be bound",
-    "allocateFunc": "is told of a placement, and may refuse it",
-    "deallocateFunc": "is told of an eviction, or of a placement that was undone",
+    "allocateFunc": "is called for each placement, and may refuse it",
+    "deallocateFunc": "is called for an eviction, or for a placement that is undone",
 }
 
 

@@ -1,4 +1,4 @@
-"""fairshare: lets namespaces and queues go first that have used little of late (spec 11)."""
+"""fairshare: puts namespaces and queues with little recent usage first (spec 11)."""
 
 from vcsched.plugins.fairshare.plugin import FairShare
 

@@ -1,4 +1,4 @@
-"""fragmentation: what a pod leaves behind on a node should still be of use to those that come later."""
+"""fragmentation: prefers nodes whose remaining devices stay usable for later pods."""
 
 from vcsched.plugins.fragmentation.plugin import Fragmentation
 

@@ -1,4 +1,4 @@
-"""nodeorder: the scores of the Kubernetes scheduler (spec 06 §3)."""
+"""nodeorder: the node scores of kube-scheduler (spec 06 §3)."""
 
 from vcsched.plugins.nodeorder.plugin import NodeOrder
 

@@ -1,4 +1,4 @@
-"""numa-aware: pods whose CPUs are pinned go where the kubelet will find them side by side."""
+"""numa-aware: places pods with exclusive CPUs where the kubelet can align them."""
 
 from vcsched.plugins.numa_aware.plugin import NumaAware
 

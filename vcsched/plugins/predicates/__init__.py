@@ -1,4 +1,4 @@
-"""predicates: the filters of Kubernetes' scheduler say which nodes can take a pod (spec 06 §2).
+"""predicates: the node filters of kube-scheduler (spec 06 §2).
 
 One module a filter, over columns, put together in `plugin`.
 """

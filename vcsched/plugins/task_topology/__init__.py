@@ -1,4 +1,4 @@
-"""task-topology: roles of one job that should share nodes, or should not (spec 07 §2)."""
+"""task-topology: places the roles of a job on the same nodes, or on different ones (spec 07 §2)."""
 
 from vcsched.plugins.task_topology.plugin import TaskTopology
 

@@ -1,4 +1,4 @@
-"""tdm: nodes that the cluster may use for some hours of the day only (spec 05 §14-15)."""
+"""tdm: lets pods use revocable nodes during certain hours of the day (spec 05 §14-15)."""
 
 from vcsched.plugins.tdm.plugin import Tdm
 

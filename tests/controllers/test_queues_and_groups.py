@@ -118,6 +118,12 @@ def test_p9_topology_annotations(annotations, expected):
     assert podgroup.pod_group(plain(annotations), None)["spec"].get("networkTopology") == expected
 
 
+def test_a_group_inherits_the_topology_annotations_of_the_owner():
+    annotations = {keys.TOPOLOGY_REQUIRED: "example.com/rack"}
+    group = podgroup.pod_group(plain(), obj(kinds.REPLICA_SET, "r", {"replicas": 4}, annotations=annotations))
+    assert group["metadata"]["annotations"] == annotations
+
+
 def test_an_update_of_a_group_keeps_its_queue_and_what_others_wrote():
     group = podgroup.pod_group(plain({keys.QUEUE_NAME: "q", keys.PREEMPTABLE: "true"}), None)
     assert podgroup.changes(group, podgroup.pod_group(plain(), None)) == {}

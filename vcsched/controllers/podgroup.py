@@ -66,7 +66,9 @@ def min_member(*sources: Obj | None) -> int | None:
 def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     """Return the PodGroup for a pod. `owner` is the object whose annotations it inherits."""
     given = annotations_of(pod)
-    annotations = {name: text for name, text in annotations_of(owner).items() if name.startswith(keys.VOLCANO_PREFIX)}
+    inherited = annotations_of(owner)
+    annotations = {name: text for name, text in inherited.items() if name.startswith(keys.VOLCANO_PREFIX)}
+    annotations |= picked(inherited, keys.TOPOLOGY_ANNOTATIONS)
     budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in given else keys.JDB_MAX_UNAVAILABLE
     annotations |= picked(given, (*_LABELS, keys.REVOCABLE_ZONE, budget))
     meta = owned_meta(kinds.POD, pod, group_name(pod))

@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test lowest lint native compiled controlplane e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -49,11 +49,13 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 compiled: native ## Run the session tests on that wheel
 	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
 	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
-		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins scheduling search) \
+		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins scheduling search topology) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
-e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
+controlplane: $(READY) ## Build kube-apiserver and etcd with Go, once
 	$(BIN)/python -m tests.controlplane.build
+
+e2e: controlplane ## Run the tests on a real kube-apiserver and etcd
 	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz" --timeout 600
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.fragmentation.mix import Asked
 
 RISK = 0.015  # that no further request comes for a card
+TIGHTNESS = 0.1  # thousandths of a card that the free CPUs which go with one card count for
 SIZES = 32  # the most frequent ones that count
 MOST_CACHED = 200_000
 
@@ -71,6 +72,7 @@ class CardWorth:
         self._asked = asked
         self._points = points / ONE
         self._memory = asked.memory / ONE
+        self._tightness = TIGHTNESS / asked.cpu
         self._tables: dict[Card, Table] = {}
         self._by_sizes: dict[tuple[tuple[int, float], ...], Table] = {}
         self._sums: dict[Need | None, _Cache] = {}
@@ -82,11 +84,13 @@ class CardWorth:
         return table[free] - table[rest(card, used.plus(grant))] + 1e-6 * free
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Return by how much a node's value falls (below 0) when the pod comes to it."""
+        """Return by how much a node's value falls (below 0) when the pod comes to it. Of nodes that lose the same,
+        the one with the fewest free CPUs beside usable cards is better: the largest pods need them together."""
         cpu, memory, request = nodes.future[CPU], nodes.future[MEMORY], ask.request
         before, after = self._of(None, nodes), self._of(self._shared.need(ask.form), nodes)
         left = self._value(nodes, after, cpu - request.get(CPU), memory - request.get(MEMORY))
-        return (left - self._value(nodes, before, cpu, memory)) * self._points
+        together = nodes.maths.where(before[0] > 0, cpu, 0.0)
+        return (left - self._value(nodes, before, cpu, memory) - together * self._tightness) * self._points
 
     def _value(self, nodes: Nodes, sums: Any, cpu: Any, memory: Any) -> Any:
         maths, (used, with_cpu) = nodes.maths, sums

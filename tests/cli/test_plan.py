@@ -13,6 +13,8 @@ from vcsched.cli.check_conf import check_conf
 from vcsched.cli.plan import plan
 from vcsched.daemon.trials import plan as trial
 from vcsched.daemon.trials.branch import Branch, UnusableError
+from vcsched.daemon.trials.workloads import CONTROLLERS
+from vcsched.kube.workloads.kinds import BY_KIND
 
 FILES = Path(__file__).parent / "files"
 EXAMPLES = Path(__file__).parents[2] / "examples"
@@ -166,3 +168,17 @@ def test_a_configuration_is_read_from_its_configmap(run):
     assert "good, 3 actions, 2 plugins" in CliRunner().invoke(check_conf, [str(path)]).output
     misspelt = CliRunner().invoke(check_conf, ["-"], input=path.read_text().replace("gang", "gnag"))
     assert misspelt.output.startswith("<stdin>:9:15  error")
+
+
+UNREAD = [known for known, source in BY_KIND.items() if source.family == "owners" and known not in CONTROLLERS]
+
+
+@pytest.mark.parametrize("known", UNREAD, ids=str)
+def test_every_kind_that_the_scheduler_knows_is_read_or_refused_with_its_cause(run, known):
+    code, said = run(objects=[other(*known, "w", spec={})])
+    assert (code, "its pods cannot be known from the file, because" in said) == (2, True), said
+
+
+def test_a_notebook_is_one_pod(run):
+    code, said = run(objects=[workload("Notebook") | {"apiVersion": "kubeflow.org/v1"}])
+    assert (code, "would start now on n-" in said) == (0, True), said

@@ -12,10 +12,11 @@ from typing import Any
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from playwright.sync_api import Page, Route, sync_playwright
+from playwright.sync_api import Page, Route, expect, sync_playwright
 
 from tests.controlplane.launch import ports_of, reserve_ports
-from tests.e2e.daemon import Daemon
+from tests.e2e.controllers.process import wait
+from tests.e2e.daemon import CONFIGURATION, Daemon
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
@@ -29,7 +30,10 @@ LIT = {
     "directives/repeat.js": "083140026ecd8665fedd15b17769f9d516252a9f1502f1e91e6967686ee82626",
 }
 """lit-html 3.3.3, as npm has it."""
-VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/b-0", "log")
+WITH_TOPOLOGY = f"{CONFIGURATION}  - name: network-topology-aware\n"
+    "  - name: predicates\n", "  - name: predicates\n  - name: network-topology-aware\n"
+)
+VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/cpu-0", "log")
 SIZES = ((1440, 900), (1024, 768), (390, 844))
 
 
@@ -39,7 +43,14 @@ def world() -> World:
     for zone in "ab":
         labels = {"topology.kubernetes.io/zone": f"zone-{zone}"}
         made.nodes(3, prefix=zone, cpu=16, resources={GPU: 4}, labels=labels)
-    made.gang("runs", pods=2, cpu=1, requests={GPU: 4})
+        made.hypernode(f"rack-{zone}", 1, nodes=[f"{zone}-{number}" for number in range(3)], tier_name="rack")
+    made.node("cpu-0", cpu=16)
+    made.device_class()
+    made.devices("cpu-0", 2)
+    made.claim_template("one")
+    made.gang("solver", cpu=1, devices={"gpu": "one"})
+    made.gang("lost", cpu=1, queue="missing")
+    made.gang("runs", pods=2, cpu=1, requests={GPU: 4}, node_selector={"topology.kubernetes.io/zone": "zone-a"})
     made.gang("wide", pods=5, cpu=1, requests={GPU: 4}, min_resources=None)
     made.gang("gated", pods=1, cpu=1, queue="research", gates=["team/quota"])
     return made
@@ -52,8 +63,9 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     (port,) = ports_of(reserved)
     with ApiServer(world().objects()) as server:
         config = server.write_kubeconfig(tmp_path_factory.mktemp("page") / "kubeconfig")
-        daemon = Daemon(config, f"--page-address=127.0.0.1:{port}")
+        daemon = Daemon(config, f"--page-address=127.0.0.1:{port}", configuration=WITH_TOPOLOGY)
         daemon.wait_until("/readyz")
+        wait(lambda: told(f"http://127.0.0.1:{port}", "jobs?state=runs")["count"] == 2)
         yield f"http://127.0.0.1:{port}"
         daemon.close()
     for one in reserved:
@@ -71,7 +83,7 @@ def page(address: str) -> Iterator[Page]:
         tab.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
         yield tab
         browser.close()
-    assert [error for error in errors if "status of 401" not in error] == []
+    assert [error for error in errors if "status of 401" not in error and "status of 404" not in error] == []
 
 
 def look(page: Page, address: str, view: str) -> str:
@@ -91,8 +103,8 @@ def test_the_page_says_what_the_scheduler_says(page: Page, address: str) -> None
     shown = look(page, address, "jobs")
     waits = [text for job in told(address, "jobs")["jobs"] for text in (job["key"].partition("/")[2], job["says"])]
     page.wait_for_function("texts => texts.every(text => document.body.innerText.includes(text))", arg=waits)
-    assert shown.startswith("1 job waits.")
-    assert "2 pods bound, 0 evicted" in look(page, address, "log")
+    assert shown.startswith("3 jobs wait.")
+    assert "3 pods bound, 0 evicted" in look(page, address, "log")
     assert "16 GPUs are free, at most 4 on one node" in look(page, address, "nodes")
 
 
@@ -129,6 +141,46 @@ def test_whoever_is_not_known_is_asked_for_a_token(page: Page, address: str) -> 
     page.get_by_role("button", name="Show what I may see").click()
 
     page.wait_for_selector(".job")
+
+
+def test_running_jobs_are_listed_with_their_domain_and_devices(page: Page, address: str) -> None:
+    assert "3 jobs wait" in look(page, address, "queues")
+    assert "borrowed" in page.inner_text(".legend")
+    assert "queue missing does not exist" in look(page, address, "jobs")
+    assert "in rack rack-a, on a-" in page.get_by_label("Running jobs").inner_text()
+    assert "Its pods are in rack rack-a." in look(page, address, "jobs/default/runs")
+    assert "It holds 1 device of" in look(page, address, "jobs/default/solver")
+    assert "there is no podgroup default/ended" in look(page, address, "jobs/default/ended")
+
+
+@pytest.mark.parametrize(("view", "link", "answer"), [("jobs", "wide", ".reason"), ("nodes", "cpu-0", ".pods")])
+def test_on_a_phone_a_tap_shows_the_answer(page: Page, address: str, view: str, link: str, answer: str) -> None:
+    page.set_viewport_size({"width": 390, "height": 600})
+    look(page, address, view)
+
+    page.locator("main a", has_text=link).first.click()
+
+    expect(page.locator(answer)).to_be_in_viewport(ratio=1, timeout=30_000)
+    page.locator(".back").click()
+    expect(page.locator(answer)).to_have_count(0, timeout=30_000)
+
+
+def test_nodes_have_names_domains_resources_and_pods(page: Page, address: str) -> None:
+    look(page, address, "nodes")
+    rack = page.locator(".zone", has_text="rack rack-a")
+    assert "4 of 12 GPUs free" in rack.inner_text()
+    assert rack.locator(".tiles span").all_inner_texts() == ["a-0", "a-1", "a-2"]
+    assert page.locator(".tiles a", has_text="cpu-0").locator(".none").count() == 1
+    assert page.locator(".tiles a", has_text="0 of 4 free").locator(".glass:not(.none)").count() == 2
+
+    page.get_by_label("Group by").select_option("topology.kubernetes.io/zone")
+    page.get_by_role("link", name="zone-b").wait_for()
+    page.get_by_role("link", name="devices of").click()
+    page.locator(".tiles a", has_text="1 of 2 free").click()
+
+    page.wait_for_selector(".pods")
+    assert "default/solver-0" in page.inner_text(".pods")
+    assert "/gpu-0" in page.inner_text(".pods")
 
 
 def test_keys_lead_from_view_to_view(page: Page, address: str) -> None:

@@ -17,6 +17,7 @@ import click
 import yaml
 
 from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, given
+from vcsched.formats import ANSWER, too_new
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable, printable_lines
 from vcsched.kube.proxy import proxy_for
@@ -99,9 +100,13 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
     status, raw = _direct(daemon, token, method, target, data) if daemon else _found(token, method, target, data)
     if status == 200:
         try:
-            return json.loads(raw)
+            answer = json.loads(raw)
         except ValueError:
             raise click.ClickException("the answer is not that of a vcsched scheduler; check --daemon") from None
+        for each in answer if isinstance(answer, list) else [answer]:
+            if isinstance(each, dict) and (flaw := too_new(each.get("formatVersion", 1), ANSWER)):
+                raise click.ClickException(printable(f"the scheduler's answer cannot be read: {flaw}"))
+        return answer
     said = printable(raw.decode(errors="replace").strip())
     if status == 404 and said in _NO_ROUTE:
         raise click.ClickException(

@@ -91,7 +91,8 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
             continue
         placed = sum(pods for _, pods in job["nodes"])
         which = "" if placed == job["pods"] else f" with {placed:,} of its {job['pods']:,} pods"
-        yield f"{name}  would start now{which} on {counted(job['nodes'], most)}"
+        where = f" in {job['domain']}" if job.get("domain") else ""
+        yield f"{name}  would start now{which}{where} on {counted(job['nodes'], most)}"
         if job["evicts"]:
             yield f"       for it would leave: {counted(job['evicts'], most)}"
 

@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 from vcsched.cli.asking import ask, asks, show
-from vcsched.cli.explain.words import age, number, row
+from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
 from vcsched.cli.targets import TARGET, target
 
@@ -28,7 +28,9 @@ def when(
     about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
     if about is None or about.kind == "queue":
         query = {"namespace": "" if all_namespaces else namespace, "selector": selector, "state": "Pending"}
-        show_jobs(daemon, token, output, query | {"queue": about.key if about else "", "start": "yes"})
+        show_jobs(
+            daemon, token, output, query | {"queue": about.key if about else "", "start": "yes", "waiting": "yes"}
+        )
         return
     if about.kind == "node":
         raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
@@ -46,7 +48,7 @@ def when(
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     name = answer["job"]
     if answer["started"]:
-        yield f"{name} has started"
+        yield f"{name} has started" + (f" in {answer['domain']}" if answer.get("domain") else "")
         return
     held, judged = answer["held"]
     ground, (low, high) = answer["ground"], answer["between"]
@@ -62,8 +64,12 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     about, latest = age(answer["seconds"]), age(high) if high is not None else "nobody knows"
     between = f", between {age(low)} and {latest}" if (age(low), latest) != (about, about) else ""
     yield f"{name} starts in about {about}{between}"
-    yield row("ahead", f"{number(ground['ahead'], 'job')} of its queue")
-    yield row("rests", f"on the end of {number(ground['ended'], 'pod')}; of {ground['known']:,} it is known")
+    if answer.get("domain"):
+        yield row("domain", answer["domain"])
+    yield from ahead(answer.get("ahead"))
+    known = "all" if ground["known"] == ground["ended"] else f"{ground['known']:,}"
+    if ground["ended"]:
+        yield row("basis", f"depends on {number(ground['ended'], 'pod')} ending, {known} with known end times")
     if wide:
         yield row("", f"jobs that have ended say how long the others run: {answer['learnedFrom']:,}")
     if judged:

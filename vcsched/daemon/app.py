@@ -29,12 +29,14 @@ from vcsched.daemon.options.member import member_of
 from vcsched.daemon.options.settings import gates_of
 from vcsched.daemon.own_pod import TerminationMessage
 from vcsched.daemon.questions.answers import answers
+from vcsched.daemon.questions.deadlines import with_deadlines
 from vcsched.daemon.questions.dumps import Dumps
-from vcsched.daemon.questions.failure_policy import with_warnings
+from vcsched.daemon.questions.failure_policy import Ask, with_warnings
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
 from vcsched.kube.http.errors import ApiError, LoginError
+from vcsched.kube.workloads.kinds import OWNERS
 
 if TYPE_CHECKING:
     from vcsched.daemon.klog import Verbosity
@@ -126,7 +128,9 @@ async def _serve_all(
         stack.push_async_callback(server.close)
     if options.page_address:
         try:
-            server = await serve(page_routes(asker.ask, asker.see, scheduling.news), options.page_address)
+            server = await serve(
+                page_routes(_ask(options, scheduling, asker), asker.see, scheduling.news), options.page_address
+            )
         except (OSError, ValueError) as error:
             raise StartError(f"--page-address {options.page_address}: {error}") from error
         log.info("the page is on http://%s", server.address)
@@ -135,6 +139,12 @@ async def _serve_all(
     level = LogLevelSocket(verbosity)
     await level.start()
     stack.push_async_callback(level.stop)
+
+
+def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
+    """Return the function that answers questions, with what has to be read from Jobs."""
+    ask = with_warnings(asker.ask, scheduling.io.read)
+    return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
 
 
 async def _serve_health(options: Options, scheduling: SchedulingThread, asker: Asker) -> Server:
@@ -147,7 +157,7 @@ async def _serve_health(options: Options, scheduling: SchedulingThread, asker: A
 
     routes = {
         **health_routes(scheduling.lacking),
-        **question_routes(with_warnings(asker.ask, scheduling.io.read), asker.see),
+        **question_routes(_ask(options, scheduling, asker), asker.see),
     }
     try:
         return await serve(routes, options.healthz_address, tls)

@@ -54,7 +54,7 @@ class Minutes:
                 at,
                 round(float(cluster_state.total("used")[column]) / unit, 1),
                 round(float(cluster_state.total("alloc")[column]) / unit, 1),
-                len(cluster_state.placeable) + len(cluster_state.waiting_admission),
+                len(cluster_state.pending_jobs()),
                 report.bound + (last.bound if last is not None else 0),
                 report.evicted + (last.evicted if last is not None else 0),
                 round(max(report.seconds * 1e3, last.longest_ms if last is not None else 0.0), 1),

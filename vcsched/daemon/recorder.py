@@ -1,7 +1,8 @@
 """Records what comes from the API server, for `vcsched replay`.
 
 Each event is a line of JSON with the fields that the scheduler reads, so without environment, arguments or foreign
-annotations. A recording begins with everything that is there, and ends when its time is over or its file is full.
+annotations. A recording begins with a header and everything that is there, and ends when its time is over or its file
+is full.
 """
 
 from __future__ import annotations
@@ -10,16 +11,33 @@ import gzip
 import logging
 import os
 from collections.abc import Iterable, Mapping
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, BinaryIO
 
 import msgspec
 from msgspec.structs import replace
 
+from vcsched.cache.dumper.devices import device_objects, without_configuration
 from vcsched.cache.dumper.values import annotations_of
 from vcsched.daemon.questions.questions import Failed
+from vcsched.formats import RECORDING
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, PriorityClass, Queue, key_of
+from vcsched.kube.objects import (
+    KINDS,
+    DeviceClass,
+    HyperNode,
+    Node,
+    Object,
+    Pod,
+    PodGroup,
+    PriorityClass,
+    Queue,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+    key_of,
+)
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -33,8 +51,32 @@ MOST_BYTES = 256 << 20
 """Of one recording, compressed."""
 MOST_BYTES_IN_ALL = 1 << 30
 """Of the recordings in the directory; none is started that could exceed this."""
-RECORDED: frozenset[type[Object]] = frozenset((Node, Queue, PriorityClass, PodGroup, Pod))
+RECORDED: frozenset[type[Object]] = frozenset(
+    (
+        Node,
+        HyperNode,
+        Queue,
+        PriorityClass,
+        PodGroup,
+        Pod,
+        DeviceClass,
+        ResourceSlice,
+        ResourceClaim,
+        ResourceClaimTemplate,
+    )
+)
 """What a replay is made of."""
+
+
+HEADER, GANG = "Recording", "DerivedGang"
+"""The kinds of the lines that are no events."""
+
+
+class Gang(msgspec.Struct):
+    """The PodGroup of a derived gang, which the API does not have, and the role of some of its pods by uid."""
+
+    group: PodGroup
+    roles: dict[str, str]
 
 
 class Line(msgspec.Struct, gc=False, omit_defaults=True):
@@ -45,6 +87,7 @@ class Line(msgspec.Struct, gc=False, omit_defaults=True):
     key: str = ""
     gone: str = ""
     obj: msgspec.Raw = msgspec.Raw(b"null")
+    format_version: int = msgspec.field(default=1, name="formatVersion")  # of the header
 
 
 class Recorder:
@@ -55,6 +98,7 @@ class Recorder:
         self._file: gzip.GzipFile | None = None
         self._raw: BinaryIO | None = None  # the file under `_file`
         self._until = 0.0
+        self._changed: list[str] = []  # uids of the pods of the last events, whose gangs are known after these
 
     def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
         """Start a recording of `args["seconds"]`, in the place of one that runs; returns its path."""
@@ -72,7 +116,11 @@ class Recorder:
         self._file = gzip.GzipFile(fileobj=self._raw, mode="wb", compresslevel=1)
         self._until = cache.steady() + min(float(args["seconds"]), LONGEST_S)
         try:
-            self._write(now, (Upsert(obj) for obj in cache.objects()))
+            state = cache.cluster_state
+            hypernodes = (members.obj for members in state.domains.hypernodes.values())
+            self._append(Line(now, HEADER, format_version=RECORDING))
+            self._write(now, map(Upsert, chain(hypernodes, device_objects(state), cache.objects())))
+            self._write_gangs(cache)
             self._file.flush()
         except OSError as error:
             self._close(cache)
@@ -83,6 +131,7 @@ class Recorder:
     def _take(self, cache: SchedulerCache, events: Iterable[Inbound]) -> None:
         """Called with each drain of the link, also an empty one, so that a quiet cluster's recording ends on time."""
         try:
+            self._write_gangs(cache)
             if cache.steady() < self._until:
                 self._write(cache.clock(), events)
                 return
@@ -92,20 +141,38 @@ class Recorder:
 
     def _write(self, now: float, events: Iterable[Inbound]) -> None:
         """Append events. Raises OSError, also when the recording has reached its size."""
-        assert self._file is not None
-        assert self._raw is not None
         encode = msgspec.json.encode
         for event in events:
             if type(event) is Upsert and type(event.obj) in RECORDED:
+                if type(event.obj) is ResourceClaim and event.obj.metadata.owner_references:
+                    continue  # it is made from its template again
+                if type(event.obj) is Pod:
+                    self._changed.append(event.obj.metadata.uid)
                 kind = KINDS[type(event.obj)].kind
                 line = Line(now, kind, key_of(event.obj), obj=msgspec.Raw(encode(_without_foreign(event.obj))))
             elif type(event) is Deleted and event.kind in RECORDED:
                 line = Line(now, KINDS[event.kind].kind, event.key, gone=event.uid)
             else:
                 continue
-            if self._raw.tell() >= MOST_BYTES:
-                raise OSError(f"it has reached its limit of {MOST_BYTES >> 20} MiB")
-            self._file.write(encode(line) + b"\n")
+            self._append(line)
+
+    def _write_gangs(self, cache: SchedulerCache) -> None:
+        """Append the derived gangs of the pods that were written since the last call."""
+        gangs: dict[str, Gang] = {}
+        for uid in self._changed if cache.options.gangs_from else ():
+            task = cache.cluster_state.tasks.get(uid)
+            if task is not None and (job := task.job) is not None and job.derived is not None and job.obj is not None:
+                gangs.setdefault(job.key, Gang(job.obj, {})).roles[uid] = task.role
+        self._changed = []
+        for key, gang in gangs.items():
+            self._append(Line(cache.clock(), GANG, key, obj=msgspec.Raw(msgspec.json.encode(gang))))
+
+    def _append(self, line: Line) -> None:
+        assert self._file is not None
+        assert self._raw is not None
+        if self._raw.tell() >= MOST_BYTES:
+            raise OSError(f"it has reached its limit of {MOST_BYTES >> 20} MiB")
+        self._file.write(msgspec.json.encode(line) + b"\n")
 
     def _close(self, cache: SchedulerCache) -> None:
         file, raw = self._file, self._raw
@@ -120,4 +187,4 @@ class Recorder:
 
 def _without_foreign(obj: Object) -> Object:
     """The object with the annotations that the scheduler reads, as others may hold secrets."""
-    return replace(obj, metadata=replace(obj.metadata, annotations=annotations_of(obj.metadata)))
+    return replace(without_configuration(obj), metadata=replace(obj.metadata, annotations=annotations_of(obj.metadata)))

@@ -111,13 +111,15 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
         if not job.queue.is_open(compat.stateless_queue_closed):
             return Why("queue closed", closed(job.queue))
         return job.refusal or _at_gate(job)
-    if job.gated_count and job.gated_count == len(job.pending):
+    free = readiness.valid(job.counts) - job.gated_count
+    lacks_pods = free < job.min_available <= readiness.valid(job.counts)
+    if job.gated_count and (lacks_pods or job.gated_count == len(job.pending)):
         for task in job.pending.values():
             if (flaw := cache.refused.get(("Pod", task.key))) is not None:
                 return Why("invalid", f"pod {task.key}: {flaw}")
+    if job.gated_count and job.gated_count == len(job.pending):
         return Why("gated", f"all {job.gated_count} pending pods carry scheduling gates; remove the gates to go on")
-    free = readiness.valid(job.counts) - job.gated_count
-    if job.gated_count and free < job.min_available <= readiness.valid(job.counts):
+    if job.gated_count and lacks_pods:
         gated = f"{job.gated_count} of {len(job.tasks)} pods carry scheduling gates"
         return Why("gated", f"{gated}, {free} of the {job.min_available} needed do not; remove the gates to go on")
     if not job.queue.is_open(compat.stateless_queue_closed):
@@ -126,8 +128,12 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
         return promised
     if job.reserved is not None:
         nodes, at = job.reserved
-        when = datetime.fromtimestamp(at, UTC).strftime("%H:%M UTC")
-        return Why(RESERVED, f"waited long, so nodes are kept for it: {len(nodes):,}, expected to be free at {when}")
+        when = datetime.fromtimestamp(at, UTC)
+        is_today = when.date() == datetime.fromtimestamp(cache.clock(), UTC).date()
+        expected = when.strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
+        return Why(
+            RESERVED, f"waited long, so nodes are kept for it: {len(nodes):,}, expected to be free at {expected}"
+        )
     if job.refusal is not None:
         return job.refusal
     have = readiness.valid(job.counts)

@@ -92,6 +92,15 @@ class Lengths:
         """The number of recorded run times."""
         return len(self._seen)
 
+    def recorded(self) -> list[float]:
+        """Return the recorded run times in seconds."""
+        return list(self._seen)
+
+    def regular_s(self, form: Form) -> float | None:
+        """Return `learned_s` if the recent run times of this form are nearly equal, otherwise None."""
+        longest = self.learned_s(form)
+        return longest if longest is not None and min(self._alike[form]) >= longest * (1 - TOLERATED) else None
+
     def known_s(self, task: Task, *, learned: bool) -> float | None:
         """Return a pod's run time in seconds, or None if it is unknown. With `learned`, the run times of pods of the
         same form count as known."""

@@ -130,3 +130,12 @@ def test_a_source_that_cannot_be_read_ends_with_one_line(tmp_path: Path) -> None
 
     assert done.exit_code == 1
     assert done.output == f"Error: {source}: it has no jobs\n"
+
+
+def test_the_scheduler_of_a_replay_learns_run_times() -> None:
+    jobs = [Maker().job(f"j{n}", 0.0, 600.0, {"cpu": 1}, pods=1, queue="default") for n in range(3)]
+    course = Course(Workload("w", [node("n", {"cpu": 1}), queue("default")], jobs), parse(BUILT_IN))
+
+    list(course.run())
+
+    assert course.cache.cluster_state.lengths.recorded() == pytest.approx([600.0] * 3, abs=2)

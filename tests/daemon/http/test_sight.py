@@ -101,6 +101,16 @@ def test_others_count_in_sums(caller: Caller) -> None:
     assert len(caller("/explain", "of all", kind="waiting")[1]["first"]) == 2
 
 
+def test_advice_does_not_name_them(caller: Caller, world: SessionWorld) -> None:
+    world.priority_class("high", 5)
+    world.gang("urgent", cpu=3, namespace="research", priority_class="high", min_resources=None)
+    world.session()
+
+    _, told = caller("/explain", kind="podgroup", key="research/urgent", helps="yes")
+
+    assert "another job gone" in [each["change"] for each in told["helps"]["found"]]
+
+
 def test_no_answer_names_them(caller: Caller) -> None:
     told = [
         caller("/explain", kind="podgroup", key="research/llama", helps="yes"),
@@ -109,12 +119,14 @@ def test_no_answer_names_them(caller: Caller) -> None:
         caller("/plan", what="queue", queue="default", field="capability", resource="cpu", value="3"),
         caller("/queues"),
         caller("/api/nodes"),
+        caller("/api/node", key="n-0"),
     ]
 
     assert [status for status, _ in told] == [200] * len(told)
     assert "sales/" not in json.dumps(told)
     assert told[0][1]["ahead"]["first"] == "a job of queue default"
-    assert "another job gone" in [each["change"] for each in told[0][1]["helps"]["found"]]
+    assert [each["change"] for each in told[0][1]["helps"]["found"]] == ["2 more nodes like n-0"]
+    assert [pod["pod"] for pod in told[-1][1]["pods"]] == ["another job"]
     assert told[1][1]["group"] == told[0][1]
     assert caller("/plan", body=PLAN, namespace="sales")[0] == 403
     assert caller("/record", seconds="1")[0] == 403

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import msgspec
 
+from tests.daemon.http.test_sight import Caller
+from tests.daemon.questions.test_explain import ask
 from tests.harness import SessionWorld
+from vcsched.cli.explain import podgroup
 from vcsched.cli.explain.waiting import lines
 from vcsched.daemon.questions.waiting import waiting
 
@@ -21,3 +24,39 @@ def test_jobs_without_a_podgroup_go_by_the_name_of_what_owns_them(world: Session
 
     assert late.startswith("default/late  default")
     assert late.endswith("no CPU is free: web uses 4 of 4; this pod needs 1")
+
+
+def test_explain_when_and_the_page_agree_on_who_waits_and_who_is_ahead(world: SessionWorld) -> None:
+    world.nodes(1, cpu=2)
+    world.gang("partly", pods=3, min_member=1, cpu=1, min_resources=None, spec={"activeDeadlineSeconds": 100})
+    world.session()
+    world.confirm()
+    world.gang("gated", cpu=1, gates=["team/quota"])
+    world.gang("lost", cpu=1, queue="missing")
+    world.gang("unreadable", pods=0).group["spec"]["minResources"] = {"cpu": "lots"}
+    world.gang("first", cpu=1, min_resources=None)
+    world.gang("last", cpu=1, min_resources=None)
+    world.session()
+    asked = Caller(world)
+
+    explained, listed = asked("/explain", "here", kind="waiting")[1], asked("/jobs", "here", waiting="yes")[1]
+    page, overview = asked("/api/jobs", "here")[1], asked("/api/queues", "here")[1]
+    ahead = [asked(path, "here", kind="podgroup", key="default/last")[1]["ahead"] for path in ("/explain", "/when")]
+
+    assert explained["count"] == listed["count"] == page["count"] == overview["waiting"] == 6
+    keys = {job["key"] for job in page["jobs"]}
+    assert keys == {job["podGroup"] for job in explained["first"]} == {job["podGroup"] for job in listed["jobs"]}
+    assert ["no queue", 1] in overview["why"]
+    assert ahead[0] == ahead[1]
+    assert next(job["position"] for job in listed["jobs"] if job["name"] == "last") == ahead[0]["waiting"] + 1 == 3
+
+
+def test_a_pod_that_cannot_be_used_is_not_called_gated(world: SessionWorld) -> None:
+    world.nodes(1, cpu=2)
+    world.gang("pair", pods=2, cpu=1).pods[0]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "lots"}}
+    world.session()
+
+    said = "\n".join(podgroup.lines(ask(world, "podgroup", "default/pair")))
+
+    assert "needs 2, 1 invalid" in said
+    assert "gate" not in said

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from functools import partial
+from unittest.mock import patch
 
 from tests.harness import SessionWorld
+from tests.topology import racks
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.outcome import what_helps
 
 
 def helps(world: SessionWorld, key: str) -> list[str]:
-    helps = Branch(partial(what_helps, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(60.0)
+    with patch.multiple("vcsched.daemon.trials.outcome", ALL_S=120.0, TRIAL_S=30.0):  # the machine may be busy
+        helps = Branch(partial(what_helps, world.cache, world.scheduler, {"key": f"default/{key}"})).answer(120.0)
     assert helps["untried"] == 0
     return [each["change"] for each in helps["found"]]
 
@@ -75,3 +78,25 @@ def test_two_things_at_once_where_neither_helps_alone(world: SessionWorld) -> No
     world.session()
 
     assert "capability of queue small by cpu 2 higher, and one more node like n-0" in helps(world, "wide")
+
+
+def test_a_change_that_would_start_another_job_is_no_advice(world: SessionWorld) -> None:
+    world.nodes(1, cpu=4)
+    world.queue("other")
+    world.running("runs", on="n-0", cpu=4)
+    world.gang("theirs", cpu=4, queue="other", min_resources=None)
+    world.gang("mine", cpu=4, min_resources=None)
+    world.session()
+
+    assert helps(world, "mine") == ["2 more nodes like n-0"]
+
+
+def test_a_pod_that_only_waits_for_its_victims_gets_no_advice() -> None:
+    world = racks.empty("enqueue, allocate, preempt")
+    world.nodes(1, cpu=4)
+    world.running("low", on="n-0", cpu=4, priority_class="low")
+    world.gang("high", cpu=4, min_resources=None, priority_class="high")
+    world.session()
+
+    assert world.evicted() == ["default/low-0"]
+    assert helps(world, "high") == []

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+import json
+from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
 import pytest
 
 from tests.harness import SessionWorld
+from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.operators import made, template
+from vcsched.daemon.questions.deadlines import deadlines
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.estimates import Estimates
+from vcsched.daemon.trials.run_times import RunTimes
 from vcsched.daemon.trials.when import when
 
 
@@ -134,3 +140,39 @@ def test_estimates_are_compared_with_what_came(world: SessionWorld) -> None:
 
     assert later["held"] == [0, 6]
     assert not later["reliable"]
+
+
+@pytest.mark.parametrize(("first", "second", "seconds"), [(600, 9000, 600), (600, 300, None)])
+def test_the_deadline_of_a_job_ends_its_pods_whether_they_run_or_wait(first, second, seconds) -> None:
+    world = WorkloadWorld()
+    world.nodes(1, cpu=1)
+    for name, deadline in (("first", first), ("second", second)):
+        job = made("batch/v1", "Job", name, {"activeDeadlineSeconds": deadline, "template": template()})
+        job["status"] = {"startTime": datetime.fromtimestamp(world.now, UTC).isoformat()}
+        world.create(job, made("v1", "Pod", f"{name}-0", template()["spec"], job) | {"status": {"phase": "Pending"}})
+
+    told = ask(world, "second")
+
+    assert (told["seconds"], told["between"]) == (seconds, [seconds] * 2)
+    assert seconds or "activeDeadlineSeconds" in told["why"]["sentence"]
+
+
+def test_a_scheduler_that_does_not_watch_jobs_lists_their_deadlines(world: SessionWorld) -> None:
+    world.nodes(1, cpu=1)
+    job = made("batch/v1", "Job", "first", {"activeDeadlineSeconds": 600})
+    job["status"] = {"startTime": datetime.fromtimestamp(world.now - 100, UTC).isoformat()}
+    world.add(made("v1", "Pod", "p", template(nodeName="n-0")["spec"], job) | {"status": {"phase": "Running"}})
+    world.gang("second", cpu=1, min_resources=None)
+    world.session()
+    pages = [{"metadata": {"continue": "next"}, "items": [made("batch/v1", "Job", "plain", {})]}, {"items": [job]}]
+
+    args = {"key": "default/second", "deadlines": deadlines(lambda path, _: json.dumps(pages["next" in path]).encode())}
+
+    assert Branch(partial(when, world.cache, world.scheduler, args)).answer(60.0)["seconds"] == 500
+
+
+def test_jobs_that_still_run_lengthen_the_assumed_run_times() -> None:
+    finished = [100.0 * number for number in range(1, 10)]
+
+    assert RunTimes(finished, []).left_s("job", 0.0) == 500
+    assert RunTimes(finished, [5000.0] * 6).left_s("job", 0.0) == 800

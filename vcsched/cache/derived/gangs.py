@@ -257,4 +257,4 @@ def _about(workload: Workload) -> Reference:
 
 def _without_status(workload: Workload) -> Workload:
     meta = replace(workload.metadata, resource_version="", generation=0)
-    return replace(workload, metadata=meta, succeeded=0, conditions=())
+    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, conditions=())

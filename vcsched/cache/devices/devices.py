@@ -52,6 +52,7 @@ class Devices:
         self.inventory = Inventory(self._cluster_state)
         self.claims: dict[str, ResourceClaim] = {}
         self.templates: dict[str, Spec] = {}
+        self.template_objects: dict[str, objects.ResourceClaimTemplate] = {}  # for dumps and recordings
         self.users: dict[str, Task] = {}  # all tasks that have `devices`
         self.allocations = Allocations(self, lambda: accounting.tentative, steady)
         self.charges = Charges(self.inventory)
@@ -328,12 +329,14 @@ class Devices:
     def template_came(self, obj: objects.ResourceClaimTemplate) -> str:
         """Add or replace a template. Returns what is wrong with it, or ""."""
         key = f"{obj.metadata.namespace}/{obj.metadata.name}"
+        self.template_objects[key] = obj
         spec = self.templates[key] = spec_of(obj.spec.spec.devices)
         self.outdated.update(self._by_template.get(key, {}))
         return spec.flaw
 
     def template_gone(self, key: str) -> None:
         self.templates.pop(key, None)
+        self.template_objects.pop(key, None)
         self.outdated.update(self._by_template.get(key, {}))
 
 

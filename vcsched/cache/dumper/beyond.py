@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.dumper.devices import device_objects
 from vcsched.cache.dumper.jobs import job_document
 from vcsched.cache.dumper.nodes import task_document
 from vcsched.cache.dumper.values import Resources, as_set, wire
+from vcsched.formats import DUMP
 from vcsched.model.status import NAMES
 
 if TYPE_CHECKING:
@@ -25,7 +27,17 @@ def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
     steady = cache.steady()
     for (kind, key), reason in cache.refused.items():
         refused.setdefault(kind, {})[key] = reason
+    devices: dict[str, list[Any]] = {}
+    for obj in device_objects(cluster_state):
+        devices.setdefault(type(obj).__name__, []).append(wire(obj))
     return {
+        "formatVersion": DUMP,
+        "Devices": devices,
+        "DerivedGangs": {
+            key: {task.uid: task.role for task in job.tasks.values()}
+            for key, job in cluster_state.attached.items()
+            if job.derived is not None
+        },
         "Queues": {name: _queue(cluster_state, queue, resources) for name, queue in cluster_state.queues.items()},
         "JobsWithoutQueueOrPodGroup": {
             key: job_document(cluster_state, job, resources)

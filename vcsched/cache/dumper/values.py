@@ -22,7 +22,19 @@ from vcsched.model.amounts.resources import CPU, MEMORY, Amounts
 _encoder = msgspec.json.Encoder(order="sorted")
 _ESCAPED = {b"<": b"\\u003c", b">": b"\\u003e", b"&": b"\\u0026"}
 
-READ = frozenset(value for name, value in vars(keys).items() if name.isupper()) - {keys.LAST_APPLIED}
+READ = frozenset((
+    keys.GROUP_NAME, keys.GROUP_MIN_MEMBER, keys.QUEUE_NAME, keys.QUEUE_ALLOCATION_GATE, keys.TASK_SPEC,
+    keys.TASK_PRIORITY, keys.SCORING_TYPE, keys.SCORING_WEIGHTS, keys.KAI_MIN_MEMBER, keys.KUEUE_MIN_PARALLELISM,
+    keys.KUEUE_GROUP_SIZE, keys.LWS_SIZE, keys.PREEMPTABLE, keys.REVOCABLE_ZONE, keys.COOLDOWN_TIME,
+    keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE, keys.SLA_WAITING_TIME, keys.SLA_WAITING_TIME_SHORT,
+    keys.RUNNING_ESTIMATE, keys.GUEST_OF, keys.JOB_ALLOCATED_HYPERNODE, keys.HIERARCHY, keys.HIERARCHY_WEIGHTS,
+    keys.FAIRSHARE_WEIGHT, keys.NODE_GROUP_LIMITS, keys.OVERSUBSCRIPTION_CPU, keys.OVERSUBSCRIPTION_MEMORY,
+    keys.BIND_INTENTS, keys.OFFLINE_JOB_EVICTING, keys.SELECTED_NODE, keys.BIND_COMPLETED, keys.BOUND_BY_CONTROLLER,
+    keys.OLD_STORAGE_CLASS, keys.NUMA_TOPOLOGY_POLICY, keys.TOPOLOGY_DECISION, keys.NUMA_CPUS,
+    keys.EXTENDED_RESOURCE_CLAIM, keys.TASK_TOPOLOGY_AFFINITY, keys.TASK_TOPOLOGY_ANTI_AFFINITY,
+    keys.TASK_TOPOLOGY_ORDER, keys.COMPLETION_INDEX, keys.KUBEFLOW_REPLICA_INDEX, keys.LWS_WORKER_INDEX, keys.POD_INDEX,
+    keys.TASK_INDEX, keys.JOBSET_JOB_INDEX, *keys.TOPOLOGY_ANNOTATIONS,
+))  # fmt: skip
 """The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
 whole object there, including secrets in environment variables."""
 
@@ -60,7 +72,9 @@ def wire(obj: Any) -> Any:
 
 
 def annotations_of(meta: ObjectMeta) -> dict[str, str]:
-    return {key: value for key, value in meta.annotations.items() if key in READ}
+    """Return the annotations that the scheduler reads. Of those that mark shared NPUs it reads only the key."""
+    marks = {key: "" for key in meta.annotations if key.startswith(keys.SHARED_ASCEND_PREFIX)}
+    return marks | {key: value for key, value in meta.annotations.items() if key in READ}
 
 
 class Resources:

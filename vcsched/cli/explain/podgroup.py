@@ -20,6 +20,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     shown = [
         head,
         words.gang(answer["gang"]),
+        *([words.row("domain", answer["domain"])] if answer.get("domain") else []),
         *(words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
         *words.warnings(answer),
         *words.ahead(answer.get("ahead")),

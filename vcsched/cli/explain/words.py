@@ -101,7 +101,7 @@ def _leads_to(helped: dict[str, Any]) -> str:
 def gang(held: dict[str, Any]) -> str:
     """How many pods of a gang there are and how many it needs."""
     text = f"{number(held['created'], 'pod')} created, {held['placed']:,} placed, needs {held['needs']:,}"
-    return row("gang", text + (f", {held['gated']:,} gated" if held["gated"] else ""))
+    return row("gang", text + "".join(f", {held[key]:,} {key}" for key in ("gated", "invalid") if held.get(key)))
 
 
 def queue(name: str, usage: dict[str, Any] | None) -> list[str]:

@@ -25,6 +25,7 @@ from vcsched.conf.configuration import Configuration
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.daemon.trials.conf_check import as_meant
+from vcsched.formats import REPORT
 from vcsched.framework.registry import PluginLoadError, Registry
 from vcsched.kube.printable import printable
 
@@ -81,8 +82,8 @@ def replay(
         figures = _run(workload, Course(workload, configuration, seed=seed, period_s=period or 0.0, registry=registry))
         runs.append({"name": name, "figures": figures})
         click.echo(f"{name}: {_summary(figures)}; {time.perf_counter() - began:.0f} s")
-    report: dict[str, Any] = {"source": source.name, "version": built().version, "seed": seed}
-    report |= {"notes": list(workload.notes), "runs": runs}
+    report: dict[str, Any] = {"formatVersion": REPORT, "source": source.name, "version": built().version}
+    report |= {"seed": seed, "notes": list(workload.notes), "runs": runs}
     try:
         output.write_text(page(report), encoding="utf-8", errors="replace")
         output.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n", encoding="utf-8")

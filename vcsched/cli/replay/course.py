@@ -231,7 +231,7 @@ class Course:
                 self._put(Deleted(Pod, key_of(pod), uid))
             job.waiting.clear()
             for pod in job.placed.values():
-                self._put(Upsert(replace(pod, status=PodStatus(phase="Succeeded"))))
+                self._put(Upsert(replace(pod, status=replace(pod.status, phase="Succeeded"))))
             heapq.heappush(self._ends, (when_s + KEPT_S, number, run, True))
             yield Moved(self.now_s, number, tuple(job.placed.values()), -1)
 

@@ -19,6 +19,7 @@ from vcsched.daemon.http.sight import See, Sight
 from vcsched.daemon.questions.questions import Failed
 from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Ahead, Helps
 from vcsched.daemon.trials.branch import ForbiddenError, UnusableError
+from vcsched.formats import ANSWER
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
 from vcsched.kube.selector_text import parse_selector
@@ -128,7 +129,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         return answer
 
     async def jobs(asked: Asked) -> Any:
-        args = {name: asked.query.get(name, "") for name in ("namespace", "queue", "state", "start")}
+        args = {name: asked.query.get(name, "") for name in ("namespace", "queue", "state", "start", "waiting")}
         sight = await sight_of(asked, args["namespace"], see)
         unknown = f"there is no queue {args['queue']}; `vcsched queues` lists those that exist"
         return await told(ask, "listing", {**args, "selector": _selector(asked), "hidden": sight.hidden}, unknown)
@@ -145,7 +146,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         seconds = asked.query.get("seconds", "")
         if not seconds.isdecimal():
             raise Refused("give seconds=NUMBER", 400)
-        return {"file": await told(ask, "record", {"seconds": seconds})}
+        return {"formatVersion": ANSWER, "file": await told(ask, "record", {"seconds": seconds})}
 
     return {f"/{work.__name__}": in_json(work) for work in (explain, plan, queues, when, jobs, nodes, record)}
 

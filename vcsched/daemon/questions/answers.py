@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from vcsched.daemon.questions import board
+from vcsched.daemon.questions import board, node_map
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.questions.questions import Answer, tried
@@ -33,7 +33,8 @@ def answers(directory: str) -> Mapping[str, Answer]:
         "waiting": tried(waiting),
         "namespaces": namespaces,
         "overview": tried(board.overview),
-        "nodes": tried(board.nodes),
+        "nodes": tried(node_map.nodes),
+        "node": node_map.node_detail,
         "jobs": tried(board.jobs),
         "capacity": tried(capacity),
         "listing": tried(listing),

@@ -1,4 +1,4 @@
-"""What the page shows: all queues, all nodes, and a part of the jobs, in columns, which are small and quick to draw.
+"""What the page shows: all queues and a part of the jobs, in columns, which are small and quick to draw.
 
 Made in a branch, so that no session waits. Amounts are whole devices, CPUs and GiB; a number that names a queue is its
 place in the columns.
@@ -11,11 +11,11 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.queue import deserved_of
-from vcsched.daemon.questions.waiting import age, obstacle
+from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
-from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.queue import ROOT
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 PAGE = 100
 """Jobs in one answer."""
-_UNITS = {resources.MEMORY: 2.0**30}
+UNITS = {resources.MEMORY: 2.0**30}
 
 
 def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) -> dict[str, Any]:
@@ -40,13 +40,16 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
     )
     at = {queue.name: number for number, queue in enumerate(queues)}
     waits, why = Counter[str](), Counter[str]()
-    for job in waiting_jobs(cluster_state):
+    for job in all_waiting(cache):
         waits[job.queue_name] += 1
         why[_stage(cache, scheduler, job)] += 1
+    if flaws := unreadable(cache):
+        waits[""] += len(flaws)
+        why["invalid"] += len(flaws)
     columns: dict[str, dict[str, list[float]]] = {}
     table = cluster_state.queue_table
     for name in shown:
-        column, unit = cluster_state.space.index[name], _UNITS.get(name, 1000.0)
+        column, unit = cluster_state.space.index[name], UNITS.get(name, 1000.0)
         asked = table.requested[column] - table.alloc[column]
         held = [scheduler.queue_statuses.held(queue) for queue in queues]
         due = [deserved_of(scheduler, queue, name) for queue in queues]
@@ -74,61 +77,46 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
     }
 
 
-def nodes(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> dict[str, Any]:
-    """Every node: what it has of the main resource and of CPUs, what is free of them, and whether it takes pods."""
-    cluster_state = cache.cluster_state
-    shown = resources_shown(cluster_state)
-    table, main, cpu = (
-        cluster_state.nodes,
-        cluster_state.space.index[shown[0]],
-        cluster_state.space.index[resources.CPU],
-    )
-    found = sorted(cluster_state.nodes_by_name.values(), key=lambda node: (node.labels.get(ZONE, ""), node.name))
-    rows = [node.row for node in found]
-    unit = _UNITS.get(shown[0], 1000.0)
-    return {
-        "resource": shown[0],
-        "name": [node.name for node in found],
-        "zone": [node.labels.get(ZONE, "") for node in found],
-        "kind": [node.labels.get(GPU_PRODUCT, "") for node in found],
-        "has": [round(float(value) / unit, 2) for value in table.alloc[main, rows]],
-        "free": [round(float(value) / unit, 2) for value in table.idle[main, rows]],
-        "cpus": [round(float(value) / 1000, 1) for value in table.alloc[cpu, rows]],
-        "cpusFree": [round(float(value) / 1000, 1) for value in table.idle[cpu, rows]],
-        "pods": [len(node.tasks) for node in found],
-        "closed": [bool(node.obj.spec.unschedulable) for node in found],
-    }
-
-
 def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Jobs that wait, the oldest first, or with `state=runs` that run; of a queue, a stage, with a text in the name."""
-    cluster_state = cache.cluster_state
+    """Jobs that wait, the oldest first, or with `state=runs` that run; of a queue, a stage, with a text in the name.
+    `others` counts the jobs of hidden namespaces, where no text or stage is asked for."""
+    cluster_state, hidden = cache.cluster_state, args.get("hidden", ())
     text, queue, stage = args.get("text", ""), args.get("queue", ""), args.get("why", "")
     runs, after = args.get("state") == "runs", int(args.get("after") or 0)
-    found = [
+    of_queue = [
         job
-        for job in (cluster_state.attached.values() if runs else waiting_jobs(cluster_state))
-        if (not runs or readiness.ready(job.counts))
-        and (not queue or job.queue_name == queue)
-        and (text in called(job) or text in job.queue_name)
-        and job.namespace not in args.get("hidden", ())
+        for job in (cluster_state.attached.values() if runs else all_waiting(cache))
+        if (not runs or readiness.holding(job.counts)) and (not queue or job.queue_name == queue)
     ]
+    flaws = [] if runs or queue else unreadable(cache)
+    found = [job for job in of_queue if job.namespace not in hidden and (text in called(job) or text in job.queue_name)]
+    unread = [_unread(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden and text in key]
     found.sort(key=lambda job: (job.created, job.key))
     named = [(job, "" if runs else _stage(cache, scheduler, job)) for job in found]
+    stages = Counter([*(name for _, name in named if name), *(line["stage"] for line in unread)])
+    others = 0 if text or stage else len(of_queue) + len(flaws) - len(found) - len(unread)
     lines = [(job, name) for job, name in named if not stage or stage == name]
-    stages = Counter(name for _, name in named if name)
+    unread = unread if stage in ("", "invalid") else []
     main = resources_shown(cluster_state)[0]
+    page = lines[max(0, after - len(unread)) : max(0, after + PAGE - len(unread))]
     return {
         "resource": main,
-        "count": len(lines),
+        "count": len(unread) + len(lines),
+        "others": others,
         "stages": [list(pair) for pair in stages.most_common()],
-        "jobs": [_line(cache, scheduler, main, *line) for line in lines[after : after + PAGE]],
+        "jobs": unread[after : after + PAGE] + [_line(cache, scheduler, main, *line) for line in page],
     }
+
+
+def _unread(key: str, flaw: str) -> dict[str, Any]:
+    counts = dict.fromkeys(("needs", "pods", "placed", "each"), 0)
+    name = key.partition("/")[2]
+    return {"key": key, "name": name, "queue": "", **counts, "age": None, "stage": "invalid", "says": flaw}
 
 
 def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """What holds the job back, as it was last told: to find out again costs a sentence."""
-    if job.verdict is not None:
+    if job.verdict is not None and job.attached:
         return job.verdict.obstacle.partition(":")[0]
     found = reasons.why(cache, scheduler.compat, job)
     return found.stage if found is not None else "its turn"
@@ -144,23 +132,23 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stag
         "needs": job.min_available,
         "pods": len(job.tasks),
         "placed": readiness.ready(job.counts),
-        "each": pod.request.by_name.get(main, 0.0) / _UNITS.get(main, 1000.0) if pod is not None else 0,
+        "each": pod.request.by_name.get(main, 0.0) / UNITS.get(main, 1000.0) if pod is not None else 0,
         "age": age(cache, job.created),
         "stage": stage,
-        "says": why.sentence if why is not None else "",
+        "says": why.sentence if why is not None else "" if stage else _where(scheduler, job),
     }
 
 
-def waiting_jobs(cluster_state: ClusterState) -> list[Job]:
-    """Gangs that have not started."""
-    likely = cluster_state.placeable | cluster_state.best_effort | cluster_state.waiting_admission
-    return [job for job in likely.values() if not job.has_started()]
+def _where(scheduler: Scheduler, job: Job) -> str:
+    nodes = sorted({task.node_name for task in job.tasks.values() if task.node is not None})
+    on = f"on {', '.join(nodes)}" if len(nodes) < 4 else f"on {len(nodes):,} nodes"
+    return f"in {domain}, {on}" if (domain := domain_of(scheduler, job)) else on
 
 
 def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
     """The column of what the cluster is bought for, and how much of it is one."""
     name = resources_shown(cluster_state)[0]
-    return cluster_state.space.index[name], _UNITS.get(name, 1000.0)
+    return cluster_state.space.index[name], UNITS.get(name, 1000.0)
 
 
 def resources_shown(cluster_state: ClusterState) -> list[str]:
@@ -173,4 +161,4 @@ def resources_shown(cluster_state: ClusterState) -> list[str]:
 
 def _totals(cluster_state: ClusterState, shown: list[str]) -> dict[str, float]:
     total = cluster_state.total("alloc")
-    return {name: round(float(total[cluster_state.space.index[name]]) / _UNITS.get(name, 1000.0), 1) for name in shown}
+    return {name: round(float(total[cluster_state.space.index[name]]) / UNITS.get(name, 1000.0), 1) for name in shown}

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
@@ -43,7 +44,16 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
+        domain=domain_of(scheduler, job),
+        devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )
+
+
+def _devices(job: Job) -> list[tuple[str, int]]:
+    """How many devices of each driver are allocated to the claims of a job's pods."""
+    claims = {claim for task in job.tasks.values() if task.devices is not None for claim in task.devices.claims}
+    allocations = [claim.status.allocation for claim in claims if claim.status.allocation is not None]
+    return sorted(Counter(result.driver for each in allocations for result in each.devices.results).items())
 
 
 def _batch_job(job: Job) -> str:
@@ -54,11 +64,13 @@ def _batch_job(job: Job) -> str:
 
 def _gang(job: Job) -> Gang:
     statuses = {NAMES[status].lower(): job.counts[status] for status in range(STATUSES) if job.counts[status]}
+    invalid = sum(bool(task.flaw) for task in job.tasks.values()) if job.gated_count else 0
     return Gang(
         needs=job.min_available,
         created=readiness.valid(job.counts),
         placed=readiness.ready(job.counts),
-        gated=job.gated_count,
+        gated=job.gated_count - invalid,
+        invalid=invalid,
         statuses=statuses,
     )
 

@@ -12,6 +12,7 @@ from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
+from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.model.amounts import resources
 from vcsched.model.queue import ROOT
 
@@ -29,7 +30,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
     if not total.get(name):
         return None
     column, cluster_state = cache.cluster_state.space.index[name], cache.cluster_state
-    waits = Counter([job.queue_name for job in cluster_state.pending_jobs().values()])
+    waits = Counter([job.queue_name for job in all_waiting(cache)])
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
     return Queues(
         resource=name,

@@ -9,9 +9,15 @@ from __future__ import annotations
 
 import msgspec
 
+from vcsched.formats import ANSWER
+
 
 class Answer(msgspec.Struct, rename="camel", gc=False):
     """Fields are written in camel case, as Kubernetes' own."""
+
+
+class Versioned(Answer, tag_field="formatVersion", tag=ANSWER):
+    """A whole answer, which states its format version."""
 
 
 # ------------------------------------------------------------------ why
@@ -25,13 +31,15 @@ class Reason(Answer):
 
 
 class Gang(Answer):
-    """How many pods it needs to start, how many there are, have a place, or are held by gates; all by their status."""
+    """How many pods it needs to start, how many there are, have a place, are held by gates, or cannot be used; all by
+    their status."""
 
     needs: int
     created: int
     placed: int
     gated: int
     statuses: dict[str, int]
+    invalid: int = 0
 
 
 class Against(Answer):
@@ -95,7 +103,8 @@ class QueueUsage(Answer, omit_defaults=True):
 
 
 class Outcome(Answer):
-    """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found."""
+    """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found.
+    `domain`: the topology domain in which it starts, if any."""
 
     starts: bool
     stopped: bool
@@ -103,10 +112,11 @@ class Outcome(Answer):
     nodes: list[tuple[str, int]]
     evicts: list[tuple[str, int]]
     why: Reason | None
+    domain: str = ""
 
 
-class Help(Outcome):
-    """A change that lets the job start when it is its turn, and how."""
+class Help(Outcome, kw_only=True):
+    """A change that lets the job start, and how."""
 
     change: str
 
@@ -118,9 +128,10 @@ class Helps(Answer):
     untried: int
 
 
-class AboutPodGroup(Answer):
+class AboutPodGroup(Versioned):
     """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup, and `name` is that of their owner.
-    `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later."""
+    `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
+    `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver."""
 
     pod_group: str
     name: str
@@ -138,6 +149,8 @@ class AboutPodGroup(Answer):
     helps: Helps | None = None
     batch_job: str = ""
     warnings: list[str] = []
+    domain: str = ""
+    devices: list[tuple[str, int]] = []
 
 
 class PodClaim(Answer):
@@ -149,7 +162,7 @@ class PodClaim(Answer):
     pods: int
 
 
-class AboutPod(Answer, omit_defaults=True):
+class AboutPod(Versioned, omit_defaults=True):
     """`explain` of a pod. `fitsOn`: a node where it alone would fit."""
 
     pod: str
@@ -179,14 +192,14 @@ class Waiting(Answer, omit_defaults=True):
     pods: list[str] = []
 
 
-class AllWaiting(Answer):
+class AllWaiting(Versioned):
     """`explain` without a name: how many wait, and the first of them by age."""
 
     count: int
     first: list[Waiting]
 
 
-class AboutQueue(Answer):
+class AboutQueue(Versioned):
     """`explain` of a queue."""
 
     queue: str
@@ -227,7 +240,7 @@ class SharedCard(Answer):
     cores_used: int
 
 
-class AboutNode(Answer):
+class AboutNode(Versioned):
     """`explain` of a node."""
 
     node: str
@@ -261,7 +274,7 @@ class Share(Answer, omit_defaults=True):
     average: str = ""
 
 
-class Queues(Answer):
+class Queues(Versioned):
     """`queues`: each after its parent."""
 
     resource: str
@@ -272,14 +285,14 @@ class Queues(Answer):
 # ------------------------------------------------------------------ what if, and when
 
 
-class Planned(Outcome):
+class Planned(Outcome, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """`plan -f`: what would become of one job of the manifest."""
 
     job: str
     queue: str
 
 
-class Compared(Answer):
+class Compared(Versioned):
     """`plan` with other rules or shares: pairs of what the next sessions do as things are, and then. `queues`: what
     those hold that would hold something else. `starts` and `waits`: jobs that would, and else would not."""
 
@@ -300,9 +313,10 @@ class Ground(Answer):
     known: int
 
 
-class Estimate(Answer):
+class Estimate(Versioned):
     """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
-    `reliable`: neither too little is known, nor were too many of them wrong."""
+    `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
+    `ahead`: as in `explain`."""
 
     job: str
     started: bool
@@ -313,6 +327,8 @@ class Estimate(Answer):
     learned_from: int = 0
     held: tuple[int, int] = (0, 0)
     reliable: bool = False
+    domain: str = ""
+    ahead: Ahead | None = None
 
 
 # ------------------------------------------------------------------ lists
@@ -338,7 +354,7 @@ class ListedJob(Answer):
     starts_in_seconds: int | None = None
 
 
-class JobList(Answer):
+class JobList(Versioned):
     """`jobs`: how many match, and the first of them."""
 
     resource: str
@@ -360,7 +376,7 @@ class NodeGroup(Answer):
     free: dict[str, str]
 
 
-class Capacity(Answer):
+class Capacity(Versioned):
     """`nodes`: the domains are the values of the label `by`."""
 
     by: str

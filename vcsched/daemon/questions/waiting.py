@@ -30,22 +30,34 @@ _CREATED = attrgetter("created")
 def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AllWaiting:
     """What waits in the namespace `args["key"]`, or in all of them if that is empty. Those of namespaces that are
     `hidden` are counted only."""
-    namespace, cluster_state = args.get("key", ""), cache.cluster_state
-    jobs, others = cluster_state.jobs, cluster_state.pending_jobs()
-    held = [jobs[key] for key in cache.binder.volume_binds.jobs() if key in jobs and key not in others]
-    waits = [*others.values(), *waiting_of(cache, held)]
-    if namespace:
-        waits = [job for job in waits if job.namespace == namespace]
-    answer = listed(cache, scheduler.compat, waits, hidden=args.get("hidden", ()))
-    unread = [
-        Waiting(key, Reason("invalid", flaw))
+    namespace, hidden = args.get("key", ""), args.get("hidden", ())
+    waits = [job for job in all_waiting(cache) if job.namespace == namespace] if namespace else all_waiting(cache)
+    answer = listed(cache, scheduler.compat, waits, hidden=hidden)
+    flaws = unreadable(cache, namespace)
+    unread = [Waiting(key, Reason("invalid", flaw)) for key, flaw in flaws if key.partition("/")[0] not in hidden]
+    return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first])
+
+
+def all_waiting(cache: SchedulerCache) -> list[Job]:
+    """Return the jobs that wait for anything, a missing queue included. Every count of waiting jobs is that of these
+    and of the `unreadable` ones."""
+    jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
+    held = [jobs[key] for key in cache.binder.volume_binds.jobs() if key in jobs and key not in pending]
+    return [*pending.values(), *waiting_of(cache, held)]
+
+
+def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, str]]:
+    """Return the key and the flaw of each PodGroup that cannot be read, unless it is in a job that waits or has
+    pods."""
+    jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
+    return [
+        (key, flaw)
         for (kind, key), flaw in cache.refused.items()
         if kind == "PodGroup"
-        and key not in jobs
-        and key.partition("/")[0] not in args.get("hidden", ())
-        and key.startswith(f"{namespace}/" if namespace else "")
+        and key not in pending
+        and not (key in jobs and jobs[key].tasks)
+        and namespace in ("", key.partition("/")[0])
     ]
-    return AllWaiting(answer.count + len(unread), [*unread[:MOST], *answer.first])
 
 
 def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> list[str]:

@@ -26,12 +26,16 @@ def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     """Counts, and a name for each: of the first that waits before the job `args["key"]`, and of the last that has
     passed it. None if the job does not wait. To be asked in a branch."""
     job = cache.cluster_state.jobs.get(args["key"])
-    if job is None or job.queue is None or not _waits(job):
+    return ahead_of(Life(cache, scheduler), job) if job is not None else None
+
+
+def ahead_of(life: Life, job: Job) -> Ahead | None:
+    """The same for a job in a trial. It opens a session, after which the trial cannot go on."""
+    if job.queue is None or not is_in_line(job):
         return None
-    life = Life(cache, scheduler)
     ssn, home = life.scheduler.open_session(), job.queue
     waiting = {
-        queue: [each for each in queue.jobs.values() if _waits(each) and (queue is home or _may_grow(ssn, each))]
+        queue: [each for each in queue.jobs.values() if is_in_line(each) and (queue is home or _may_grow(ssn, each))]
         for queue in ssn.queues.values()
     }
     queues = orders.queue_of_queues(ssn, {queue: None for queue in waiting if waiting[queue]})
@@ -49,13 +53,14 @@ def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     )
 
 
-def _waits(job: Job) -> bool:
-    return bool(job.pending) and not job.is_ready()
+def is_in_line(job: Job) -> bool:
+    """Whether a job waits and has not started, so that it has a position in its queue."""
+    return job.is_waiting() and not job.has_started()
 
 
 def _may_grow(ssn: Session, job: Job) -> bool:
     """Whether its queue may hold one more of its pods; else the job is in nobody's way."""
-    return ssn.allocatable(job.queue, next(iter(job.pending.values())))
+    return bool(job.pending) and ssn.allocatable(job.queue, next(iter(job.pending.values())))
 
 
 def _has_passed(other: Job, job: Job) -> bool:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -27,6 +27,7 @@ from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import IntArray
     from vcsched.kube.link import Inbound
     from vcsched.kube.objects import Node as NodeObject
     from vcsched.kube.objects import Object, Taint
@@ -37,6 +38,8 @@ if TYPE_CHECKING:
 
 MOST_NODES = 64
 """More further nodes than this are no small change."""
+ALTERNATIVES = 3
+"""How many jobs or domains are tried for one idea."""
 FAR = 2.0
 """Raising a share by more than so many times what is asked is no small change either."""
 ENOUGH = 500
@@ -55,19 +58,22 @@ class Idea(NamedTuple):
         return Idea(f"{self.text}, and {other.text}", [*self.news, *other.news])
 
 
-def ideas(cluster_state: ClusterState, job: Job, hidden: Container[str] = ()) -> Iterator[Idea]:
-    """Everything worth trying for this job; jobs of `hidden` namespaces are not named."""
-    needed = _needed(job)
-    if not needed:
-        return
-    yield from _other_nodes(cluster_state, job, needed[0])
-    yield from _more_share(cluster_state, job, needed)
-    without_room = [task for task in needed if task.attempt is None] or needed
-    yield from _more_nodes(cluster_state, without_room)
-    yield from _others_gone(cluster_state, job, without_room, hidden)
+def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
+    """Yield the alternatives of each idea about the job and its queue; the first that works is the advice."""
+    if needed := needed_by(job):
+        yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
+        yield from ([idea] for idea in _more_share(cluster_state, job, needed))
 
 
-def _needed(job: Job) -> list[Task]:
+def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[str]) -> Iterator[Iterable[Idea]]:
+    """The same for more nodes and for the end of another job, whose name is not told if its namespace is `hidden`."""
+    if needed := needed_by(job):
+        without_room = [task for task in needed if task.attempt is None] or needed
+        yield _more_nodes(cluster_state, without_room)
+        yield _others_gone(cluster_state, job, without_room, hidden)
+
+
+def needed_by(job: Job) -> list[Task]:
     """The pods that still lack a node and that the job cannot start without."""
     missing = max(1, job.min_available - readiness.ready(job.counts))
     return [task for task in job.pending.values() if not task.gated][:missing]
@@ -90,6 +96,16 @@ def any_number(job: Job) -> list[Inbound]:
         return []
     spec = replace(job.obj.spec, min_member=1, min_resources=None)
     return upserts([replace(job.obj, spec=spec)])
+
+
+def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
+    """Lower the minimum of a job for which `any_number` has shown that so many pods fit."""
+    assert job.obj is not None
+    text, spec = f"minMember {fits:,} instead of {job.min_available:,}", replace(job.obj.spec, min_member=fits)
+    yield Idea(text, upserts([replace(job.obj, spec=spec)]))
+    if spec.min_resources:
+        changed = replace(job.obj, spec=replace(spec, min_resources=None))
+        yield Idea(f"{text}, and no minResources", upserts([changed]))
 
 
 def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
@@ -175,23 +191,31 @@ def _held(cluster_state: ClusterState, queue: Queue, job: Job) -> dict[str, floa
 
 def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Idea]:
     """Add nodes like the smallest on which such a pod has room when it is empty."""
-    like, holds = _kind_for(cluster_state, needed[0])
-    if like is None:
-        return
-    count = math.ceil(len(needed) / holds)
-    if count <= MOST_NODES:
-        text = f"one more node like {like.name}" if count == 1 else f"{count} more nodes like {like.name}"
-        yield Idea(text, upserts(_copy(like, number) for number in range(count)), "room")
+    like, holds = kind_for(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
+    if like is not None:
+        for count in counts_from(math.ceil(len(needed) / holds)):
+            yield Idea(more_nodes_text(count, like), upserts(copy_of(like, n) for n in range(count)), "room")
 
 
-def _kind_for(cluster_state: ClusterState, task: Task) -> tuple[Node | None, int]:
-    """A node of the smallest kind that the pod may run on, and how many such pods it takes when it is empty."""
+def counts_from(count: int) -> Iterator[int]:
+    """Yield ever larger numbers of further nodes, because jobs that are ahead may take the first ones."""
+    while count <= MOST_NODES:
+        yield count
+        count *= 2
+
+
+def more_nodes_text(count: int, like: Node) -> str:
+    return f"one more node like {like.name}" if count == 1 else f"{count} more nodes like {like.name}"
+
+
+def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
+    """Of these nodes, one of the smallest kind that the pod may run on, and how many such pods it takes when empty."""
     table, spec = cluster_state.nodes, task.pod.spec
-    holds = np.full(table.n, np.inf)
+    holds = np.full(table.n, float(1 << 20))
     for column, amount in task.request.items:
         if amount > 0:
             np.minimum(holds, table.alloc[column, : table.n] // amount, out=holds)
-    for row in np.argsort(holds, kind="stable").tolist():
+    for row in rows[np.argsort(holds[rows], kind="stable")].tolist():
         node = cluster_state.node_at[row]
         if holds[row] < 1 or node is None or node.obj.spec.unschedulable:
             continue
@@ -200,7 +224,8 @@ def _kind_for(cluster_state: ClusterState, task: Task) -> tuple[Node | None, int
     return None, 0
 
 
-def _copy(node: Node, number: int) -> NodeObject:
+def copy_of(node: Node, number: int) -> NodeObject:
+    """Return a node like this one, with a name of its own."""
     name = f"{node.name}-more-{number}"
     meta = node.obj.metadata
     labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
@@ -208,18 +233,21 @@ def _copy(node: Node, number: int) -> NodeObject:
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:
-    """End another job of the queue: the smallest that holds what is missing."""
+    """End another job of the queue: the smallest ones that hold what is missing."""
     assert job.queue is not None
     wanted = {name: amount for name, amount in _sum(needed).items() if amount > 0}
     found = []
     for other in job.queue.jobs.values():
-        if readiness.ready(other.counts):
+        if other is not job and readiness.ready(other.counts):
             held = cluster_state.job_table.amounts_of("alloc", other.row)
             if all(held.get(name, 0.0) >= amount for name, amount in wanted.items()):
                 found.append((sum(held[name] / amount for name, amount in wanted.items()), other.key, other))
-    if found:
-        _, key, smallest = min(found, key=lambda each: each[:2])
-        gone: list[Inbound] = [Deleted(Pod, task.key, task.uid) for task in smallest.tasks.values()]
-        if smallest.obj is not None:
-            gone.append(Deleted(PodGroup, key, smallest.uid))
-        yield Idea(f"{shown(called(smallest), hidden)} gone", gone, "room")
+    for _, _, other in sorted(found, key=lambda each: each[:2])[:ALTERNATIVES]:
+        yield ended([other], hidden)
+
+
+def ended(jobs: list[Job], hidden: Container[str]) -> Idea:
+    """Return the idea that these jobs are deleted."""
+    gone: list[Inbound] = [Deleted(Pod, task.key, task.uid) for job in jobs for task in job.tasks.values()]
+    gone += [Deleted(PodGroup, job.key, job.uid) for job in jobs if job.obj is not None and job.derived is None]
+    return Idea(f"{', '.join(shown(called(job), hidden) for job in jobs)} gone", gone, "room")

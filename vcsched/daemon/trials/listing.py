@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.names import called
-from vcsched.daemon.questions.schema import JobList, ListedJob
-from vcsched.daemon.questions.waiting import age, obstacle, reason
+from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
+from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
+from vcsched.daemon.trials.ahead import is_in_line
 from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
-from vcsched.daemon.trials.when import live_on
+from vcsched.daemon.trials.when import Future
 from vcsched.framework import orders
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model import readiness
@@ -36,18 +37,17 @@ ESTIMATE_S = 3.0
 
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
     """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position.
-    None if there are none and the queue does not exist."""
+    None if there are none and the queue does not exist. With `waiting`, they are the jobs that `explain` lists."""
     namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
     rule = compile_label_selector(parse_selector(args["selector"])) if args.get("selector") else None
+    is_waiting, hidden = bool(args.get("waiting")), args.get("hidden", ())
     jobs = [
         job
-        for job in cache.cluster_state.jobs.values()
+        for job in (all_waiting(cache) if is_waiting else cache.cluster_state.jobs.values())
         if namespace in ("", job.namespace)
         and queue in ("", job.queue_name)
-        and job.namespace not in args.get("hidden", ())
-        and (found := _state(job))
-        and state in ("", found)
-        and (job.obj is not None or job.bare or job.pending)
+        and job.namespace not in hidden
+        and (is_waiting or _is_listed(job, state))
         and (rule is None or _matches(job, rule))
     ]
     if queue and not jobs and queue not in cache.cluster_state.queues:
@@ -59,8 +59,21 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     main = resources_shown(cache.cluster_state)[0]
     rows = {job: _row(cache, scheduler, job, main, positions.get(job)) for job in jobs[:MOST]}
     if args.get("start"):
-        _estimate(life, {job: row for job, row in rows.items() if job in pending and job.tasks and job.attached})
-    return JobList(main, len(jobs), list(rows.values()))
+        open_rows = {job: row for job, row in rows.items() if job in pending and job.tasks and job.attached}
+        _estimate(life, open_rows, args.get("deadlines", {}))
+    flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
+    unread = [_unread_row(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden]
+    return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
+
+
+def _is_listed(job: Job, state: str) -> bool:
+    found = _state(job)
+    return bool(found) and state in ("", found) and (job.obj is not None or job.bare or bool(job.pending))
+
+
+def _unread_row(key: str, flaw: str) -> ListedJob:
+    namespace, _, name = key.partition("/")
+    return ListedJob(key, namespace, "PodGroup", name, "", "Pending", 0, 0, 0, "0", None, None, Reason("invalid", flaw))
 
 
 def _state(job: Job) -> str:
@@ -83,7 +96,7 @@ def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
     ssn = life.scheduler.open_session()
     waiting: dict[str, list[Job]] = defaultdict(list)
     for job in life.cache.cluster_state.attached.values():
-        if job.queue_name in queues and _state(job) == "Pending":
+        if job.queue_name in queues and is_in_line(job):
             waiting[job.queue_name].append(job)
     positions: dict[Job, int] = {}
     for jobs in waiting.values():
@@ -103,7 +116,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         kind=kind,
         name=name,
         queue=job.queue_name,
-        state=_state(job),
+        state=_state(job) or "Pending",
         priority=job.priority,
         placed=readiness.holding(job.counts),
         pods=max(len(tasks), 0 if job.has_started() else job.min_available),
@@ -125,14 +138,15 @@ def _as_kubectl_has_it(job: Job) -> tuple[str, str]:
     return "Pod" if job.bare else "PodGroup", called(job).partition("/")[2]
 
 
-def _estimate(life: Life, rows: dict[Job, ListedJob]) -> None:
+def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float]) -> None:
     """Fill in the expected starts, as long as they rest on known or learned run times."""
     has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
     until = time.process_time() + ESTIMATE_S
-    for passed, ended, known in live_on(life, 0.5) if rows else ():
-        if known < ended and not has_learned:
+    future = Future(life, 1.0, deadlines)
+    for passed in future.sessions() if rows else ():
+        if future.known < future.ended and not has_learned:
             return
-        for job in [job for job in rows if job.has_started()]:
+        for job in [job for job in rows if job.has_started() and job not in future.expired]:
             rows.pop(job).starts_in_seconds = round(passed)
         if not rows or time.process_time() > until:
             return

@@ -18,6 +18,7 @@ from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
+    HyperNode,
     Node,
     Object,
     Pod,
@@ -35,13 +36,24 @@ __all__ = ["Entry", "ManifestError", "read_manifest"]
 
 _DEVICES = (DeviceClass, ResourceSlice, ResourceClaim, ResourceClaimTemplate)
 _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
-    (KINDS[kind].api_version, KINDS[kind].kind): kind for kind in (Pod, PodGroup, Queue, Node, PriorityClass, *_DEVICES)
+    (KINDS[kind].api_version, KINDS[kind].kind): kind
+    for kind in (Pod, PodGroup, Queue, Node, HyperNode, PriorityClass, *_DEVICES)
 }
-_CLUSTER_SCOPED = ("Queue", "Node", "PriorityClass", "DeviceClass", "ResourceSlice")
+_CLUSTER_SCOPED = ("Queue", "Node", "HyperNode", "PriorityClass", "DeviceClass", "ResourceSlice")
 _KNOWN = ", ".join(dict.fromkeys(("Pod", "PodGroup", *(kind for _, kind in CONTROLLERS))))
 _GROUPS = frozenset(kind for kind, source in kinds.BY_KIND.items() if source.family == kinds.GROUPS)
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")
 """Kinds that create no pods, whatever they contain."""
+_UNKNOWN_PODS = {
+    "TrainJob": "its runtime defines them; plan the JobSet of that runtime",
+    "Workflow": "its steps decide on them as it runs; plan a step as a Pod or Job",
+    "TaskRun": "Tekton builds them from a Task; plan its steps as the containers of a Pod",
+    "PipelineRun": "its tasks decide on them as it runs; plan a task as a Pod",
+    "PodGang": "it only refers to pods that Grove creates; plan them as Pods of a PodGroup",
+    "Revision": "Knative's autoscaler decides on their number; plan them as a Deployment",
+    "DevWorkspace": "its operator builds them from a devfile; plan them as a Pod",
+}
+"""The kinds of workloads that the scheduler knows and `plan` refuses, with the cause and the way out."""
 _WORKLOAD_KIND = re.compile(r".*(Job|Set|Cluster|Application|[Ff]low|Run|Deployment)|Pod|PodGroup|Queue|PriorityClass")
 _WORKLOAD_FIELDS = frozenset(("containers", "container", "image", "replicas", "schedulerName"))
 MOST_PODS = 10_000
@@ -136,6 +148,8 @@ def _matters(obj: Obj) -> bool:
     where = f"{kind} {obj.get('metadata', {}).get('name', '')}".strip()
     if kind == "ResourceQuota":
         raise ManifestError(f"{where} cannot be tried; apply it first, and plan the rest")
+    if (version, kind) in kinds.BY_KIND and kind in _UNKNOWN_PODS:
+        raise ManifestError(f"{where}: its pods cannot be known from the file, because {_UNKNOWN_PODS[kind]}")
     if kind not in _INERT and (_WORKLOAD_KIND.fullmatch(kind) or _describes_pods(obj.get("spec"))):
         raise ManifestError(f"{where} of {version or 'no apiVersion'}: this kind cannot be read; plan reads {_KNOWN}")
     return False

@@ -4,20 +4,28 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from vcsched.columns.space import PODS
+from vcsched.daemon.questions.domains import asks_for_topology, domain_of
 from vcsched.daemon.questions.schema import Help, Helps, Outcome, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, stop_after
-from vcsched.daemon.trials.ideas import any_number, ideas
+from vcsched.daemon.trials.domain_ideas import DomainIdeas
+from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
 from vcsched.framework import reasons
+from vcsched.kube.link import Deleted
+from vcsched.kube.objects import Pod
+from vcsched.model.status import RELEASING
+from vcsched.model.waiting.notes import WAITS
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.daemon.trials.ideas import Idea
     from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Inbound
@@ -47,6 +55,7 @@ def outcome(life: Life, key: str) -> Outcome:
         nodes=_places(job) if starts else [],
         evicts=sorted(life.evicted.items()),
         why=None if starts else reason(reasons.why(life.cache, life.scheduler.compat, job)),
+        domain=domain_of(life.scheduler, job) if starts and asks_for_topology(job) else "",
     )
 
 
@@ -64,21 +73,49 @@ def _places(job: Job) -> list[tuple[str, int]]:
 
 
 def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Helps:
-    """The ideas that let the job `args["key"]` start when it is its turn, each with its outcome. To be asked in a
-    branch; each idea gets its own."""
+    """The ideas that let the job `args["key"]` start, each with its outcome. To be asked in a branch; each idea gets
+    its own. All waiting jobs compete in it, so an idea that only helps another job is left out. A job that starts
+    without any change, once terminating pods are gone, gets no advice."""
     key: str = args["key"]
-    life = Life(cache, scheduler, args.get("hidden", ()))
-    job = cache.cluster_state.jobs[key]
-    life.turn_of(job)
+    life, state = Life(cache, scheduler, args.get("hidden", ())), cache.cluster_state
+    job = state.jobs[key]
+    if (why := reasons.why(cache, scheduler.compat, job)) is None or why.stage == WAITS or job.queue is None:
+        return Helps([], 0)
+    life.happen(_terminated(state))
     tries = _Tries(life, key)
+    if (unchanged := tries.seen([])) is not None and unchanged["starts"]:
+        return Helps([], 0)
     if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
-        tries.found.append(Help(**seen, change=f"minMember {fits:,} instead of {job.min_available:,}"))
-    singles = list(ideas(cache.cluster_state, job, life.hidden))
-    tries.go_through(singles)
-    if not tries.found:
-        shares, rooms = ([idea for idea in singles if idea.gives == what] for what in ("share", "room"))
-        tries.go_through([share.along_with(room) for share in shares for room in rooms])
+        tries.first_of(fewer_pods(job, fits) if fits < job.min_available else ())
+    own = [list(alternatives) for alternatives in ideas(state, job)]
+    for alternatives in (*own, *_of_capacity(life, job)):
+        tries.first_of(alternatives)
+    for share in [] if tries.found else [idea for each in own for idea in each if idea.gives == "share"]:
+        for alternatives in _of_capacity(life, job):
+            tries.first_of(map(share.along_with, alternatives))
     return Helps(tries.found, tries.untried)
+
+
+def _terminated(state: ClusterState) -> list[Inbound]:
+    """The deletion of the pods that terminate and are expected to end."""
+    nodes = (state.node_at[row] for row in state.nodes.releasing[PODS, : state.nodes.n].nonzero()[0].tolist())
+    tasks = (task for node in nodes if node is not None for task in node.tasks.values())
+    return [Deleted(Pod, task.key, task.uid) for task in tasks if task.status == RELEASING and not task.lingers]
+
+
+def _of_capacity(life: Life, job: Job) -> Iterable[Iterable[Idea]]:
+    """The ideas that free or add nodes. For a job with a hard topology, each is about one domain."""
+    state = life.cache.cluster_state
+    if asks_for_topology(job):
+        ssn = life.scheduler.open_session()
+        layout, needed = ssn.topology.request(job), set(needed_by(job))
+        ssn.close()
+        for part in layout.gang.walk() if layout is not None else ():
+            pods = [task for task in part.tasks if task in needed]
+            if part.constraint is not None and part.constraint.is_hard and pods:
+                of_domains = DomainIdeas(state, job, part, pods)
+                return of_domains.more_nodes(), of_domains.others_gone(life.hidden)
+    return ideas_of_capacity(state, job, life.hidden)
 
 
 class _Tries:
@@ -91,12 +128,14 @@ class _Tries:
         self.found: list[Help] = []
         self.untried = 0
 
-    def go_through(self, tried: list[Idea]) -> None:
-        """Keep those that let the job start."""
-        for idea in tried:
-            seen = self.seen(idea.news)
-            if seen is not None and seen["starts"]:
+    def first_of(self, alternatives: Iterable[Idea]) -> None:
+        """Keep the first idea that lets the job start. Give up at one that takes too long."""
+        for idea in alternatives:
+            if (seen := self.seen(idea.news)) is None:
+                return
+            if seen["starts"]:
                 self.found.append(Help(**seen, change=idea.text))
+                return
 
     def seen(self, news: list[Inbound]) -> dict[str, Any] | None:
         """The outcome after these events; None if that takes too long."""

@@ -1,8 +1,8 @@
 """When a waiting job will start: the cluster lives on in a branch, on a clock that jumps from end to end of its pods.
 
-Pods that say how long they run are taken at their word, and so are like ones that have ended before. For all others
-the lengths of jobs seen lately tell how likely they are to have ended by when: one course in which they end early, one
-in the middle and one late give the estimate and its range. Jobs that nobody has submitted yet are not in it.
+A pod ends at its stated run time or at the deadline of its Job, or after the time that equal pods regularly took.
+Other run times are assumed (`run_times`). Shorter and longer assumed times give the
+range. Jobs that are submitted later are not simulated; the factors of the range account for them.
 """
 
 from __future__ import annotations
@@ -15,22 +15,28 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import called, owned_by
 from vcsched.daemon.questions.schema import Estimate, Ground, Reason
 from vcsched.daemon.questions.waiting import reason
+from vcsched.daemon.trials.ahead import ahead_of
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.life import Life, upserts
+from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.framework import reasons
-from vcsched.kube.objects import PodStatus
+from vcsched.kube.objects import Pod, PodStatus
 from vcsched.model.lengths import never_ends
-from vcsched.model.status import ALLOCATED, BINDING, BOUND, RELEASING, RUNNING
+from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
-CHANCES = (0.2, 0.5, 0.8)
+PACES = (0.07, 1.0, 5.0)
+"""The factors on assumed run times for the earliest, the expected and the latest start.
+`benchmarks/replay/estimates.py` measures how many starts are within the range."""
 COURSE_S = 10.0
 """One course is given up after this time."""
 HORIZON_S = 30 * 86400.0
@@ -39,95 +45,149 @@ GRACE_S = 30.0
 GRAIN = 0.05
 """Pods that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
+_UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
+_UNKNOWN |= {"assumes": False, "states": False}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
-    """In how many seconds the PodGroup or job `args["key"]` starts; None if there is none. To be asked in a branch."""
+    """In how many seconds the PodGroup or job `args["key"]` starts; None if there is none. To be asked in a branch.
+
+    `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by uid.
+    """
     job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
     if job is None:
         return None
     if job.has_started():
-        return Estimate(called(job), started=True)
+        return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if not job.tasks:
         why = Reason("gang incomplete", "it has no pods yet, so nobody knows what it will ask")
         return Estimate(called(job), started=False, why=why)
     life = Life(cache, scheduler)
-    courses = []
-    for chance in CHANCES:
+
+    def simulated(pace: float) -> dict[str, Any]:
         try:
-            courses.append(Branch(partial(_course, life, job.key, chance)).answer(COURSE_S))
+            return dict(Branch(partial(_course, life, job.key, pace, args.get("deadlines", {}))).answer(COURSE_S))
         except TookTooLongError:
-            courses.append({"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0})
-    low, middle, high = (course["seconds"] for course in courses)
-    why = courses[1]["why"]
+            return _UNKNOWN
+
+    expected = simulated(PACES[1])
+    times = [expected["seconds"]]
+    if expected["assumes"] and expected["states"]:
+        times += [simulated(pace)["seconds"] for pace in (PACES[0], PACES[2])]
+    elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
+        times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
+    found = [seconds for seconds in times if seconds is not None]
     return Estimate(
         called(job),
         started=False,
-        seconds=middle,
-        between=(low, high),
-        why=Reason(**why) if why is not None else None,
-        ground=Ground(*(courses[1][key] for key in ("ahead", "ended", "known"))),
+        seconds=expected["seconds"],
+        between=(min(found, default=None), None if None in times else max(found)),
+        why=Reason(**expected["why"]) if expected["why"] is not None else None,
+        ground=Ground(*(expected[key] for key in ("ahead", "ended", "known"))),
         learned_from=cache.cluster_state.lengths.seen,
+        domain=expected["domain"],
+        ahead=ahead_of(life, job),
     )
 
 
-def _course(life: Life, key: str, chance: float) -> dict[str, Any]:
+def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float]) -> dict[str, Any]:
     """Let pods end and sessions run until the job has started."""
     job = life.cache.cluster_state.jobs[key]
     before = [each for each in (job.queue.jobs.values() if job.queue is not None else ()) if not each.has_started()]
-    until = time.monotonic() + COURSE_S
-    ended = known = 0
-    for passed, ended, known in live_on(life, chance):
-        if job.has_started():
-            ahead = max(0, sum(each.has_started() for each in before) - 1)
-            return {"seconds": round(passed), "why": None, "ended": ended, "known": known, "ahead": ahead}
-        if time.monotonic() > until:
+    until, future = time.monotonic() + COURSE_S, Future(life, pace, deadlines)
+    why = None
+    for passed in future.sessions():
+        if job in future.expired:
+            why = Reason("deadline", "the activeDeadlineSeconds of its Job pass before it starts; raise them")
+        elif job.has_started():
+            ahead = max(0, sum(each.has_started() and each not in future.expired for each in before) - 1)
+            found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
+            return _UNKNOWN | future.basis() | found
+        if why is not None or time.monotonic() > until:
             break
-    why = reason(reasons.why(life.cache, life.scheduler.compat, job))
-    return {"seconds": None, "why": why, "ended": ended, "known": known, "ahead": 0}
+    return _UNKNOWN | future.basis() | {"why": why or reason(reasons.why(life.cache, life.scheduler.compat, job))}
 
 
-def live_on(life: Life, chance: float) -> Iterator[tuple[float, int, int]]:
-    """Let pods end and sessions run, until no pod is left to end. After each session, yield the seconds that have
-    passed, how many pods have ended, and of how many of these the end was known."""
-    cache = life.cache
-    cluster_state, lengths, began = cache.cluster_state, cache.cluster_state.lengths, cache.clock()
-    steady = cache.steady()
-    passed = 0.0
-    cache.clock, cache.steady = lambda: began + passed, lambda: steady + passed
-    known = ended = 0
-    ends: list[tuple[float, str, bool]] = []
+class Future:
+    """One simulation. `ended` counts the pods that have ended, and `known` those of them whose end was not assumed.
+    `expired` has the jobs that reached their deadline while they waited."""
 
-    def runs(task: Task) -> None:
+    def __init__(self, life: Life, pace: float, deadlines: Mapping[str, float]) -> None:
+        cache = life.cache
+        self.ended = self.known = 0
+        self.expired: set[Job] = set()
+        self._life, self._pace, self._deadlines = life, pace, deadlines
+        self._began, steady = cache.clock(), cache.steady()
+        self._passed = 0.0
+        self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
+        self._run_times = RunTimes.of(cache.cluster_state, self._began)
+        self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
+        cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
+
+    def basis(self) -> dict[str, Any]:
+        """Return what the simulation so far depends on."""
+        return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
+
+    def sessions(self) -> Iterator[float]:
+        """Let pods end and sessions run, until no pod is left to end. Yield the seconds passed after each session."""
+        life, tasks = self._life, self._life.cache.cluster_state.tasks
+        for task in tasks.values():
+            if task.status in ON_NODES:
+                self._plan_end(task)
+            elif task.status == PENDING and (deadline := self._deadline(task)) is not None:
+                heapq.heappush(self._ends, (deadline - self._began, task.uid, True))
+        while True:
+            life.session()
+            for uid in life.placed:
+                if uid in tasks:
+                    self._plan_end(tasks[uid])
+            life.placed.clear()
+            yield self._passed
+            if not self._ends or self._passed > HORIZON_S:
+                return
+            life.happen(upserts(self._next_to_end()))
+
+    def _next_to_end(self) -> Iterator[Pod]:
+        self._passed = max(self._passed, self._ends[0][0])
+        last, seen = self._passed * (1 + GRAIN), set()
+        while self._ends and self._ends[0][0] <= last:
+            at, uid, is_known = heapq.heappop(self._ends)
+            task = self._life.cache.cluster_state.tasks.get(uid)
+            if task is None or uid in seen:
+                continue
+            seen.add(uid)
+            if task.status in ON_NODES:
+                self.ended += 1
+                self.known += is_known
+                yield replace(task.pod, status=PodStatus(phase="Succeeded"))
+            elif task.status == PENDING and task.job is not None and at > self._passed:
+                heapq.heappush(self._ends, (at, uid, is_known))  # it may still start in the next session
+                return
+            elif task.status == PENDING and task.job is not None:
+                self.expired.add(task.job)
+                yield replace(task.pod, status=PodStatus(phase="Failed"))
+
+    def _plan_end(self, task: Task) -> None:
+        now, lengths = self._began + self._passed, self._life.cache.cluster_state.lengths
         if task.status == RELEASING:
-            heapq.heappush(ends, (passed + GRACE_S, task.uid, True))
+            heapq.heappush(self._ends, (self._passed + GRACE_S, task.uid, True))
             return
-        end = lengths.known_end(task, began + passed, learned=True)
-        if end is None and never_ends(task):  # every node has pods of DaemonSets
-            return
-        is_known = end is not None and end > began + passed
-        left_s = end - began if end is not None and is_known else passed + lengths.left_s(task, began + passed, chance)
-        heapq.heappush(ends, (left_s, task.uid, is_known))
+        ran_s, length_s = age_s(task, now), lengths.said_s(task) or lengths.regular_s(task.form)
+        stated = [length_s - ran_s] if length_s is not None and length_s > ran_s else []
+        if (deadline := self._deadline(task)) is not None:
+            stated.append(max(0.0, deadline - now))
+        if stated:
+            heapq.heappush(self._ends, (self._passed + min(stated), task.uid, True))
+            self._states = True
+        elif not never_ends(task):  # every node has pods of DaemonSets
+            left_s = self._run_times.left_s(task.job_key or task.uid, ran_s)
+            heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
+            self._assumes = True
 
-    for task in cluster_state.tasks.values():
-        if task.status in ON_NODES:
-            runs(task)
-    life.session()
-    while True:
-        for uid in life.placed:
-            runs(cluster_state.tasks[uid])
-        life.placed.clear()
-        yield passed, ended, known
-        if not ends or passed > HORIZON_S:
-            return
-        passed = max(passed, ends[0][0])
-        over = []
-        while ends and ends[0][0] <= passed * (1 + GRAIN):
-            _, uid, is_known = heapq.heappop(ends)
-            ending = cluster_state.tasks.get(uid)
-            if ending is not None and ending.status in ON_NODES:
-                over.append(replace(ending.pod, status=PodStatus(phase="Succeeded")))
-                ended += 1
-                known += is_known
-        life.happen(upserts(over))
-        life.session()
+    def _deadline(self, task: Task) -> float | None:
+        """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""
+        for owner in task.pod.metadata.owner_references:
+            watched = self._life.cache.derived.workloads.by_uid.get(owner.uid)
+            if deadline := watched.deadline if watched is not None else self._deadlines.get(owner.uid):
+                return deadline
+        return None

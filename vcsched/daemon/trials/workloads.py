@@ -172,6 +172,14 @@ def made_of(obj: Obj, classes: Classes) -> Iterator[Obj]:
         raise ManifestError(str(error)) from None
 
 
+def _notebook(obj: Obj, _: Classes) -> Iterator[Obj]:
+    yield _pod(obj, 0, {keys.NOTEBOOK_NAME: obj["metadata"]["name"]})
+
+
+def _versions_of(kind: str) -> list[tuple[str, str]]:
+    return [known for known in kinds.BY_KIND if known[1] == kind]
+
+
 _OPERATED = ("JobSet", "PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "MPIJob", "RayCluster", "LeaderWorkerSet")
 
 CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] = {
@@ -179,8 +187,9 @@ CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] =
     ("batch.volcano.sh/v1alpha1", "Job"): _vcjob,
     **{kind: _operated for kind, source in kinds.BY_KIND.items() if source.kind in _OPERATED or source is kinds.SPARK},
     ("batch/v1", "CronJob"): _wrapper("spec.jobTemplate.spec", "Job"),
-    ("ray.io/v1", "RayJob"): _wrapper("spec.rayClusterSpec", "RayCluster"),
-    ("ray.io/v1", "RayService"): _wrapper("spec.rayClusterConfig", "RayCluster"),
+    **dict.fromkeys(_versions_of("RayJob"), _wrapper("spec.rayClusterSpec", "RayCluster")),
+    **dict.fromkeys(_versions_of("RayService"), _wrapper("spec.rayClusterConfig", "RayCluster")),
+    **dict.fromkeys(_versions_of("Notebook"), _notebook),
     ("apps/v1", "Deployment"): _replicas,
     ("apps/v1", "ReplicaSet"): _replicas,
     ("apps/v1", "StatefulSet"): _stateful_set,

@@ -28,7 +28,8 @@ class Workload(Object, frozen=True, kw_only=True):
 
     Of the annotations only those that a gang inherits are kept, and fields that mean the same are translated into them.
     `minimum` counts pods, or the child groups of a composite; `size` is all pods, 0 if unknown. `flaw` says why its
-    pods cannot be scheduled, `note` what was not understood.
+    pods cannot be scheduled, `note` what was not understood. `deadline` is the unix time at which its controller
+    stops it, or 0.
     """
 
     source: str = ""
@@ -44,4 +45,5 @@ class Workload(Object, frozen=True, kw_only=True):
     flaw: str = ""
     note: str = ""
     succeeded: int = 0
+    deadline: float = 0.0
     conditions: tuple[PodCondition, ...] = ()

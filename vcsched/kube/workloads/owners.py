@@ -5,6 +5,8 @@ A gang must never wait for pods that its operator creates only after others run.
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import (
     FieldError,
@@ -43,7 +45,17 @@ def job(obj: Obj) -> Outline:
         and spec.get("backoffLimitPerIndex") is None
     )
     pods = PodSet("", size, mapping(spec, "template"), None if is_gang else 1)
-    return Outline([pods], fields={"succeeded": count(obj, "status.succeeded", 0)} if is_gang else {})
+    succeeded = count(obj, "status.succeeded", 0) if is_gang else 0
+    return Outline([pods], fields={"succeeded": succeeded, "deadline": deadline_of(obj)})
+
+
+def deadline_of(obj: Obj) -> float:
+    """Return the unix time at which a Job is stopped, or 0. Its deadline counts from when its controller started it."""
+    seconds, started = at(obj, "spec.activeDeadlineSeconds"), at(obj, "status.startTime")
+    try:
+        return datetime.fromisoformat(started).timestamp() + float(seconds)
+    except (TypeError, ValueError, OverflowError):
+        return 0.0
 
 
 def job_set(obj: Obj) -> Outline:

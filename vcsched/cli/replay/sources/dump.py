@@ -5,14 +5,27 @@ Its jobs are replayed as `objects` says. Each is in it with its pods, also with 
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
 from vcsched.cli.replay.sources.objects import workload_of
 from vcsched.cli.replay.workload import Workload
-from vcsched.kube.objects import Node, Object, Pod, PodGroup, Queue
+from vcsched.formats import DUMP, too_new
+from vcsched.kube.objects import (
+    DeviceClass,
+    HyperNode,
+    Node,
+    Object,
+    Pod,
+    PodGroup,
+    Queue,
+    ResourceClaimTemplate,
+    ResourceSlice,
+)
 
 _LINES = 7
 
@@ -35,24 +48,51 @@ class _Queue(msgspec.Struct, rename="pascal"):
     queue: Queue
 
 
+class _HyperNode(msgspec.Struct, rename="pascal"):
+    hyper_node: HyperNode
+
+
+class _Devices(msgspec.Struct, rename="pascal"):
+    device_class: list[DeviceClass] = []
+    resource_slice: list[ResourceSlice] = []
+    resource_claim_template: list[ResourceClaimTemplate] = []
+
+
 class _Beyond(msgspec.Struct, rename="pascal"):
     queues: dict[str, _Queue]
+    devices: _Devices = msgspec.field(default_factory=_Devices)
+    derived_gangs: dict[str, dict[str, str]] = {}
+
+
+class _Version(msgspec.Struct, rename="camel"):
+    format_version: int = 1
 
 
 def read(path: Path) -> Workload:
     """A file that the daemon wrote: snapshot-….json."""
     lines = path.read_bytes().splitlines()
+    with suppress(msgspec.DecodeError):
+        if lines and (flaw := too_new(msgspec.json.decode(lines[-1], type=_Version).format_version, DUMP)):
+            raise SourceError(f"{path}: {flaw}")
     if len(lines) != _LINES:
-        raise SourceError(f"{path} is no dump: it has {len(lines)} lines instead of {_LINES}")
+        what = "is truncated, or is no dump" if len(lines) < _LINES else "is no dump"
+        raise SourceError(f"{path} {what}: it has {len(lines)} lines instead of {_LINES}")
     try:
         nodes = msgspec.json.decode(lines[0], type=dict[str, _Node])
         jobs = msgspec.json.decode(lines[5], type=dict[str, _Job])
-        queues = msgspec.json.decode(lines[6], type=_Beyond).queues
+        hypernodes = msgspec.json.decode(lines[4], type=dict[str, _HyperNode])
+        beyond = msgspec.json.decode(lines[6], type=_Beyond)
     except msgspec.DecodeError as error:
         raise SourceError(f"{path} is no dump that can be read: {error}") from None
     tasks = [each.tasks for each in nodes.values()] + [each.tasks for each in jobs.values()]
     pods = {task.pod.metadata.uid: task.pod for there in tasks for task in there.values()}
-    found: list[Object] = [each.queue for each in queues.values()]
+    found: list[Object] = [each.queue for each in beyond.queues.values()]
+    found += [each.hyper_node for each in hypernodes.values()]
+    found += [*beyond.devices.device_class, *beyond.devices.resource_slice, *beyond.devices.resource_claim_template]
     found += [each.node for each in nodes.values()]
-    found += [each.pod_group for each in jobs.values() if each.pod_group is not None]
-    return workload_of(path.name, [*found, *pods.values()])
+    for key, job in jobs.items():
+        if job.pod_group is not None and (roles := beyond.derived_gangs.get(key)):
+            found += as_podgroup(job.pod_group, [pods.pop(uid) for uid in roles if uid in pods], roles)
+        elif job.pod_group is not None:
+            found.append(job.pod_group)
+    return with_gaps_noted(workload_of(path.name, [*found, *pods.values()]))

@@ -16,16 +16,21 @@ from pathlib import Path
 import msgspec
 
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
 from vcsched.cli.replay.sources.objects import ELSE_S, workload_of
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import Arrival, Change, Workload, in_order
 from vcsched.conf.duration import parse_duration
-from vcsched.daemon.recorder import Line
+from vcsched.daemon.recorder import GANG, HEADER, Gang, Line
+from vcsched.formats import RECORDING, too_new
 from vcsched.kube.keys import RUNNING_ESTIMATE
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, decode
+from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, ResourceClaim, ResourceClaimTemplate, decode
+from vcsched.kube.workloads import kinds
 
 _KINDS = {resource.kind: kind for kind, resource in KINDS.items()}
+_OF_JOBS = (Pod, PodGroup, ResourceClaim, ResourceClaimTemplate)
+"""Kinds whose objects are needed for as long as a job takes in the replay, whenever they were deleted."""
 _ENDED = ("Succeeded", "Failed")
 
 
@@ -37,15 +42,25 @@ def read(path: Path) -> Workload:
     ended: dict[str, float] = {}
     running: dict[str, Pod] = {}  # when the recording began
     notes: list[str] = []
+    gangs: dict[str, Gang] = {}  # by uid
     start = last = 0.0
+    version = 1
     try:
         with gzip.open(path) as file:
             for line in _lines(file, path, notes):
+                if line.kind == HEADER:
+                    version = line.format_version
+                    if flaw := too_new(version, RECORDING):
+                        raise SourceError(f"{path}: {flaw}")
+                    continue
+                if line.kind == GANG:
+                    _note_gang(gangs, msgspec.json.decode(line.obj, type=Gang))
+                    continue
                 start = start or line.at
                 last, kind = line.at, _KINDS[line.kind]
                 if line.gone:
                     ended.setdefault(line.gone, last)
-                    if kind not in (Pod, PodGroup):
+                    if kind not in _OF_JOBS:
                         changes.append(Change(last - start, Deleted(kind, line.key, line.gone)))
                     continue
                 obj = decode(kind, line.obj)
@@ -56,7 +71,7 @@ def read(path: Path) -> Workload:
                             running[obj.metadata.uid] = obj
                     if obj.status.phase in _ENDED:
                         ended.setdefault(obj.metadata.uid, last)
-                if kind in (Pod, PodGroup):
+                if kind in _OF_JOBS:
                     there.setdefault((kind, obj.metadata.uid), obj)
                 elif last > start:
                     changes.append(Change(last - start, Upsert(obj)))
@@ -66,7 +81,9 @@ def read(path: Path) -> Workload:
         raise SourceError(f"{path} is no recording that can be read: {error}") from None
     if not start:
         raise SourceError(f"{path} is no recording that can be read: it is {'truncated' if notes else 'empty'}")
-    made = workload_of(path.name, list(there.values()))
+    made = workload_of(path.name, _with_gangs(there, gangs))
+    if version == 1 and (owned := sum(a.group is None and _has_workload(a.pods[0]) for a in made.arrivals)):
+        notes.append(f"{path.name}: format 1 has no derived gangs; {owned:,} pods of workloads are replayed one by one")
     arrivals, guessed = [], 0
     for arrival in made.arrivals:
         uids = [pod.metadata.uid for pod in arrival.pods]
@@ -85,7 +102,30 @@ def read(path: Path) -> Workload:
         arrivals.append(arrival._replace(at_s=at_s, runs_s=max(0.0, runs_s), placed=placed))
     if guessed:
         notes.append(f"{path.name}: {guessed:,} jobs had not ended and state no length; each runs for at least an hour")
-    return made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=tuple(notes))
+    made = made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=tuple(notes))
+    return with_gaps_noted(made)
+
+
+def _note_gang(gangs: dict[str, Gang], seen: Gang) -> None:
+    """Keep all pods of a derived gang, and its PodGroup as it was when the last of them came."""
+    known = gangs.setdefault(seen.group.metadata.uid, seen)
+    if not seen.roles.keys() <= known.roles.keys():
+        known.group = seen.group
+        known.roles |= seen.roles
+
+
+def _with_gangs(there: dict[tuple[type, str], Object], gangs: dict[str, Gang]) -> list[Object]:
+    """Return the recorded objects, with a PodGroup for each derived gang."""
+    found: list[Object] = []
+    for gang in reversed(gangs.values()):  # a pod that changed its gang belongs to the later one
+        pods = [pod for uid in gang.roles if isinstance(pod := there.pop((Pod, uid), None), Pod)]
+        found += as_podgroup(gang.group, pods, gang.roles) if pods else ()
+    return [*there.values(), *found]
+
+
+def _has_workload(pod: Pod) -> bool:
+    sources = (kinds.BY_KIND.get((owner.api_version, owner.kind)) for owner in pod.metadata.owner_references)
+    return any(source is not None and source not in kinds.REPLICATED for source in sources)
 
 
 def _lines(file: gzip.GzipFile, path: Path, notes: list[str]) -> Iterator[Line]:

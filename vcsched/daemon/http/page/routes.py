@@ -14,6 +14,7 @@ import msgspec
 from vcsched.daemon.http.questions import Ask, Refused, in_json, question_routes, sight_of, told
 from vcsched.daemon.http.server import Asked, Reply, Route
 from vcsched.daemon.http.sight import See
+from vcsched.formats import ANSWER
 
 PATIENCE_S = 20.0
 """So long a question for changes waits where nothing changes."""
@@ -43,6 +44,7 @@ def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
         name: _answer(ask, see, question)
         for name, question in (("queues", "overview"), ("nodes", "nodes"), ("jobs", "jobs"), ("minutes", "minutes"))
     }
+    api["node"] = _answer(ask, see, "node")
     api["job"] = lambda asked: questions["/explain"](asked._replace(query={**asked.query, "kind": "podgroup"}))
     api["when"], api["plan"] = questions["/when"], questions["/plan"]
     api["changes"] = partial(_changes, see, news)
@@ -52,7 +54,8 @@ def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
 def _answer(ask: Ask, see: See, question: str) -> Route:
     async def answer(asked: Asked) -> Any:
         sight = await sight_of(asked, "", see)
-        return await told(ask, question, {**asked.query, "hidden": sight.hidden})
+        answer = await told(ask, question, {**asked.query, "hidden": sight.hidden})
+        return {"formatVersion": ANSWER, **answer} if isinstance(answer, dict) else answer
 
     return in_json(answer)
 

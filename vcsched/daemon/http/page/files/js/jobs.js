@@ -3,22 +3,39 @@
 import { html, nothing } from "../lib/lit-html.js";
 import { repeat } from "../lib/directives/repeat.js";
 import { get } from "./api.js";
-import { age, amount, count, number, stage } from "./words.js";
+import { age, amount, count, number, stage, tail } from "./words.js";
 
+const RUNNING = 20; // so many running jobs are listed below the waiting ones
 const stories = new Map(); // what was asked about a job: its reason, what would help, when it starts
 
 export async function jobs({ path, query, again }) {
   const key = path.length === 2 ? path.join("/") : "";
-  const [list, told] = await Promise.all([get("jobs", query), key ? story(key) : null]);
   const runs = query.state === "runs";
-  const link = (change) => `#/jobs?${new URLSearchParams(clean({ ...query, ...change }))}`;
+  const [list, running, told] = await Promise.all([
+    get("jobs", query),
+    runs || query.why ? null : get("jobs", { ...query, state: "runs", after: "" }),
+    key ? story(key) : null,
+  ]);
+  const link = (change) => `#/jobs${tail({ ...query, ...change })}`;
+  const total = list.count + list.others;
+  const tools = told ? "tools of-list" : "tools";
+  const lines = (jobs) =>
+    repeat(
+      jobs,
+      (job) => job.key,
+      (job) => html`<a class="job" aria-current=${job.key === key ? "true" : nothing} href="#/jobs/${job.key}${tail(query)}">
+        <b>${job.name}</b> <span class="soft">${job.key.split("/")[0]} · ${job.queue}</span>
+        <span class="number">${asks(job, list.resource)}</span>
+        <small>${job.says}</small><small class="number">${age(job.age)}</small>
+      </a>`,
+    );
   return html`
     <h1>
-      <b>${count(list.count, "job")}</b> ${runs ? (list.count === 1 ? "runs" : "run") : list.count === 1 ? "waits" : "wait"}${query.queue ? html` in ${query.queue}` : ""}${query.text
+      <b>${count(total, "job")}</b> ${runs ? (total === 1 ? "runs" : "run") : total === 1 ? "waits" : "wait"}${query.queue ? html` in ${query.queue}` : ""}${query.text
         ? html` with “${query.text}” in the name`
         : ""}.
     </h1>
-    <div class="tools">
+    <div class=${tools}>
       <a class="chip" aria-current=${runs ? nothing : "true"} href=${link({ state: "", after: "" })}>Waiting</a>
       <a class="chip" aria-current=${runs ? "true" : nothing} href=${link({ state: "runs", why: "", after: "" })}>Running</a>
       <input
@@ -30,7 +47,7 @@ export async function jobs({ path, query, again }) {
       />
     </div>
     ${list.stages.length
-      ? html`<div class="tools">
+      ? html`<div class=${tools}>
           ${list.stages.map(
             ([name, jobs]) => html`<a
               class="chip"
@@ -42,28 +59,29 @@ export async function jobs({ path, query, again }) {
         </div>`
       : ""}
     <div class="two wide">
-      <section class="sheet" aria-label="Jobs">
-        ${repeat(
-          list.jobs,
-          (job) => job.key,
-          (job) => html`<a class="job" aria-current=${job.key === key ? "true" : nothing} href="#/jobs/${job.key}${tail(query)}">
-            <b>${job.name}</b> <span class="soft">${job.key.split("/")[0]} · ${job.queue}</span>
-            <span class="number">${asks(job, list.resource)}</span>
-            <small>${job.says}</small><small class="number">${age(job.age)}</small>
-          </a>`,
-        )}
-        ${list.jobs.length ? "" : html`<p class="first">None.</p>`} ${pages(list, query, link)}
-      </section>
-      <section class="sheet story" aria-label="One job">
-        ${told ? tell(told, again) : html`<p class="first">Choose a job to see what holds it back.</p>`}
+      <div>
+        <section class="sheet" aria-label="Jobs">
+          ${lines(list.jobs)} ${total ? "" : html`<p class="first">None.</p>`} ${pages(list, query, link)}
+          ${list.others ? html`<p class="pages">${count(list.others, "job")} in namespaces that you may not list</p>` : ""}
+        </section>
+        ${running?.count
+          ? html`<h2 class="below">${count(running.count, "job")} running</h2>
+              <section class="sheet" aria-label="Running jobs">
+                ${lines(running.jobs.slice(0, RUNNING))}
+                ${running.count > RUNNING ? html`<p class="pages"><a href=${link({ state: "runs", after: "" })}>All running jobs</a></p>` : ""}
+              </section>`
+          : ""}
+      </div>
+      <section class="sheet story ${told ? "chosen" : "empty"}" aria-label="One job">
+        ${told
+          ? html`<a class="back" href=${link({})}>All jobs</a>${told.answer ? tell(told, again) : html`<p class="reason">${told.error}</p>`}`
+          : html`<p class="first">Choose a job to see what holds it back.</p>`}
       </section>
     </div>
   `;
 }
 
-const clean = (query) => Object.fromEntries(Object.entries(query).filter(([, value]) => value));
-const tail = (query) => (Object.keys(clean(query)).length ? `?${new URLSearchParams(clean(query))}` : "");
-const asks = (job, resource) => (job.each ? `${job.needs} × ${amount(job.each, resource)}` : count(job.needs, "pod"));
+const asks = (job, resource) => (job.each ? `${job.stage ? job.needs : job.placed} × ${amount(job.each, resource)}` : count(job.stage ? job.needs : job.placed, "pod"));
 
 function pages(list, query, link) {
   const after = Number(query.after ?? 0);
@@ -76,10 +94,13 @@ function pages(list, query, link) {
 }
 
 async function story(key) {
-  const known = stories.get(key) ?? {};
-  const told = { ...known, key, answer: await get("job", { key }) };
-  stories.set(key, told);
-  return told;
+  try {
+    const answer = await get("job", { key });
+    stories.set(key, { ...stories.get(key), key, answer });
+    return stories.get(key);
+  } catch (error) {
+    return { error: error.message }; // it has ended, or cannot be read; the list stays
+  }
 }
 
 function tell(told, again) {
@@ -102,6 +123,11 @@ function tell(told, again) {
       ${gang.placed} of ${gang.created} pods placed, needs ${gang.needs}
     </p>
     <p class="reason">${why ? why.sentence : "Nothing holds it back."}</p>
+    ${answer.domain ? html`<p class="domain">Its pods are in <b>${answer.domain}</b>.</p>` : ""}
+    ${answer.devices.length
+      ? html`<p>It holds ${answer.devices.map(([driver, held]) => `${count(held, "device")} of ${driver}`).join(", ")}.</p>`
+      : ""}
+    ${answer.ahead ? ahead(answer.ahead) : ""} ${answer.warnings.map((text) => html`<p class="over">${text}</p>`)}
     ${why
       ? html`
           <h3>When does it start? <button @click=${look("when", () => get("when", { key }))}>Estimate</button></h3>
@@ -119,6 +145,11 @@ function tell(told, again) {
   `;
 }
 
+const ahead = ({ waiting, first, queues }) => html`<p class="ahead">
+  ${waiting ? `Ahead of it in its queue: ${count(waiting, "job")}, first ${first}.` : "It is first in its queue."}
+  ${queues.length ? `Queues whose turn comes first: ${queues.slice(0, 3).map(([name, jobs]) => `${name} (${number(jobs)})`).join(", ")}.` : ""}
+</p>`;
+
 function estimate(when) {
   if (!when || when === "asking") return html`<p class="soft">${when ? "The cluster lives on in a copy…" : ""}</p>`;
   if (typeof when === "string") return html`<p>${when}</p>`;
@@ -128,7 +159,7 @@ function estimate(when) {
   const [about, low, high] = [when.seconds, ...when.between].map(age);
   return html`<p>
     <b>In about ${about}</b>${low === about && high === about ? "" : `, between ${low} and ${high === "?" ? "nobody knows" : high}`}.
-    ${when.ground.ahead ? `${count(when.ground.ahead, "job")} of its queue before it.` : ""}
+    ${when.domain ? `Expected in ${when.domain}.` : ""}
   </p>`;
 }
 

@@ -25,8 +25,8 @@ export async function log({ path }) {
   return html`
     <h1>
       ${chosen === null
-        ? html`<b>${count(sum(minutes.bound), "pod")} bound, ${number(sum(minutes.evicted))} evicted</b> since ${clock(first)}.`
-        : html`<b>Around ${clock(chosen)}</b> ${near.length ? count(near.length, "pod") : "nobody"}
+        ? html`<b>${count(sum(minutes.bound), "pod")} bound, ${number(sum(minutes.evicted))} evicted</b> since ${dated(first)}.`
+        : html`<b>Around ${dated(chosen)}</b> ${near.length ? count(near.length, "pod") : "nobody"}
             ${near.length === 1 ? "was" : near.length ? "were" : "was"} evicted. <a href="#/log">The whole day</a>`}
     </h1>
     <section class="sheet charts" aria-label="The last day">
@@ -41,7 +41,7 @@ export async function log({ path }) {
       ${near.length ? "" : html`<p class="first">Nobody was evicted.</p>`}
       ${near.slice(0, 200).map(
         (each) => html`<p class="event">
-          <a href="#/log/${clock(each.at / 60)}">${clock(each.at / 60)}</a>
+          <a href="#/log/${clock(each.at / 60)}">${dated(each.at / 60)}</a>
           <span>${each.pod} was evicted${each.for ? html` for ${each.for.includes("/") ? html`<a href="#/jobs/${each.for}">${each.for}</a>` : each.for}` : ""}</span>
           <small>${each.reason}</small>
         </p>`,
@@ -51,6 +51,13 @@ export async function log({ path }) {
 }
 
 const clock = (minute) => new Date(minute * 60000).toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit" });
+
+// A time that is not today has its date.
+function dated(minute) {
+  const day = new Date(minute * 60000);
+  if (day.toDateString() === new Date().toDateString()) return clock(minute);
+  return `${day.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${clock(minute)}`;
+}
 
 // "03:12" is the last time that the clock showed this.
 function minuteOf(text, last) {

@@ -1,38 +1,79 @@
-// Where is room, and in how large pieces?
+// The Nodes view: free resources by topology domain, and the pods of one node.
 
-import { html } from "../lib/lit-html.js";
+import { html, nothing } from "../lib/lit-html.js";
 import { get } from "./api.js";
-import { amount, count, number, title } from "./words.js";
+import { amount, count, number, tail, title } from "./words.js";
 
 const PIECES = [1, 2, 4, 8, 16, 32, 64];
+const NAMED = 400; // more nodes than this are drawn as small cells without names
 
-export async function nodes({ path }) {
-  const all = await get("nodes");
-  const open = all.name.map((_, row) => row).filter((row) => !all.closed[row]);
-  const free = open.reduce((sum, row) => sum + all.free[row], 0);
+export async function nodes({ path, query }) {
+  const [all, detail] = await Promise.all([
+    get("nodes", { resource: query.resource ?? "", by: query.by ?? "" }),
+    path[0] ? get("node", { key: path[0] }) : null,
+  ]);
+  const link = (change) => `#/nodes${tail({ ...query, ...change })}`;
+  const text = query.text ?? "";
+  const rows = [...all.name.keys()].filter((row) => all.name[row].includes(text) && (!query.in || all.domain[row] === query.in));
+  const open = rows.filter((row) => !all.closed[row]);
+  const free = sum(open, all.free);
   const most = Math.max(0, ...open.map((row) => all.free[row]));
-  const zones = Map.groupBy?.(all.name.keys(), (row) => all.zone[row]) ?? group(all);
-  const chosen = all.name.indexOf(path[0]);
+  const chosen = detail ? all.name.indexOf(path[0]) : -1;
+  const domains = grouped(all, rows);
+  const isNamed = rows.length <= NAMED;
   return html`
     <h1>
       ${free
         ? html`<b>${amount(free, all.resource)} ${free === 1 ? "is" : "are"} free</b>, at most ${number(most)} on one node.`
-        : html`<b>Nothing is free</b> of ${amount(all.has.reduce((a, b) => a + b, 0), all.resource)}.`}
+        : html`<b>Nothing is free</b> of ${amount(sum(rows, all.has), all.resource)}.`}
     </h1>
+    <div class="tools ${chosen >= 0 ? "of-list" : ""}">
+      ${all.resources.map(
+        (name) => html`<a class="chip" aria-current=${name === all.resource ? "true" : nothing} href=${link({ resource: name })}>${title(name)}</a>`,
+      )}
+      <label class="choice">
+        Group by
+        <select @change=${(event) => (location.hash = link({ by: event.target.value, in: "" }))}>
+          ${all.groupings.map(([by, name]) => html`<option value=${by} .selected=${by === all.by}>${name}</option>`)}
+        </select>
+      </label>
+      ${query.in ? html`<a class="chip" href=${link({ in: "" })}>Show all domains</a>` : ""}
+      <input
+        type="search"
+        placeholder="Find a node"
+        aria-label="Find a node"
+        .value=${text}
+        @change=${(event) => (location.hash = link({ text: event.target.value }))}
+      />
+    </div>
     <div class="two">
       <section class="sheet map" aria-label="Nodes">
-        ${[...zones].map(
-          ([zone, rows]) => html`<div class="zone">
-            <h2>${zone || "All nodes"} <span class="soft">${count([...rows].length, "node")}</span></h2>
-            <div class="cells">${[...rows].map((row) => cell(all, row, row === chosen))}</div>
+        <p class="legend">
+          <span><i class="glass free"></i>free</span>
+          <span><i class="glass"></i>in use</span>
+          <span><i class="glass none"></i>has no ${all.resource === "memory" ? "memory" : title(all.resource)}</span>
+          <span><i class="glass closed"></i>cordoned</span>
+          ${isNamed ? "" : html`<span>Choose a domain or search to see names.</span>`}
+        </p>
+        ${[...domains].map(
+          ([domain, members]) => html`<div class="zone">
+            <h2>
+              ${domain ? html`<a href=${link({ in: domain })}>${domain}</a>` : domains.size > 1 ? "In no domain" : "All nodes"}
+              <span class="soft">
+                ${count(members.length, "node")} · ${number(sum(members.filter((row) => !all.closed[row]), all.free))} of
+                ${amount(sum(members, all.has), all.resource)} free
+              </span>
+            </h2>
+            <div class=${isNamed ? "tiles" : "cells"}>${members.map((row) => cell(all, row, row === chosen, isNamed, query))}</div>
           </div>`,
         )}
+        ${rows.length ? "" : html`<p class="first">No nodes found.</p>`}
       </section>
-      <aside>
-        ${chosen >= 0 ? about(all, chosen) : ""}
-        <h2>Room in one piece</h2>
+      <aside class=${chosen >= 0 ? "chosen" : ""}>
+        ${chosen >= 0 ? html`<a class="back" href=${link({})}>All nodes</a>${about(all, chosen, detail)}` : ""}
+        <h2>How many more pods fit</h2>
         <table>
-          <tr><th>Pods that ask</th><th>room for</th><th>on</th></tr>
+          <tr><th>Each requests</th><th>pods</th><th>on</th></tr>
           ${PIECES.filter((piece) => piece <= Math.max(...all.has, 1)).map((piece) => {
             const fits = open.map((row) => Math.floor(all.free[row] / piece)).filter(Boolean);
             return html`<tr>
@@ -42,40 +83,48 @@ export async function nodes({ path }) {
             </tr>`;
           })}
         </table>
-        ${open.length < all.name.length
-          ? html`<p class="soft">${count(all.name.length - open.length, "node")} cordoned.</p>`
-          : ""}
+        ${open.length < rows.length ? html`<p class="soft">${count(rows.length - open.length, "node")} cordoned.</p>` : ""}
       </aside>
     </div>
   `;
 }
 
-function group(all) {
-  const zones = new Map();
-  all.zone.forEach((zone, row) => zones.set(zone, [...(zones.get(zone) ?? []), row]));
-  return zones;
+const sum = (rows, values) => rows.reduce((total, row) => total + values[row], 0);
+
+function grouped(all, rows) {
+  const domains = new Map();
+  for (const row of rows) {
+    if (!domains.has(all.domain[row])) domains.set(all.domain[row], []);
+    domains.get(all.domain[row]).push(row);
+  }
+  return domains;
 }
 
-// A cell is a glass: what is free stands in it in blue.
-function cell(all, row, isChosen) {
-  const part = all.has[row] ? all.free[row] / all.has[row] : 0;
-  const words = `${all.name[row]}: ${number(all.free[row])} of ${number(all.has[row])} free${all.closed[row] ? ", cordoned" : ""}`;
-  return html`<a
-    href="#/nodes/${all.name[row]}"
-    class=${all.closed[row] ? "closed" : ""}
-    aria-current=${isChosen}
-    title=${words}
-    aria-label=${words}
-    .style=${`--free:${Math.round(100 * part)}%`}
-  ></a>`;
+// The blue part of a cell is the free part of the node.
+function cell(all, row, isChosen, isNamed, query) {
+  const [name, has, free] = [all.name[row], all.has[row], all.free[row]];
+  const state = all.closed[row] ? "closed" : has ? "" : "none";
+  const said = { closed: "cordoned", none: "none" }[state] ?? `${number(free)} of ${number(has)} free`;
+  return html`<a href="#/nodes/${name}${tail(query)}" aria-current=${isChosen} title="${name}: ${said}" aria-label=${isNamed ? nothing : `${name}: ${said}`}>
+    <i class="glass ${state}" .style=${`--free:${has ? Math.round((100 * free) / has) : 0}%`}></i>
+    ${isNamed ? html`<span>${name}</span> <small>${said}</small>` : ""}
+  </a>`;
 }
 
-const about = (all, row) => html`
+const about = (all, row, { resources, pods }) => html`
   <h2>${all.name[row]}</h2>
-  <p class="soft">${all.kind[row]} ${all.closed[row] ? "Cordoned." : ""}</p>
+  <p class="soft">${[all.domain[row], all.kind[row], all.closed[row] && "cordoned"].filter(Boolean).join(" · ")}</p>
   <table>
-    <tr><td>${title(all.resource)}</td><td><b>${number(all.free[row])}</b> of ${number(all.has[row])} free</td></tr>
-    <tr><td>CPUs</td><td><b>${number(all.cpusFree[row])}</b> of ${number(all.cpus[row])} free</td></tr>
-    <tr><td>Pods</td><td>${number(all.pods[row])}</td></tr>
+    ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} free</td></tr>`)}
   </table>
+  <h2>${count(pods.length, "pod")}</h2>
+  <ul class="pods">
+    ${pods.map(
+      ({ pod, job, requests, devices }) => html`<li>
+        ${job ? html`<a href="#/jobs/${job}">${pod}</a>` : pod}
+        <small>${requests.map(([name, value]) => amount(value, name)).join(", ")}</small>
+        ${devices.length ? html`<small>${devices.join(", ")}</small>` : ""}
+      </li>`,
+    )}
+  </ul>
 `;

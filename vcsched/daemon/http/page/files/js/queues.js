@@ -36,6 +36,14 @@ export async function queues({ path, again }) {
             @input=${(event) => change({ text: event.target.value })}
           />
         </div>
+        <p class="legend">
+          <span><i class="held"></i>in use</span>
+          <span><i class="unused"></i>unused share</span>
+          <span><i class="borrowed"></i>borrowed</span>
+          <span><i class="asked"></i>requested by pending pods</span>
+          <span><i class="guaranteed"></i>guarantee</span>
+          <span><i class="limit"></i>limit</span>
+        </p>
         <div class="sheet queues" role="table" aria-label="Shares">
           <div class="row head" role="row">
             ${["Queue", "0 · its share · twice that", "In use", "Share", "Waiting"].map(

@@ -61,7 +61,7 @@ async function job() {
       <h2>${job.job}</h2>
       <p class="reason">
         ${job.starts
-          ? `It would start now on ${count(job.nodes.length, "node")}.`
+          ? `It would start now${job.domain ? ` in ${job.domain}` : ""} on ${count(job.nodes.length, "node")}.`
           : `It ${job.stopped ? "may start" : "would wait"}: ${job.why?.sentence ?? "its turn has not come"}`}
       </p>
       ${job.evicts.length

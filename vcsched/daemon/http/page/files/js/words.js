@@ -1,6 +1,6 @@
 // How numbers, times and names of resources are written.
 
-export const number = (value) => value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
+export const number = (value) => value.toLocaleString("en", { maximumFractionDigits: value < 1 ? 2 : value < 10 ? 1 : 0 });
 
 export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
 
@@ -11,10 +11,18 @@ export function age(seconds) {
   return `${seconds} s`;
 }
 
+// The query of an address, without empty values.
+export function tail(query) {
+  const given = Object.entries(query).filter(([, value]) => value);
+  return given.length ? `?${new URLSearchParams(given)}` : "";
+}
+
+const CLASS = "deviceclass/";
 const UNITS = { cpu: "CPU", memory: "GiB" };
 
 // "8 GPUs", "1 CPU", "64 GiB"
 export function amount(value, resource) {
+  if (resource.startsWith(CLASS)) return `${count(value, "device")} of ${resource.slice(CLASS.length)}`;
   const name = UNITS[resource] ?? (resource.endsWith("/gpu") ? "GPU" : resource.split("/").pop());
   return name === name.toUpperCase() ? count(value, name) : `${number(value)} ${name}`;
 }
@@ -34,6 +42,8 @@ const STAGES = {
   "queue limit": "The queue is at its limit",
   admission: "The cluster is full",
   "gang incomplete": "Pods of the gang are missing",
+  topology: "No domain holds it",
+  "no PodGroup": "Its PodGroup does not exist",
   gated: "Held by a gate",
   "queue closed": "The queue is closed",
   reserved: "Nodes are kept for it",

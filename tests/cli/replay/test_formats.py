@@ -1,0 +1,127 @@
+"""The format versions of recordings, dumps, reports and answers, and what a replay gets from each."""
+
+import gzip
+import json
+from pathlib import Path
+
+import click
+import msgspec
+import pytest
+from click.testing import CliRunner
+
+from tests.topology import racks
+from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.operators import made, template
+from vcsched import formats
+from vcsched.cache.dumper.dump import dump_json
+from vcsched.cli import asking
+from vcsched.cli.replay.command import replay
+from vcsched.cli.replay.course import Course
+from vcsched.cli.replay.sources import read
+from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.conf.reader import parse
+from vcsched.daemon.questions.schema import ANSWERS
+from vcsched.daemon.recorder import Recorder
+
+SAMPLES = Path(__file__).parent / "formats"
+RECORDING, DUMP = SAMPLES / "format-2.rec.gz", SAMPLES / "snapshot-format-1.json"
+CONF = racks.CONF.format(actions="enqueue, allocate", more=racks.AWARE, first="", shares="proportion")
+
+
+def indexed_job(world, name, pods):
+    job = made("batch/v1", "Job", name, {"completionMode": "Indexed", "parallelism": pods, "completions": pods})
+    members = [made("v1", "Pod", f"{name}-{n}", template(cpu=9)["spec"], job) for n in range(pods)]
+    world.create(job, *(pod | {"status": {"phase": "Pending"}} for pod in members))
+
+
+def write_both(folder):
+    """Record and dump two nodes with one device each. The gangs of two Jobs fit no longer, and one fits no rack."""
+    world, recorder = WorkloadWorld(CONF), Recorder(str(folder))
+    world.device_class()
+    for number in range(2):
+        world.node(f"n-{number}", cpu=16)
+        world.devices(f"n-{number}", 1)
+        world.hypernode(f"rack-{number}", 1, nodes=[f"n-{number}"])
+    world.claim_template("one")["spec"]["spec"]["devices"]["config"] = [{"opaque": {"parameters": "secret"}}]
+    indexed_job(world, "before", 3)
+    recording = Path(recorder.begin(world.cache, world.scheduler, {"seconds": "60"}))
+    world.now += 10
+    indexed_job(world, "during", 4)
+    racks.gang(world, "wide", 2, 1, cpu=9, min_resources=None)
+    for number in range(3):
+        world.gang(f"device-{number}", cpu=1, devices={"gpu": "one"})
+    world.sync()
+    world.now += 60
+    world.cache.drain()
+    return recording, dump_json(world.cache, folder)
+
+
+def check(path):
+    workload = read(path, None)
+    course = Course(workload, parse(CONF))
+    for _ in course.run():
+        pass
+    sizes = sorted((len(job.pods), number in course.started_s) for number, job in enumerate(workload.arrivals))
+    assert sizes == [(1, True)] * 3 + [(2, False), (3, False), (4, False)]
+    first, second, third = sorted(course.started_s.values())
+    assert third - first >= 3600 > second - first
+    assert not [note for note in workload.notes if "lacks" in note or "has no" in note]
+
+
+def test_derived_gangs_hypernodes_and_devices_are_replayed(tmp_path):
+    recording, dump = write_both(tmp_path)
+
+    check(recording)
+    check(dump)
+    assert b"secret" not in gzip.decompress(recording.read_bytes()) + dump.read_bytes()
+
+
+@pytest.mark.parametrize("path", [RECORDING, DUMP], ids=lambda path: path.name)
+def test_the_samples_open_whole(path):
+    check(path)
+
+
+def test_a_recording_without_a_version_says_what_it_lacks(tmp_path):
+    lines = gzip.decompress(RECORDING.read_bytes()).splitlines(keepends=True)
+    old = [line for line in lines if json.loads(line)["kind"] in ("Node", "Queue", "PodGroup", "Pod")]
+    (path := tmp_path / "old.rec.gz").write_bytes(gzip.compress(b"".join(old)))
+
+    notes = "\n".join(read(path, None).notes)
+
+    assert "format 1 has no derived gangs; 7 pods" in notes
+    assert "lacks the resource claims of 3 of its jobs" in notes
+    assert "has no HyperNodes; 1 of its jobs" in notes
+
+
+def test_newer_formats_and_a_truncated_dump_are_named(tmp_path):
+    newer = gzip.decompress(RECORDING.read_bytes()).replace(b'"formatVersion":2', b'"formatVersion":3')
+    for name, content, said in (
+        ("new.rec.gz", gzip.compress(newer), "it has format 3.*upgrade"),
+        ("snapshot-1.json", DUMP.read_bytes().replace(b'"formatVersion":1', b'"formatVersion":2'), "it has format 2"),
+        ("snapshot-2.json", DUMP.read_bytes()[:2000], "is truncated"),
+    ):
+        (tmp_path / name).write_bytes(content)
+        with pytest.raises(SourceError, match=said):
+            read(tmp_path / name, None)
+
+
+def test_a_report_keeps_the_keys_of_its_sample(tmp_path):
+    CliRunner().invoke(replay, [str(RECORDING), "-o", str(tmp_path / "r.html")], catch_exceptions=False)
+
+    report, sample = (json.loads(path.read_text()) for path in (tmp_path / "r.json", SAMPLES / "report-format-1.json"))
+
+    assert report["formatVersion"] == formats.REPORT == sample["formatVersion"]
+    assert sample.keys() <= report.keys()
+    assert sample["runs"][0]["figures"].keys() <= report["runs"][0]["figures"].keys()
+
+
+def test_answers_with_and_without_a_version_are_read_and_newer_ones_refused(monkeypatch):
+    sample = (SAMPLES / "explain-format-1.json").read_bytes()
+    old = (Path(__file__).parents[2] / "released/a5bf563/explain.json").read_bytes()
+    for answer in (sample, old):
+        assert b'"formatVersion":1' in msgspec.json.encode(msgspec.json.decode(answer, type=ANSWERS["explain"]))
+
+    monkeypatch.setattr(asking, "_direct", lambda *_: (200, b'{"formatVersion": 2}'))
+
+    with pytest.raises(click.ClickException, match="it has format 2"):
+        asking.ask(":1", "", "/explain", {})

@@ -1,0 +1,167 @@
+"""What `plan -f FILE` says is what happens after `kubectl apply -f FILE`.
+
+The API server and the controllers of Jobs, Deployments, StatefulSets and vcjobs are the real ones. Equal nodes are
+chosen at random, so the numbers of pods that are created and placed are compared, and not the nodes.
+"""
+
+import json
+import os
+import random
+import urllib.request
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.controlplane.beside import controllers
+from tests.e2e.controllers.process import Controllers, install
+from vcsched.cli.plan import plan
+
+pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+
+EXAMPLES = Path(__file__).parents[2] / "examples"
+GPU, RACK, MINIMUM = "nvidia.com/gpu", "example.com/rack", "scheduling.volcano.sh/group-min-member"
+OWNERS = "jobs.batch,jobs.batch.volcano.sh,deployments,replicasets,statefulsets,podgroups.scheduling.volcano.sh"
+ROUNDS, MANIFESTS = 12, 5
+
+
+@pytest.fixture(scope="module", autouse=True)
+def real_controllers(installed, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("controllers")
+    names = [f"{name}-controller" for name in ("job", "deployment", "replicaset", "statefulset", "resourceclaim")]
+    ours = Controllers(install(installed), folder / "ours.log")
+    with controllers(folder, installed.admin, names):
+        try:
+            ours.start()
+            yield
+        finally:
+            ours.close()
+
+
+class Law:
+    def __init__(self, cluster, scheduler, kubectl):
+        self.cluster, self.scheduler, self.kubectl = cluster, scheduler, kubectl
+
+    def check(self, file, namespace):
+        """Plan and apply a file, and return the planned jobs."""
+        arguments = ["-f", str(file), "-n", namespace, "-o", "json", "--daemon", self.scheduler.healthz]
+        done = CliRunner().invoke(plan, arguments)
+        assert done.exit_code in (0, 1), done.output
+        print(file.read_text(), done.output)
+        planned, (created, bound) = json.loads(done.stdout), self.counts(namespace)
+        assert not any(job["stopped"] for job in planned)
+        created += sum(job["pods"] for job in planned)
+        bound += sum(pods for job in planned for _, pods in job["nodes"])
+
+        self.kubectl("apply", "-n", namespace, "-f", str(file))
+
+        self.cluster.wait(lambda: self.counts(namespace)[0] >= created and self.has_settled(namespace), 60)
+        assert self.counts(namespace) == (created, bound)
+        return planned
+
+    def counts(self, namespace):
+        pods = [pod for (home, _), pod in list(self.cluster.kubelet.pods.items()) if home == namespace]
+        return len(pods), sum("nodeName" in pod["spec"] for pod in pods)
+
+    def has_settled(self, namespace):
+        """Whether the scheduler has seen every pod, and has a lasting reason for each that has no node."""
+        with urllib.request.urlopen(f"{self.scheduler.healthz}/jobs?namespace={namespace}") as reply:
+            names = [job["podGroup"] for job in json.load(reply)["jobs"]]
+        groups = []
+        for name in names:
+            with urllib.request.urlopen(f"{self.scheduler.healthz}/explain?kind=podgroup&key={name}") as reply:
+                groups.append(json.load(reply))
+        seen = tuple(sum(group["gang"][key] for group in groups) for key in ("created", "placed"))
+        waiting = [group for group in groups if group["gang"]["placed"] < group["gang"]["created"]]
+        return seen == self.counts(namespace) and all(group["why"] for group in waiting)
+
+    def clear(self, namespace):
+        self.kubectl("delete", "-n", namespace, OWNERS, "--all", "--wait=false")
+
+        def is_empty():
+            self.cluster.api.delete_all("Pod", namespace, gracePeriodSeconds="0")
+            return self.counts(namespace) == (0, 0) and self.has_settled(namespace)
+
+        self.cluster.wait(is_empty)
+
+
+def template(chance, name, pods):
+    amounts = {"cpu": chance.choice(["500m", "1", "1", "2", "3", "9"])}
+    has_gpus = chance.random() < 0.3
+    resources = {"limits": amounts | ({GPU: chance.choice([1, 2])} if has_gpus else {})}
+    if not has_gpus and chance.random() < 0.6:
+        resources = {"requests": amounts}
+    spec = {"schedulerName": "volcano", "containers": [{"name": "main", "image": "image", "resources": resources}]}
+    meta = {"labels": {"app": name}, "annotations": {}}
+    if chance.random() < 0.5:
+        meta["annotations"][MINIMUM] = str(chance.randint(1, pods + 1))
+    match chance.randrange(9):
+        case 0:
+            selector = {"matchLabels": {chance.choice(["job-name", "batch.kubernetes.io/job-name", "app"]): name}}
+            term = {"labelSelector": selector, "topologyKey": RACK}
+            spec["affinity"] = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+        case 1:
+            spec["nodeSelector"] = {RACK: chance.choice("abc")}
+        case 2:
+            spec["hostNetwork"], spec["containers"][0]["ports"] = True, [{"containerPort": 8000}]
+        case 3:
+            spec["initContainers"] = [{"name": "init", "image": "image", "resources": {"limits": {"cpu": "4"}}}]
+        case 4:
+            spec["tolerations"] = [{"operator": "Exists"}]
+        case 5:
+            meta["annotations"]["vcsched.io/topology-required"] = RACK
+    return {"metadata": meta, "spec": spec}
+
+
+def manifest(chance, name):
+    pods, kind = chance.randint(1, 5), chance.choice(["Job", "Job", "Job", "vcjob", "Deployment", "StatefulSet"])
+    pod = template(chance, name, pods)
+    version, spec = "apps/v1", {"replicas": pods, "selector": {"matchLabels": {"app": name}}, "template": pod}
+    if kind == "Job":
+        pod["spec"]["restartPolicy"] = "Never"
+        version, spec = "batch/v1", {"parallelism": pods, "template": pod, "suspend": chance.random() < 0.1}
+        if chance.random() < 0.6:
+            spec["completions"] = chance.choice([pods, pods, chance.randint(1, 6)])
+            spec["completionMode"] = chance.choice(["Indexed", "NonIndexed"])
+    elif kind == "vcjob":
+        pod["metadata"]["annotations"].pop(MINIMUM, None)
+        tasks = [{"name": "worker", "replicas": pods, "template": pod}]
+        version, kind = "batch.volcano.sh/v1alpha1", "Job"
+        spec = {"schedulerName": "volcano", "minAvailable": chance.randint(1, pods), "tasks": tasks}
+    elif kind == "StatefulSet":
+        spec["podManagementPolicy"] = "Parallel"
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def test_random_manifests(cluster, daemon, kubectl, tmp_path):
+    chance = random.Random(int(os.environ.get("SEED", "1")))
+    cluster.node("control-plane", cpu=4, taints=["node-role.kubernetes.io/control-plane:NoSchedule"])
+    cluster.nodes(2, prefix="a", cpu=8, labels={RACK: "a"}, resources={GPU: 2})
+    cluster.nodes(2, prefix="b", cpu=8, labels={RACK: "b"})
+    cluster.submit()
+    law, starts = Law(cluster, daemon(), kubectl), []
+
+    for number in range(ROUNDS):
+        kubectl("create", "namespace", namespace := f"plan-{number}")
+        for index in range(MANIFESTS):
+            (file := tmp_path / f"{number}-{index}.yaml").write_text(yaml.safe_dump(manifest(chance, f"w{index}")))
+            starts += [job["starts"] for job in law.check(file, namespace)]
+        law.clear(namespace)
+
+    print(f"{sum(starts)} of {len(starts)} jobs start")
+    assert set(starts) == {True, False}
+
+
+@pytest.mark.parametrize("nodes", [1, 4])
+@pytest.mark.parametrize("file", sorted(EXAMPLES.glob("*.yaml")), ids=lambda file: file.stem)
+def test_the_examples(cluster, daemon, kubectl, file, nodes):
+    cluster.nodes(nodes, cpu=2 * nodes, memory="64Gi")
+    cluster.submit()
+    law = Law(cluster, daemon(), kubectl)
+
+    try:
+        assert law.check(file, "default")
+    finally:
+        law.clear("default")
+        kubectl("delete", "-f", str(file), "--ignore-not-found", "--wait=false")

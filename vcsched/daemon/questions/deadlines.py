@@ -1,0 +1,51 @@
+"""The `activeDeadlineSeconds` of batch/v1 Jobs, for estimates by a scheduler that does not watch Jobs.
+
+Pods do not show the deadline of their Job. Without `--gangs-from=owners`, the Jobs are therefore listed when an
+estimate is asked for, outside the session thread. Without the right to list them, their deadlines are unknown.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlencode
+
+import msgspec
+
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads.outline import at
+from vcsched.kube.workloads.owners import deadline_of
+
+if TYPE_CHECKING:
+    from vcsched.daemon.questions.failure_policy import Ask, Read
+
+_READ_S = 5.0
+_PAGE = 500
+
+
+def with_deadlines(ask: Ask, read: Read) -> Ask:
+    """Wrap `ask` so that questions about start times get the argument `deadlines`."""
+
+    async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
+        if question == "when" or (question == "listing" and args.get("start")):
+            args = {**args, "deadlines": await asyncio.to_thread(deadlines, read)}
+        return await ask(question, args, *more, **named)
+
+    return asking
+
+
+def deadlines(read: Read) -> dict[str, float]:
+    """Return the unix time at which each Job with a deadline is stopped, by uid, as far as the Jobs can be listed."""
+    found: dict[str, float] = {}
+    until, query = time.monotonic() + _READ_S, {"limit": str(_PAGE)}
+    with suppress(ApiError, TimeoutError, msgspec.DecodeError):
+        while (left_s := until - time.monotonic()) > 0:
+            page = msgspec.json.decode(read(f"/apis/batch/v1/jobs?{urlencode(query)}", left_s), type=dict[str, Any])
+            found |= {at(job, "metadata.uid"): end for job in page.get("items") or () if (end := deadline_of(job))}
+            if not (token := at(page, "metadata.continue")):
+                break
+            query["continue"] = token
+    return found

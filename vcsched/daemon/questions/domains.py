@@ -1,0 +1,67 @@
+"""The topology domains that answers name. Nothing here needs a session."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.topology.domains import HYPERNODES, TreeKey
+from vcsched.framework.topology.by_label import LabelLayouts
+from vcsched.framework.topology.topology import PLUGIN, has_network_topology
+from vcsched.model.topology.requests import ANNOTATIONS
+
+if TYPE_CHECKING:
+    from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
+    from vcsched.model.topology.tree import Domain, DomainTree
+
+SHOWN = 3
+
+
+def levels_of(scheduler: Scheduler) -> TreeKey:
+    """Return the node labels that the configuration names as levels, the widest first."""
+    return next((tuple(getattr(each, "levels", ())) for _, each in scheduler.plugins if each.name == PLUGIN), ())
+
+
+def network_of(scheduler: Scheduler) -> DomainTree | None:
+    """Return the tree of the HyperNodes, else that of the configured levels, else None."""
+    domains = scheduler.cache.cluster_state.domains
+    if domains.hypernodes:
+        return domains.tree(HYPERNODES)
+    return domains.tree(levels) if (levels := levels_of(scheduler)) else None
+
+
+def name_of(tree: DomainTree, domain: Domain) -> str:
+    """Return what answers call a domain, such as "rack r14"."""
+    return f"{tree.tier_name(domain.tier) or 'HyperNode'} {domain.label}"
+
+
+def domain_of(scheduler: Scheduler, job: Job) -> str:
+    """Return the lowest domain that has all placed pods of a job, or else the domains of its parts, or ""."""
+    rows = [task.node.row for task in job.tasks.values() if task.node is not None]
+    if not rows:
+        return ""
+    tree, parts = network_of(scheduler), [sub.tasks.values() for sub in job.subjobs.values() if sub.topology]
+    members = [list(tasks) for tasks in parts]
+    if not has_network_topology(job) and _is_annotated(job):
+        layout = LabelLayouts(scheduler.cache.cluster_state, levels_of(scheduler)).annotated(job)
+        for part in layout.gang.walk() if layout is not None else ():
+            if part.constraint is not None:
+                tree = tree if members else part.constraint.tree
+                members.append(part.tasks)
+    if tree is None:
+        return ""
+    if (home := tree.containing(rows)) is not None and home is not tree.root:
+        return name_of(tree, home)
+    homes = (tree.containing(task.node.row for task in tasks if task.node is not None) for tasks in members)
+    names = sorted({name_of(tree, each) for each in homes if each is not None and each is not tree.root})
+    return ", ".join(names[:SHOWN]) + (f" and {len(names) - SHOWN:,} more" if len(names) > SHOWN else "")
+
+
+def asks_for_topology(job: Job) -> bool:
+    """Return whether a job has a `networkTopology` or a topology annotation."""
+    return has_network_topology(job) or _is_annotated(job)
+
+
+def _is_annotated(job: Job) -> bool:
+    objects = [task.pod.metadata for task in job.tasks.values()] + ([job.obj.metadata] if job.obj is not None else [])
+    return any(not ANNOTATIONS.isdisjoint(meta.annotations) for meta in objects)

@@ -1,0 +1,19 @@
+"""The format versions of what vcsched writes. A document without `formatVersion` has format 1.
+
+A version rises when an older reader would misread the document. Further keys alone do not raise it.
+"""
+
+from __future__ import annotations
+
+ANSWER = 1
+DUMP = 1
+REPORT = 1
+RECORDING = 2
+"""Format 2 begins with a header, and adds HyperNodes, devices and derived gangs."""
+
+
+def too_new(found: object, known: int) -> str:
+    """Return why a document with this format version cannot be read, or ""."""
+    if type(found) is int and 1 <= found <= known:
+        return ""
+    return f"it has format {found!r}, and this vcsched reads formats up to {known}; upgrade vcsched"

@@ -7,6 +7,7 @@ chosen at random, so the numbers of pods that are created and placed are compare
 import json
 import os
 import random
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -23,7 +24,7 @@ pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
 EXAMPLES = Path(__file__).parents[2] / "examples"
 GPU, RACK, MINIMUM = "nvidia.com/gpu", "example.com/rack", "scheduling.volcano.sh/group-min-member"
 OWNERS = "jobs.batch,jobs.batch.volcano.sh,deployments,replicasets,statefulsets,podgroups.scheduling.volcano.sh"
-ROUNDS, MANIFESTS = 12, 5
+ROUNDS, MANIFESTS = int(os.environ.get("ROUNDS", "12")), 5
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -70,8 +71,13 @@ class Law:
             names = [job["podGroup"] for job in json.load(reply)["jobs"]]
         groups = []
         for name in names:
-            with urllib.request.urlopen(f"{self.scheduler.healthz}/explain?kind=podgroup&key={name}") as reply:
-                groups.append(json.load(reply))
+            try:
+                with urllib.request.urlopen(f"{self.scheduler.healthz}/explain?kind=podgroup&key={name}") as reply:
+                    groups.append(json.load(reply))
+            except urllib.error.HTTPError as error:
+                if error.code != 404:
+                    raise
+                return False  # its pods have joined another group since
         seen = tuple(sum(group["gang"][key] for group in groups) for key in ("created", "placed"))
         waiting = [group for group in groups if group["gang"]["placed"] < group["gang"]["created"]]
         return seen == self.counts(namespace) and all(group["why"] for group in waiting)

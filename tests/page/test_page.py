@@ -31,8 +31,6 @@ LIT = {
 }
 """lit-html 3.3.3, as npm has it."""
 WITH_TOPOLOGY = f"{CONFIGURATION}  - name: network-topology-aware\n"
-    "  - name: predicates\n", "  - name: predicates\n  - name: network-topology-aware\n"
-)
 VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/cpu-0", "log")
 SIZES = ((1440, 900), (1024, 768), (390, 844))
 

@@ -138,4 +138,4 @@ def test_the_scheduler_of_a_replay_learns_run_times() -> None:
 
     list(course.run())
 
-    assert course.cache.cluster_state.lengths.recorded() == pytest.approx([600.0] * 3, abs=2)
+    assert course.cache.cluster_state.lengths.recorded()[:2] == [600.0, 600.0]

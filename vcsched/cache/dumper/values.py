@@ -34,9 +34,14 @@ READ = frozenset((
     keys.EXTENDED_RESOURCE_CLAIM, keys.TASK_TOPOLOGY_AFFINITY, keys.TASK_TOPOLOGY_ANTI_AFFINITY,
     keys.TASK_TOPOLOGY_ORDER, keys.COMPLETION_INDEX, keys.KUBEFLOW_REPLICA_INDEX, keys.LWS_WORKER_INDEX, keys.POD_INDEX,
     keys.TASK_INDEX, keys.JOBSET_JOB_INDEX, *keys.TOPOLOGY_ANNOTATIONS,
+    keys.KUEUE_WORKLOAD, keys.GPU_UNHEALTHY_IDS, keys.GPU_INDEX, keys.VGPU_REGISTER, keys.VGPU_MODE, keys.VGPU_USE_UUID,
+    keys.VGPU_NO_USE_UUID, keys.VGPU_GROUP_POLICY, keys.VGPU_IDS, keys.VOLCANO_GROUP_NAME, keys.USE_GPU_TYPE,
+    keys.NO_USE_GPU_TYPE, keys.HAMI_VNPU_CORE, keys.VNPU_MODE, keys.NPU_CORE, keys.NPU_BASE_DEVICES, keys.ASCEND_REAL,
 ))  # fmt: skip
 """The annotations that the scheduler reads. Others may contain anything: kubectl, kapp and Rancher keep a copy of the
 whole object there, including secrets in environment variables."""
+READ_PREFIXES = (keys.HAMI_REGISTER_PREFIX, keys.HAMI_USE_PREFIX, keys.HAMI_NO_USE_PREFIX)
+"""The same for annotations whose key has the model of a card."""
 
 
 def encode(value: Any) -> bytes:
@@ -72,9 +77,8 @@ def wire(obj: Any) -> Any:
 
 
 def annotations_of(meta: ObjectMeta) -> dict[str, str]:
-    """Return the annotations that the scheduler reads. Of those that mark shared NPUs it reads only the key."""
-    marks = {key: "" for key in meta.annotations if key.startswith(keys.SHARED_ASCEND_PREFIX)}
-    return marks | {key: value for key, value in meta.annotations.items() if key in READ}
+    """Return the annotations that the scheduler reads."""
+    return {key: value for key, value in meta.annotations.items() if key in READ or key.startswith(READ_PREFIXES)}
 
 
 class Resources:

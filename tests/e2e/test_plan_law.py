@@ -57,9 +57,30 @@ class Law:
 
         self.kubectl("apply", "-n", namespace, "-f", str(file))
 
-        self.cluster.wait(lambda: self.counts(namespace)[0] >= created and self.has_settled(namespace), 60)
-        assert self.counts(namespace) == (created, bound)
+        if "batch.volcano.sh" in file.read_text() and not planned[0]["starts"]:  # it gets pods only if it is admitted
+            self.cluster.wait(lambda: self.vcjob_waits(planned[0]) and self.has_settled(namespace), 60)
+            assert self.counts(namespace)[1] == bound
+        else:
+            self.cluster.wait(lambda: self.counts(namespace)[0] >= created and self.has_settled(namespace), 60)
+            assert self.counts(namespace) == (created, bound)
         return planned
+
+    def vcjob_waits(self, job):
+        """Whether the scheduler has refused to admit a vcjob, or has seen all its pods."""
+        group = self.explained("job", job["job"])
+        if group is None or group["why"] is None:
+            return False
+        is_refused = group["phase"] == "Pending" and group["why"]["stage"] != "gang incomplete"
+        return is_refused or group["gang"]["created"] == job["pods"]
+
+    def explained(self, kind, key):
+        try:
+            with urllib.request.urlopen(f"{self.scheduler.healthz}/explain?kind={kind}&key={key}") as reply:
+                return json.load(reply)
+        except urllib.error.HTTPError as error:
+            if error.code != 404:
+                raise
+            return None
 
     def counts(self, namespace):
         pods = [pod for (home, _), pod in list(self.cluster.kubelet.pods.items()) if home == namespace]
@@ -69,15 +90,9 @@ class Law:
         """Whether the scheduler has seen every pod, and has a lasting reason for each that has no node."""
         with urllib.request.urlopen(f"{self.scheduler.healthz}/jobs?namespace={namespace}") as reply:
             names = [job["podGroup"] for job in json.load(reply)["jobs"]]
-        groups = []
-        for name in names:
-            try:
-                with urllib.request.urlopen(f"{self.scheduler.healthz}/explain?kind=podgroup&key={name}") as reply:
-                    groups.append(json.load(reply))
-            except urllib.error.HTTPError as error:
-                if error.code != 404:
-                    raise
-                return False  # its pods have joined another group since
+        groups = [self.explained("podgroup", name) for name in names]
+        if None in groups:  # its pods have joined another group since
+            return False
         seen = tuple(sum(group["gang"][key] for group in groups) for key in ("created", "placed"))
         waiting = [group for group in groups if group["gang"]["placed"] < group["gang"]["created"]]
         return seen == self.counts(namespace) and all(group["why"] for group in waiting)
@@ -123,6 +138,8 @@ def template(chance, name, pods):
 def manifest(chance, name):
     pods, kind = chance.randint(1, 5), chance.choice(["Job", "Job", "Job", "vcjob", "Deployment", "StatefulSet"])
     pod = template(chance, name, pods)
+    if kind in ("Deployment", "StatefulSet") and int(pod["metadata"]["annotations"].get(MINIMUM, 0)) > pods:
+        pod["metadata"]["annotations"][MINIMUM] = str(pods)  # a known exception; see docs/reference/questions.md
     version, spec = "apps/v1", {"replicas": pods, "selector": {"matchLabels": {"app": name}}, "template": pod}
     if kind == "Job":
         pod["spec"]["restartPolicy"] = "Never"
@@ -150,10 +167,12 @@ def test_random_manifests(cluster, daemon, kubectl, tmp_path):
 
     for number in range(ROUNDS):
         kubectl("create", "namespace", namespace := f"plan-{number}")
-        for index in range(MANIFESTS):
-            (file := tmp_path / f"{number}-{index}.yaml").write_text(yaml.safe_dump(manifest(chance, f"w{index}")))
-            starts += [job["starts"] for job in law.check(file, namespace)]
-        law.clear(namespace)
+        try:
+            for index in range(MANIFESTS):
+                (file := tmp_path / f"{number}-{index}.yaml").write_text(yaml.safe_dump(manifest(chance, f"w{index}")))
+                starts += [job["starts"] for job in law.check(file, namespace)]
+        finally:
+            law.clear(namespace)
 
     print(f"{sum(starts)} of {len(starts)} jobs start")
     assert set(starts) == {True, False}

@@ -55,7 +55,7 @@ def test_the_demo_places_what_fits_and_nothing_else(tmp_path: Path) -> None:
     assert sets["bare"]["bound"] == sets["bare"]["pods"]
     assert 1.6 < sets["train"]["bound"] / sets["crunch"]["bound"] < 2.6
     assert "vcsched explain" in done.stdout
-    assert "in a browser, while it lasts: http://127.0.0.1:" in done.stdout
+    assert "while the demo runs: http://127.0.0.1:" in done.stdout
 
 
 def seen(story: Story, bound: dict[str, int]) -> dict[str, Row]:

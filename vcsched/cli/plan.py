@@ -26,16 +26,16 @@ SHOWN = 10  # nodes, queues or jobs that are named
     "--filename",
     multiple=True,
     metavar="FILE",
-    help="A manifest, a directory of them, or -: where its jobs would go now, or why not. May be repeated.",
+    help="A manifest, a directory or -, whose jobs are tried. Repeatable.",
 )
 @click.option("-R", "--recursive", is_flag=True, help="Also read the subdirectories of a directory given with -f.")
-@click.option("-n", "--namespace", default="", help="Of objects that name none; by default that of the kubeconfig.")
+@click.option("-n", "--namespace", default="", help="For objects without one. Default: the kubeconfig's.")
 @click.option(
     "--conf",
     type=ConfigurationPath(),
-    help="A scheduler.conf, or `shipped`: what the next sessions would do otherwise.",
+    help="A scheduler.conf, or `shipped`, to compare with the current configuration.",
 )
-@click.option("--queue", metavar="NAME.FIELD.RESOURCE=AMOUNT", help="The same with another share of a queue.")
+@click.option("--queue", metavar="NAME.FIELD.RESOURCE=AMOUNT", help="A change of a queue's share to try.")
 @asks
 def plan(
     filename: tuple[str, ...],
@@ -47,7 +47,7 @@ def plan(
     token: str,
     output: str,
 ) -> None:
-    """Say what would happen with a job, with other rules, or with other shares. Nothing is written.
+    """Simulate a job, another configuration or another queue share. Nothing is written.
 
     Ends with status 0 if every job would start, 1 if not, 2 for what cannot be tried.
     """
@@ -94,13 +94,13 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
         where = f" in {job['domain']}" if job.get("domain") else ""
         yield f"{name}  would start now{which}{where} on {counted(job['nodes'], most)}"
         if job["evicts"]:
-            yield f"       for it would leave: {counted(job['evicts'], most)}"
+            yield f"       would evict: {counted(job['evicts'], most)}"
 
 
 def _difference(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     most = sys.maxsize if wide else SHOWN
     placed, evicted = answer["placed"], answer["evicted"]
-    yield f"The next {answer['sessions']} sessions, as things are and then:"
+    yield f"The next {answer['sessions']} sessions, without and with the change:"
     yield f"pods placed   {placed[0]:,}  {placed[1]:,}"
     yield f"pods evicted  {evicted[0]:,}  {evicted[1]:,}"
     for title, keys in (("would start", answer["starts"]), ("would wait", answer["waits"])):

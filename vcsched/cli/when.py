@@ -22,8 +22,7 @@ def when(
     """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
     pending jobs with their expected starts.
 
-    The scheduler lets the cluster live on in a copy of itself until the job has started. Ends with status 1 where that
-    cannot be told.
+    The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate.
     """
     about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
     if about is None or about.kind == "queue":
@@ -54,14 +53,14 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     ground, (low, high) = answer["ground"], answer["between"]
     if answer["seconds"] is None:
         why = answer["why"]
-        yield f"{name} does not start as things are: {why['sentence']}" if why else f"{name}: cannot tell"
+        yield f"{name} will not start unless something changes: {why['sentence']}" if why else f"{name}: no estimate"
         return
     if not answer["reliable"]:
         unknown = ground["ended"] - ground["known"]
-        rests = f"how long {unknown:,} of the pods before it run is not known, and too few jobs have ended to guess"
-        yield f"{name}: cannot tell; " + (f"of {judged} estimates only {held} held" if judged >= 5 else rests)
+        rests = f"{unknown:,} of the pods before it have unknown run times, and too few jobs have ended to guess"
+        yield f"{name}: no estimate; " + (f"of {judged} estimates only {held} held" if judged >= 5 else rests)
         return
-    about, latest = age(answer["seconds"]), age(high) if high is not None else "nobody knows"
+    about, latest = age(answer["seconds"]), age(high) if high is not None else "an unknown time"
     between = f", between {age(low)} and {latest}" if (age(low), latest) != (about, about) else ""
     yield f"{name} starts in about {about}{between}"
     if answer.get("domain"):
@@ -71,6 +70,6 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     if ground["ended"]:
         yield row("basis", f"depends on {number(ground['ended'], 'pod')} ending, {known} with known end times")
     if wide:
-        yield row("", f"jobs that have ended say how long the others run: {answer['learnedFrom']:,}")
+        yield row("", f"finished jobs on which the other run times are based: {answer['learnedFrom']:,}")
     if judged:
         yield row("held", f"{held} of {judged} estimates before")

@@ -41,7 +41,7 @@ def test_a_queue_with_more_room(world: SessionWorld) -> None:
     world.gang("second", pods=1, cpu=3, queue="small")
     world.session()
 
-    assert helps(world, "second") == ["capability of queue small by cpu 2 higher", "default/first gone"]
+    assert helps(world, "second") == ["raise the capability of queue small by cpu 2", "default/first gone"]
 
 
 def test_what_keeps_the_pods_off_the_nodes(world: SessionWorld) -> None:
@@ -77,7 +77,7 @@ def test_two_things_at_once_where_neither_helps_alone(world: SessionWorld) -> No
     world.gang("wide", pods=1, cpu=4, queue="small", min_resources=None)
     world.session()
 
-    assert "capability of queue small by cpu 2 higher, and one more node like n-0" in helps(world, "wide")
+    assert "raise the capability of queue small by cpu 2, and one more node like n-0" in helps(world, "wide")
 
 
 def test_a_change_that_would_start_another_job_is_no_advice(world: SessionWorld) -> None:

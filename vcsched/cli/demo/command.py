@@ -98,7 +98,7 @@ async def _watch(
             now = time.monotonic()
             rows = audience.rows()
             if not page and (page := scheduler.page()):
-                console.print(f"The same in a browser, while it lasts: {page}", highlight=False, soft_wrap=True)
+                console.print(f"Web page, while the demo runs: {page}", highlight=False, soft_wrap=True)
             if not all(row.good and (row.reason or row.bound == row.pods) for row in rows):
                 good_since = now
             if now - shown >= 1.0 or now - good_since >= settled_s:
@@ -125,8 +125,8 @@ def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Cons
         highlight=False,
     )
     if not ok:
-        console.print("[red]Not everything is as it should be.[/]")
-    console.print("Try next a cluster to play with, the scheduler on it, and why something waits:")
+        console.print("[red]Some results differ from what was expected.[/]")
+    console.print("Next, start a simulated cluster and a scheduler, and ask why a job is pending:")
     for line in NEXT:
         console.print(f"  {line}", highlight=False, markup=False, soft_wrap=True)
     return {

@@ -80,7 +80,7 @@ def ahead(found: dict[str, Any] | None) -> list[str]:
         lines.append(row("", f"queues whose turn comes first: {counted(found['queues'], QUEUES)}"))
     if found["passed"]:
         more = f" and {found['passed'] - 1:,} more" if found["passed"] > 1 else ""
-        lines.append(row("", f"passed by {found['last']}{more}: younger, but there was room"))
+        lines.append(row("", f"passed by {found['last']}{more}: younger, but it fitted"))
     return lines
 
 
@@ -94,7 +94,7 @@ def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
 
 
 def _leads_to(helped: dict[str, Any]) -> str:
-    left = f"; for it would leave: {counted(helped['evicts'])}" if helped["evicts"] else ""
+    left = f"; would evict: {counted(helped['evicts'])}" if helped["evicts"] else ""
     return f": on {counted(helped['nodes'])}{left}"
 
 

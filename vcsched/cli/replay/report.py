@@ -53,7 +53,7 @@ def page(report: Mapping[str, Any]) -> str:
 def _run(name: str, figures: Mapping[str, Any]) -> str:
     series, wait = figures["series"], figures["wait"]
     facts = (
-        ("in use until the last job came", f"{figures['untilLastArrival']:.1%}"),
+        ("in use until the last arrival", f"{figures['untilLastArrival']:.1%}"),
         ("idle while jobs wait", f"{figures['idleWhileJobsWait']:.1%}"),
         ("free, but fragmented", f"{figures['freeInPieces']:.1%}"),
         ("mean wait", f"{wait['meanMinutes']:,.1f} min"),

@@ -166,7 +166,7 @@ def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task]) -> It
                 missing = ", ".join(f"{name} {resources.human(name, amount)}" for name, amount in short.items())
                 said.append(f"queue {queue.name} by {missing}")
         if raised:
-            yield Idea(f"{field} of {' and of '.join(said)} higher", upserts(raised), "share")
+            yield Idea(f"raise the {field} of {' and of '.join(said)}", upserts(raised), "share")
 
 
 def _way(queues: Mapping[str, Queue], queue: Queue) -> list[Queue]:

@@ -64,7 +64,7 @@ def unfinished(life: Life, key: str) -> Outcome:
     job = life.cache.cluster_state.jobs[key]
     nodes, gone = _places(job), life.evicted.total()
     placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
-    sentence = f"to try this out takes longer; so far {placed}" + (f", and {gone:,} would leave for it" if gone else "")
+    sentence = f"the trial was stopped early; so far {placed}" + (f", and {gone:,} would be evicted" if gone else "")
     return Outcome(False, True, len(job.tasks), nodes, sorted(life.evicted.items()), Reason("stopped", sentence))
 
 

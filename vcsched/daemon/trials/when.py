@@ -60,7 +60,7 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     if job.has_started():
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if not job.tasks:
-        why = Reason("gang incomplete", "it has no pods yet, so nobody knows what it will ask")
+        why = Reason("gang incomplete", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     life = Life(cache, scheduler)
 

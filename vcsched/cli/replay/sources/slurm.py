@@ -34,7 +34,7 @@ def check_columns(sheet: Sheet) -> None:
             cause = f"column {title} stands beside Slurm's, so it may be per job or per node; remove it"
             raise SourceError(f"{sheet.path}:{sheet.header_line}: {cause}")
     if "name" not in sheet.columns or "id" not in sheet.columns["name"].title.lower():
-        raise sheet.lacks(f"JobID, which tells jobs from their steps (use {COMMAND})")
+        raise sheet.lacks(f"JobID, which distinguishes jobs from their steps (use {COMMAND})")
     if "resources" not in sheet.columns and not {"job's nodes", "job's cpus"} <= sheet.columns.keys():
         raise sheet.lacks(f"AllocTRES (use {COMMAND})")
 

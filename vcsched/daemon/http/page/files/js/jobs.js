@@ -155,10 +155,10 @@ function estimate(when) {
   if (typeof when === "string") return html`<p>${when}</p>`;
   if (when.started) return html`<p>It has started.</p>`;
   if (when.seconds === null || !when.reliable)
-    return html`<p>${when.why ? `Not as things are: ${when.why.sentence}` : "That cannot be told: it is not known how long the pods before it run."}</p>`;
+    return html`<p>${when.why ? `Not unless something changes: ${when.why.sentence}` : "No estimate: the run times of the pods before it are unknown."}</p>`;
   const [about, low, high] = [when.seconds, ...when.between].map(age);
   return html`<p>
-    <b>In about ${about}</b>${low === about && high === about ? "" : `, between ${low} and ${high === "?" ? "nobody knows" : high}`}.
+    <b>In about ${about}</b>${low === about && high === about ? "" : `, between ${low} and ${high === "?" ? "an unknown time" : high}`}.
     ${when.domain ? `Expected in ${when.domain}.` : ""}
   </p>`;
 }
@@ -173,7 +173,7 @@ function helps(told) {
     ${found.map(
       ({ change, evicts }) => html`<li>
         ${change}
-        <small>${evicts.length ? `for it would leave: ${evicts.map(([job]) => job).join(", ")}` : "nobody has to leave"}</small>
+        <small>${evicts.length ? `would evict: ${evicts.map(([job]) => job).join(", ")}` : "no evictions"}</small>
       </li>`,
     )}
     ${more ? html`<li class="soft">${more}</li>` : ""}

@@ -26,7 +26,7 @@ export async function log({ path }) {
     <h1>
       ${chosen === null
         ? html`<b>${count(sum(minutes.bound), "pod")} bound, ${number(sum(minutes.evicted))} evicted</b> since ${dated(first)}.`
-        : html`<b>Around ${dated(chosen)}</b> ${near.length ? count(near.length, "pod") : "nobody"}
+        : html`<b>Around ${dated(chosen)}</b> ${near.length ? count(near.length, "pod") : "no pod"}
             ${near.length === 1 ? "was" : near.length ? "were" : "was"} evicted. <a href="#/log">The whole day</a>`}
     </h1>
     <section class="sheet charts" aria-label="The last day">
@@ -38,7 +38,7 @@ export async function log({ path }) {
       )}
     </section>
     <section class="sheet" aria-label="Evictions">
-      ${near.length ? "" : html`<p class="first">Nobody was evicted.</p>`}
+      ${near.length ? "" : html`<p class="first">No pod was evicted.</p>`}
       ${near.slice(0, 200).map(
         (each) => html`<p class="event">
           <a href="#/log/${clock(each.at / 60)}">${dated(each.at / 60)}</a>

@@ -65,7 +65,7 @@ async function job() {
           : `It ${job.stopped ? "may start" : "would wait"}: ${job.why?.sentence ?? "its turn has not come"}`}
       </p>
       ${job.evicts.length
-        ? html`<p>For it would leave: ${job.evicts.map(([key, pods]) => `${key} (${count(pods, "pod")})`).join(", ")}.</p>`
+        ? html`<p>Would evict: ${job.evicts.map(([key, pods]) => `${key} (${count(pods, "pod")})`).join(", ")}.</p>`
         : ""}
       <ul class="against">${job.nodes.map(([node, pods]) => html`<li><b>${number(pods)}</b> ${node}</li>`)}</ul>
     `,

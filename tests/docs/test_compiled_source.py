@@ -62,6 +62,13 @@ def test_nothing_relies_on_a_generator_expression_being_lazy():
     assert found == []
 
 
+def test_no_default_is_an_ellipsis():
+    """mypyc checks a default against its annotation on import, in a `Protocol` too."""
+    signatures = [(module, node) for module, node in NODES if isinstance(node, ast.arguments)]
+    defaults = [(module, each) for module, node in signatures for each in [*node.defaults, *node.kw_defaults]]
+    assert [f"{module}:{each.lineno}" for module, each in defaults if getattr(each, "value", None) is ...] == []
+
+
 def test_a_weakly_referenced_class_says_so():
     """A compiled class supports weak references only with `@mypyc_attr(weakrefs=True)`."""
     weak = set()

@@ -47,10 +47,10 @@ class Runner(Protocol):
         job: Job,
         sub: SubJob,
         tasks: deque[Task],
-        nodes: NodeSet = ...,
-        hypernode: str = ...,
-        packer: Packer | None = ...,
-        wanted: int = ...,
+        nodes: NodeSet = ALL_NODES,
+        hypernode: str = "",
+        packer: Packer | None = None,
+        wanted: int = 0,
     ) -> Statement | None: ...
 
     def forget(self, sub: SubJob) -> None: ...

@@ -8,7 +8,7 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled controlplane e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -52,10 +52,8 @@ compiled: native ## Run the session tests on that wheel
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py eviction framework model plugins scheduling search topology) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
-controlplane: $(READY) ## Build kube-apiserver and etcd with Go, once
+e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
 	$(BIN)/python -m tests.controlplane.build
-
-e2e: controlplane ## Run the tests on a real kube-apiserver and etcd
 	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz" --timeout 600
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)

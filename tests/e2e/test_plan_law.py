@@ -100,7 +100,8 @@ class Law:
     def clear(self, namespace):
         self.kubectl("delete", "-n", namespace, OWNERS, "--all", "--wait=false")
         # No garbage collector runs, and a vcjob waits for the objects of an earlier one of its name to go.
-        self.kubectl("delete", "-n", namespace, "services,configmaps", "--field-selector=metadata.name!=kubernetes")
+        left = "services,configmaps,networkpolicies"
+        self.kubectl("delete", "-n", namespace, left, "--field-selector=metadata.name!=kubernetes")
 
         def is_empty():
             self.cluster.api.delete_all("Pod", namespace, gracePeriodSeconds="0")

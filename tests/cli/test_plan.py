@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from vcsched.cli.asking import WrongUseError
 from vcsched.cli.check_conf import check_conf
-from vcsched.cli.plan import plan
+from vcsched.cli.plan import job_lines, plan
 from vcsched.daemon.trials import plan as trial
 from vcsched.daemon.trials.branch import Branch, UnusableError
 from vcsched.daemon.trials.workloads import CONTROLLERS
@@ -182,3 +182,13 @@ def test_every_kind_that_the_scheduler_knows_is_read_or_refused_with_its_cause(r
 def test_a_notebook_is_one_pod(run):
     code, said = run(objects=[workload("Notebook") | {"apiVersion": "kubeflow.org/v1"}])
     assert (code, "would start now on n-" in said) == (0, True), said
+
+
+def test_the_gangs_of_one_workload_are_numbered():
+    gang = {"job": "default/llm", "queue": "", "starts": True, "why": None, "pods": 2, "evicts": []}
+    gang["nodes"] = [["n-0", 2]]
+    assert list(job_lines([gang, gang | {"job": "default/train"}, gang], False)) == [
+        "default/llm (gang 1 of 2)  would start now on n-0 (2)",
+        "default/train  would start now on n-0 (2)",
+        "default/llm (gang 2 of 2)  would start now on n-0 (2)",
+    ]

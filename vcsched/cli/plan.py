@@ -6,6 +6,7 @@ The running scheduler tries it on a copy of what it knows; nothing is written.
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -78,10 +79,17 @@ def _share(text: str) -> dict[str, str]:
 
 
 def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
-    """Yield where each planned job would start, or why it would wait."""
+    """Yield where each planned job would start, or why it would wait. The gangs of one workload are numbered."""
     most = sys.maxsize if wide else SHOWN
+    gangs = Counter(job["job"] for job in jobs)
+    seen: Counter[str] = Counter()
     for job in jobs:
-        name = f"{job['job']}" + (f"  queue {job['queue']}" if job["queue"] else "")
+        name = job["job"]
+        seen[name] += 1
+        if gangs[name] > 1:
+            name += f" (gang {seen[name]} of {gangs[name]})"
+        if job["queue"]:
+            name += f"  queue {job['queue']}"
         if not job["starts"]:
             would = "may start" if job["stopped"] else "would wait"
             yield f"{name}  {would}: {(job['why'] or {}).get('sentence', 'its turn has not come')}"

@@ -139,3 +139,11 @@ def test_the_scheduler_of_a_replay_learns_run_times() -> None:
     list(course.run())
 
     assert course.cache.cluster_state.lengths.recorded()[:2] == [600.0, 600.0]
+
+
+@pytest.mark.parametrize("device", ["nvidia.com/gpu", "volcano.sh/vgpu-memory"])
+def test_the_report_is_about_the_device_that_jobs_request(device: str) -> None:
+    offers = {"cpu": 4, "devices.kubevirt.io/kvm": 1000, "volcano.sh/vgpu-cores": 100, device: 8}
+    job = Maker().job("j", 0, 100, {"cpu": 1, device: 4}, pods=1, queue="default")
+
+    assert History(Workload("test", [queue("default"), node("n", offers)], [job])).resource == device

@@ -25,9 +25,16 @@ HOUR_S = 3600.0
 
 
 def main_resource(workload: Workload) -> str:
-    """What the cluster is bought for: its devices, else cpu."""
+    """Return the resource that the report is about: the nodes' device that most jobs request, or cpu without any."""
     offered = {name for obj in workload.cluster for name in getattr(getattr(obj, "status", None), "allocatable", {})}
-    return min((name for name in offered if "/" in name), default="cpu")
+    devices: list[str] = sorted(name for name in offered if "/" in name)
+    if len(devices) < 2:
+        return devices[0] if devices else "cpu"
+    jobs: Counter[str] = Counter()
+    for arrival in workload.arrivals:
+        shapes = {id(pod.spec.containers): pod for pod in arrival.pods}.values()
+        jobs.update({name for pod in shapes for name, amount in pod_request(pod).items() if amount})
+    return max(devices, key=jobs.__getitem__)
 
 
 class History:

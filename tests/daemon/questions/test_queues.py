@@ -73,3 +73,11 @@ def test_a_queue_counts_those_that_wait_as_explain_does(world: SessionWorld) -> 
     assert told is not None
     assert about is not None
     assert [row.waits for row in told.queues] == [about.waiting.count] == [1]
+
+
+def test_gpus_are_shown_although_a_shared_device_is_more_numerous() -> None:
+    world = SessionWorld(TREE)
+    world.nodes(2, cpu=16, resources={"nvidia.com/gpu": 8, "rdma/hca": 1000})
+    world.session()
+
+    assert msgspec.to_builtins(queues(world.cache, world.scheduler, {}))["resource"] == "nvidia.com/gpu"

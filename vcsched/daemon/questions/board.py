@@ -152,10 +152,14 @@ def main_resource(cluster_state: ClusterState) -> tuple[int, float]:
 
 
 def resources_shown(cluster_state: ClusterState) -> list[str]:
-    """The device of which the cluster has most, if it has any, then cpu and memory."""
+    """Return the cluster's main device, if it has any, then cpu and memory.
+
+    The main device is the most numerous kind of GPU, or else the most numerous device. The count alone would choose
+    shared devices such as `rdma/hca`, of which a node offers hundreds.
+    """
     total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
     devices = {name: amount for name, amount in total.items() if amount and "/" in name}
-    main = max(devices, key=devices.__getitem__, default="")
+    main = max(devices, key=lambda name: (name.endswith("/gpu"), devices[name]), default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
 
 

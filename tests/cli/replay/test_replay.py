@@ -147,3 +147,10 @@ def test_the_report_is_about_the_device_that_jobs_request(device: str) -> None:
     job = Maker().job("j", 0, 100, {"cpu": 1, device: 4}, pods=1, queue="default")
 
     assert History(Workload("test", [queue("default"), node("n", offers)], [job])).resource == device
+
+
+def test_a_job_runs_whose_name_and_queue_contain_a_slash(tmp_path: Path) -> None:
+    (tmp_path / "jobs.csv").write_text("name,submit,runs,cpu,queue\nann/train,0,60,1,ml/research\n")
+    (tmp_path / "nodes.csv").write_text("name,cpu\nn,4\n")
+
+    assert list(run(read(tmp_path / "jobs.csv", None)).ended_s) == [0]

@@ -169,8 +169,12 @@ def _from_start_to_end(sheet: Sheet, row: Row, at_s: float) -> float | None:
 
 
 def _queue(sheet: Sheet, row: Row) -> str:
-    """Return the name of a job's queue. Kubernetes has lower-case names only, so other spellings are the same queue."""
-    return unicodedata.normalize("NFKC", sheet.text(row, "queue")).lower().rstrip(".") or "default"
+    """Return the name of a job's queue. Kubernetes has lower-case names only, so other spellings are the same queue.
+
+    A slash becomes a dash, because the scheduler would take what precedes it for a namespace.
+    """
+    name = unicodedata.normalize("NFKC", sheet.text(row, "queue"))
+    return name.lower().rstrip(".").replace("/", "-") or "default"
 
 
 def _amounts(sheet: Sheet, row: Row) -> dict[str, str | int]:

@@ -47,7 +47,7 @@ def _kept(name: str, text: str, **more: Any) -> Decorator:
 
 CLUSTER = together(
     _kept("--kubeconfig", "Path of the kubeconfig, as for kubectl.", type=click.Path(exists=True, dir_okay=False)),
-    _kept("--context", "Path of the kubeconfig, as for kubectl."),
+    _kept("--context", "Context of the kubeconfig, as for kubectl."),
 )
 SCHEDULER_NAMESPACE = _kept(
     "--scheduler-namespace", "Namespace of the scheduler.  [default: volcano-system]", envvar="VCSCHED_NAMESPACE"

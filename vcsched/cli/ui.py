@@ -25,7 +25,7 @@ CHUNK = 1 << 16
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help="Path of the kubeconfig, as for kubectl.",
 )
-@click.option("--context", help="Path of the kubeconfig, as for kubectl.")
+@click.option("--context", help="Context of the kubeconfig, as for kubectl.")
 @click.option("-n", "--namespace", default="volcano-system", show_default=True, help="Namespace of the scheduler.")
 @click.option("--lease", default="volcano", show_default=True, help="Name of the leader lease.")
 @click.option("--page-port", default=8090, show_default=True, help="Port of the scheduler's --page-address.")

@@ -28,7 +28,7 @@ _NAMED = 3  # objects that a table names for one difference
     help="Manifests to read instead of a cluster: a file, a folder, or - for standard input. Repeatable.",
 )
 @click.option("--kubeconfig", default="", help="Path of the kubeconfig, as for kubectl.")
-@click.option("--context", default="", help="Path of the kubeconfig, as for kubectl.")
+@click.option("--context", default="", help="Context of the kubeconfig, as for kubectl.")
 @click.option(
     "--from", "system", type=click.Choice(list(_SYSTEMS), case_sensitive=False), help="Default: the one found."
 )

@@ -20,7 +20,7 @@ from vcsched.model.waiting.notes import Invalid
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, FloatArray
     from vcsched.conf.arguments import Arguments
-    from vcsched.framework.plugin import Ask, Nodes, Verdict
+    from vcsched.framework.plugin import Ask, Nodes
     from vcsched.framework.session import Session
     from vcsched.kube.objects.scheduling import GroupAffinityTerm, GroupAntiAffinity
     from vcsched.model.job import Job
@@ -132,7 +132,7 @@ class GroupTopologyAffinity(Plugin):
     def _version(self, ask: Ask) -> object:
         return (ask.job, self._ssn.uid, self._rivals.version) if ask.job in self._asking else 0
 
-    def filter(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+    def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes that a required term closes."""
         if ask.job is not None and ask.job in self._asking:
             for term in self._asking[ask.job].required:

@@ -132,6 +132,13 @@ def test_what_is_wrong_or_ambiguous_is_one_line(tmp_path, old, new, part):
     assert "\n" not in str(refused.value)
 
 
+def test_serial_dates_of_a_spreadsheet_are_not_taken_for_seconds(tmp_path):
+    rows = "name,submit,runs,cpu\na,46102.3333,60,1\nb,46102.5,60,1\n"
+    with pytest.raises(SourceError, match="count of days"):
+        jobs(tmp_path, rows)
+    assert len(jobs(tmp_path, rows.replace("submit", "submit (s)"))) == 2
+
+
 def test_the_amounts_of_sacct_are_divided_among_the_nodes(tmp_path):
     first, second = jobs(tmp_path, (FILES / "jobs-sacct.csv").read_text(), "sacct.txt")
 

@@ -27,6 +27,7 @@ _AMOUNTS = {
     "gpu": Role("gpu gpus numgpu numgpus ngpu ngpus gpucount gpunum nvidiacomgpu gpuperpod", "gpu gres accel"),
 }
 _TIME_UNITS = tuple(SECONDS)
+_SERIAL_DAYS = 36_526, 73_051  # the years 2000 and 2100 in a spreadsheet
 _JOBS = {
     "name": Role("jobid jobidraw name jobname job id", is_text=True),
     "submit": Role(
@@ -72,6 +73,7 @@ def read(path: Path, nodes: Path | None) -> Workload:
     jobs = list(_jobs(sheet))
     if not jobs:
         raise SourceError("; ".join([f"{path}: it has no jobs", *sheet.remarks.notes()]))
+    _refuse_serial_dates(sheet, jobs)
     if sum(job.pods for job in jobs) > MOST_PODS_IN_ALL:
         raise SourceError(f"{path}: it has more than {MOST_PODS_IN_ALL:,} pods; replay a part of it")
     first_s, last_s = min(job.at_s for job in jobs), max(job.at_s + (job.runs_s or 0.0) for job in jobs)
@@ -111,6 +113,16 @@ def _check_columns(sheet: Sheet) -> None:
     sheet.refuse_lookalikes()
     if _AMOUNTS.keys().isdisjoint(columns):
         raise sheet.lacks("cpu, memory or gpu")
+
+
+def _refuse_serial_dates(sheet: Sheet, jobs: list[_Job]) -> None:
+    """A spreadsheet may export a date as days since 1900, which would pass for seconds."""
+    times = [job.at_s for job in jobs]
+    is_near_today = _SERIAL_DAYS[0] <= min(times) and max(times) <= _SERIAL_DAYS[1]
+    are_days = is_near_today and max(times) - min(times) < 1_000 and any(time % 1 for time in times)
+    if are_days and not sheet.columns["submit"].unit:
+        advice = 'export it as a date, or give its unit in the header, as in "submit (s)"'
+        raise sheet.error(jobs[0].row, "submit", f"that may be a spreadsheet's count of days; {advice}")
 
 
 def _is_alibaba(sheet: Sheet) -> bool:

@@ -305,7 +305,9 @@ def test_an_error_is_one_line_with_the_next_step(line, status, said):
 
 
 @pytest.mark.parametrize("command", _COMMANDS)
-def test_every_command_has_help_on_h(command):
+def test_every_command_has_help_on_h(command, monkeypatch):
+    # click caches the option, without -h if another test has invoked the command outside its group.
+    monkeypatch.setattr(main.get_command(None, command), "_help_option", None)
     done = CliRunner().invoke(main, [command, "-h"])
 
     assert (done.exit_code, "usage" in done.output.lower()) == (0, True)

@@ -23,7 +23,7 @@ def test_an_io_process_that_ends_while_the_parts_are_made_leaves_the_daemon_not_
 ) -> None:
     class Stillborn:
         def __init__(self, settings: object, on_lost: Callable[[str], None], *, module: str) -> None:
-            self.link = Link()
+            self.link, self.read = Link(), None
             on_lost("the I/O process has ended, with exit code 1")
 
     configuration = tmp_path / "scheduler.conf"
@@ -42,7 +42,7 @@ def test_a_configuration_that_cannot_be_watched_ends_the_daemon(
 ) -> None:
     class Idle:
         def __init__(self, settings: object, on_lost: object, *, module: str) -> None:
-            self.link = Link()
+            self.link, self.read = Link(), None
 
         def stop(self, drain_s: float) -> bool:
             return True
@@ -77,7 +77,7 @@ def test_before_its_start_is_over(
 ) -> None:
     class Silent:
         def __init__(self, settings: object, on_lost: object, *, module: str) -> None:
-            self.link = Link()
+            self.link, self.read = Link(), None
 
     configuration = tmp_path / "scheduler.conf"
     configuration.write_text('actions: "allocate"\n')

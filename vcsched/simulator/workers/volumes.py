@@ -96,8 +96,11 @@ class Volumes:
         claim = self._claims.objects[key].obj
         named = claim["spec"].get("volumeName", "")
         if claim["status"]["phase"] != "Pending":
+            is_complete = keys.BIND_COMPLETED in claim["metadata"].get("annotations", {})
             if named not in self._volumes.objects:
                 self._put(self._claims, claim, status={**claim["status"], "phase": "Lost"})
+            elif not is_complete and (chosen := self._chosen(key, claim)):
+                self._bind(claim, chosen)  # the volume controller goes by the annotation, whatever the phase says
             return
         sort = self._classes.objects.get(claim["spec"].get("storageClassName", ""))
         waits = sort is not None and sort.obj["volumeBindingMode"] == "WaitForFirstConsumer"

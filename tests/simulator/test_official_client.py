@@ -85,4 +85,5 @@ def test_discovery_and_definitions(api: client.ApiClient) -> None:
     definitions = client.ApiextensionsV1Api(api).list_custom_resource_definition()
     assert {each.spec.names.kind for each in definitions.items} == {"HyperNode", "Numatopology", "PodGroup", "Queue"}
     served = client.CustomObjectsApi(api).get_api_resources(*VOLCANO).resources
-    assert {each.name for each in served} >= {"podgroups", "queues", "queues/status"}
+    names = {"namespacequeues", "namespacequeues/status", "podgroups", "queues", "queues/status"}
+    assert {each.name for each in served} == names

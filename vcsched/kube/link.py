@@ -302,7 +302,7 @@ class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     message: str
 
 
-Outbound = (
+Write = (
     Bind
     | Evict
     | PodStatus
@@ -314,8 +314,8 @@ Outbound = (
     | ReserveClaim
     | ReleaseClaim
     | FeatureWrite
-    | Event
 )
+Outbound = Write | Event
 
 
 class Link:

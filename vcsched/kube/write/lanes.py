@@ -32,21 +32,8 @@ from vcsched.kube.link import (
     SelectNode,
     SetStatus,
     SwapIntents,
+    Write,
     WriteConfigMap,
-)
-
-Write = (
-    Bind
-    | Evict
-    | PodStatus
-    | PodGroupStatus
-    | GroupConditions
-    | QueueStatus
-    | KeepVolume
-    | SelectNode
-    | ReserveClaim
-    | ReleaseClaim
-    | FeatureWrite
 )
 
 _LANES: dict[type, int] = {

@@ -28,7 +28,7 @@ class Pieces:
         self._moves.setdefault(node, array("d")).extend((at_s, change))
 
     def free(self, offered: Mapping[str, Moves], times: FloatArray) -> dict[str, FloatArray]:
-        """What is free at these times: on empty nodes, and in pieces."""
+        """Return the free amount at these times: on empty nodes, and on partly used ones."""
         whole, pieces = np.zeros(len(times)), np.zeros(len(times))
         for node, moves in offered.items():
             held = np.array(self._moves.get(node, ())).reshape(-1, 2)

@@ -1,7 +1,7 @@
 """What is answered, field by field: the same for prompt, API and page.
 
 docs/reference/answers.schema.json is made of these (`make docs`). Amounts are quantities as Kubernetes writes them,
-keys are NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodGroup reads "another job" in the place of
+keys are NAMESPACE/NAME, ages and times are seconds. Whoever may not list a PodGroup reads "another job" instead of
 its key.
 """
 

@@ -92,7 +92,7 @@ class Endpoint:
                 call = self._late[question] = self._send(self._questions, verb, body, question)
                 fresh[call] = question
             elif self._is_quick and question in self._expiry:
-                self._forget(question)  # a quick extender is asked anew the next time
+                self._forget(question)  # a quick extender is asked again the next time
             calls.append(call or PENDING)
         self._wait_for(fresh)
         return [self._result(verb, shape, call) for call in calls]

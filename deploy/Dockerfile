@@ -26,7 +26,8 @@ RUN if [ "$COMPILE" = 1 ]; then \
 COPY pyproject.toml setup.py README.md LICENSE ./
 COPY vcsched ./vcsched
 COPY deploy/first ./deploy/first
-COPY deploy/volcano-scheduler.conf ./deploy/
+COPY deploy/volcano-scheduler.conf deploy/deployment.yaml ./deploy/
+COPY deploy/controllers/deployment.yaml ./deploy/controllers/
 COPY examples ./examples
 # -s strips the symbols, which halves the size of the extension.
 RUN VCSCHED_COMPILE=$COMPILE LDFLAGS=-s pip wheel --no-deps --no-build-isolation --wheel-dir /tmp . \

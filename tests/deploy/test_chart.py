@@ -7,7 +7,9 @@ import subprocess
 import pytest
 import yaml
 
-from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, program, rights
+from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, rights
+from tests.programs import program
+from vcsched.cli import shipped
 from vcsched.cli.controllers import controllers
 from vcsched.controllers.settings import CONTROLLERS, JOB_PLUGINS, enabled_controllers
 from vcsched.daemon.options.flags import parse_options
@@ -71,6 +73,15 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
     assert rendered.keys() - expected.keys() == {"Service/vcsched-controllers-service"}
     for name, obj in expected.items():
         assert comparable(rendered[name]) == comparable(obj), name
+
+
+def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installation():
+    objects = chart()
+    configuration = objects["ConfigMap/vcsched-scheduler-configmap"]["data"]["volcano-scheduler.conf"]
+
+    assert container(objects[SCHEDULER])["args"] == shipped.scheduler_flags()
+    assert container(objects[THE_CONTROLLERS])["args"] == shipped.controllers_flags()
+    assert yaml.safe_load(configuration) == yaml.safe_load(shipped.CONFIGURATION.read_text())
 
 
 def test_one_value_gives_the_scheduler_alone():

@@ -7,6 +7,8 @@ import re
 import subprocess
 import sys
 import tomllib
+from fnmatch import fnmatch
+from functools import partial
 from pathlib import Path
 from shutil import copy, copytree
 from zipfile import ZipFile
@@ -33,12 +35,14 @@ def test_every_dependency_is_locked() -> None:
 def test_the_plain_wheel_builds_from_what_the_dockerfile_copies(tmp_path: Path) -> None:
     dockerfile = (ROOT / "deploy" / "Dockerfile").read_text()
     stage = dockerfile[: dockerfile.rindex("\nFROM ")]
+    not_ignored = (ROOT / "deploy" / "Dockerfile.dockerignore").read_text().splitlines()[1:]
     for line in re.findall(r"(?m)^COPY (?!--from)(.*)", stage):
         *sources, target = line.split()
         for source in sources:
+            assert any(fnmatch(f"!{source}", exception) for exception in not_ignored), source
             place = tmp_path / target / Path(source).name if target.endswith("/") else tmp_path / target
             place.parent.mkdir(exist_ok=True)
-            (copytree if (ROOT / source).is_dir() else copy)(ROOT / source, place)
+            (partial(copytree, symlinks=True) if (ROOT / source).is_dir() else copy)(ROOT / source, place)
 
     build = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--no-build-isolation", "--no-index", "."]
     subprocess.run(build, cwd=tmp_path, env={**os.environ, "VCSCHED_COMPILE": "0", "CC": "false"}, check=True)
@@ -46,6 +50,8 @@ def test_the_plain_wheel_builds_from_what_the_dockerfile_copies(tmp_path: Path) 
     [wheel] = tmp_path.glob("vcsched-*-py3-none-any.whl")
     session = "vcsched/framework/session.py"
     assert ZipFile(wheel).read(session) == (ROOT / session).read_bytes()
+    for linked in filter(Path.is_file, (ROOT / "vcsched" / "shipped").iterdir()):
+        assert ZipFile(wheel).read(f"vcsched/shipped/{linked.name}") == linked.read_bytes()
 
 
 def test_the_version_says_what_was_built(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""The files that come with the package: the configuration that `deploy/` installs, and the examples."""
+"""The files that come with the package: the flags and configuration that the chart installs, and the examples."""
 
 from __future__ import annotations
 
@@ -6,11 +6,31 @@ from pathlib import Path
 from typing import Any
 
 import click
+import yaml
 
 FOLDER = Path(__file__).parents[1] / "shipped"
 CONFIGURATION = FOLDER / "volcano-scheduler.conf"
 EXAMPLES = FOLDER / "examples"
 WORD = "shipped"
+
+
+def scheduler_flags() -> list[str]:
+    """Return the scheduler's arguments in a default installation.
+
+    They name the paths and addresses of its pod. To run it elsewhere, append others: of a repeated flag, the last wins.
+    """
+    return _container_args("scheduler-deployment.yaml")
+
+
+def controllers_flags() -> list[str]:
+    """Return the arguments of `vcsched controllers` in a default installation."""
+    return _container_args("controllers-deployment.yaml")
+
+
+def _container_args(manifest: str) -> list[str]:
+    deployment = yaml.safe_load((FOLDER / manifest).read_text())
+    (container,) = deployment["spec"]["template"]["spec"]["containers"]
+    return list(container["args"])
 
 
 class ConfigurationPath(click.Path):

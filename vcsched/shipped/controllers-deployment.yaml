@@ -1,0 +1,1 @@
+../../deploy/controllers/deployment.yaml

@@ -2,9 +2,7 @@
 
 import base64
 import json
-import os
 import re
-import shutil
 import subprocess
 import threading
 import time
@@ -12,6 +10,7 @@ import time
 import pytest
 
 from tests.plugins.configuring import conf, warnings_in
+from tests.programs import program
 from tests.stub_server import serving
 from vcsched.conf.reader import parse
 from vcsched.daemon.loads.poller import LoadPoller
@@ -20,9 +19,6 @@ from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.plain import AnswerError
 from vcsched.kube.link import Link
 from vcsched.model.load import NodeLoad
-
-PATH = os.pathsep.join([os.environ.get("VCSCHED_TEST_TOOLS", ""), os.environ["PATH"]])
-PROMETHEUS, PROMTOOL = (shutil.which(name, path=PATH) for name in ("prometheus", "promtool"))
 
 
 def exporter_history(now):
@@ -39,14 +35,13 @@ def exporter_history(now):
     return "\n".join([*lines, "# EOF\n"])
 
 
-@pytest.mark.skipif(not (PROMETHEUS and PROMTOOL), reason="needs prometheus and promtool")
 def test_one_query_reads_all_nodes_from_a_real_prometheus(tmp_path):
     (tmp_path / "history").write_text(exporter_history(int(time.time())))
     (tmp_path / "prometheus.yml").write_text("{}")
-    backfill = [PROMTOOL, "tsdb", "create-blocks-from", "openmetrics", "history", "data"]
+    backfill = [program("promtool"), "tsdb", "create-blocks-from", "openmetrics", "history", "data"]
     subprocess.run(backfill, cwd=tmp_path, check=True, capture_output=True)
     flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0"]
-    with subprocess.Popen([PROMETHEUS, *flags], cwd=tmp_path, stderr=subprocess.PIPE, text=True) as server:
+    with subprocess.Popen([program("prometheus"), *flags], cwd=tmp_path, stderr=subprocess.PIPE, text=True) as server:
         try:
             address, is_ready = "", False
             for line in server.stderr:

@@ -1,23 +1,16 @@
-"""Finds helm, kubectl and Prometheus, and renders the chart and the kustomizations with them."""
+"""Renders the chart with helm, and the kustomizations with kubectl."""
 
 import functools
 import json
-import os
-import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
 import yaml
+
+from tests.programs import program
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
 CHART = DEPLOY / "chart"
-
-
-def program(name):
-    """The program from PATH or VCSCHED_TEST_TOOLS (more folders); skips the test if it is in neither."""
-    path = os.pathsep.join(filter(None, [os.environ.get("PATH"), os.environ.get("VCSCHED_TEST_TOOLS")]))
-    return shutil.which(name, path=path) or pytest.skip(f"needs {name}")
 
 
 class RenderError(Exception):

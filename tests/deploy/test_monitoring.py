@@ -10,8 +10,9 @@ import pytest
 import yaml
 
 from tests.controlplane.launch import ports_of, reserve_ports
-from tests.deploy.rendering import CHART, DEPLOY, chart, program
+from tests.deploy.rendering import CHART, DEPLOY, chart
 from tests.e2e.daemon import CONFIGURATION, Daemon
+from tests.programs import program
 from tests.simulator.conftest import eventually
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace

@@ -20,8 +20,8 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.deploy.rendering import program
 from tests.docs.generated import ROOT
+from tests.programs import program
 
 BIN = Path(sys.executable).parent
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/tasks").glob("*.md"))]

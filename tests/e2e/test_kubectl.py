@@ -13,7 +13,8 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
-from tests.deploy.rendering import chart, program
+from tests.deploy.rendering import chart
+from tests.programs import program
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
 

@@ -1,24 +1,27 @@
 """Unchanged kubectl works against the simulator."""
 
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 
+from tests.programs import program
 from tests.simulator.conftest import eventually
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
-
-pytestmark = pytest.mark.skipif(shutil.which("kubectl") is None, reason="kubectl is not on PATH")
-
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
 
 
 class Kubectl:
     def __init__(self, kubeconfig: Path) -> None:
-        self._base = ["kubectl", "--kubeconfig", str(kubeconfig), "--cache-dir", str(kubeconfig.parent / "cache")]
+        self._base = [
+            program("kubectl"),
+            "--kubeconfig",
+            str(kubeconfig),
+            "--cache-dir",
+            str(kubeconfig.parent / "cache"),
+        ]
 
     def __call__(self, *words: str, stdin: str = "", fails: bool = False) -> str:
         done = subprocess.run([*self._base, *words], input=stdin, capture_output=True, text=True, timeout=120)

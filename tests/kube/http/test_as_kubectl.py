@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import shutil
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -13,9 +12,9 @@ import pytest
 
 from tests.kube.http import secure
 from tests.kube.http.secure import ALICE, MIDDLE, OTHER, ROOT, certificate_of, data, kubeconfig, plugin
+from tests.programs import program
 from vcsched.kube.http.errors import ApiError, LoginError
 
-KUBECTL = shutil.which("kubectl", path=f"{os.environ.get('KUBEBUILDER_ASSETS', '')}:{os.environ.get('PATH', '')}")
 CA, PROXY, NAMED = "certificate-authority-data", "http://127.0.0.1:<proxy>", "https://api.test:<tls>"
 TOKEN, KEY = {"token": "secret"}, ALICE.key_pem
 INFO = "json.loads(os.environ['KUBERNETES_EXEC_INFO'])['spec']"
@@ -84,7 +83,7 @@ CASES = {
 
 
 async def by_kubectl(paths: str, folder: Path) -> Any:
-    command = (str(KUBECTL), "get", "--raw", "/who")
+    command = (program("kubectl"), "get", "--raw", "/who")
     env, pipe = {**os.environ, "KUBECONFIG": paths, "HOME": str(folder)}, asyncio.subprocess.PIPE
     process = await asyncio.create_subprocess_exec(*command, env=env, stdin=pipe, stdout=pipe, stderr=pipe)
     out, _ = await process.communicate(b"")
@@ -122,6 +121,4 @@ async def test_both_stacks_connect_as_kubectl_does(name: str, tmp_path: Path, mo
 
         assert (seen and {key: seen[key] for key in case.sees or seen}) == case.sees
         assert await by_us(paths, secure.by_watch) == seen
-        if KUBECTL is None:
-            pytest.skip("both stacks agree, but there is no kubectl to compare them with")
         assert await by_kubectl(paths, tmp_path) == seen

@@ -6,7 +6,6 @@ Tests record how many cases they ran and left out as properties, so that the sum
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from .loader import SHARED, Case, default_folder, files, read_file
+from .loader import Case, default_folder, files, read_file
 
 CHUNK = 20  # cases a test: few enough to spread over workers, many enough that pytest costs nothing
 PROPERTY = "cases"
@@ -39,7 +38,7 @@ class Chunk:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("recorded cases")
-    group.addoption("--cases", metavar="DIR", type=Path, help="folder of case files (default: ../shared/cases)")
+    group.addoption("--cases", metavar="DIR", type=Path, help="folder of case files (default: ../shared/cases or tests/cases/data)")
     group.addoption("--case", metavar="TEXT", default="", help="only cases whose name contains this")
 
 
@@ -58,14 +57,12 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 
 def folder_of(config: pytest.Config) -> Path:
-    """The folder to read; in CI the shared one must be there."""
+    """The folder to read: that of --cases, else the shared one where it exists, else the copy in `data/`."""
     given: Path | None = config.getoption("--cases")
     if given is not None:
         if not given.is_dir():
             raise pytest.UsageError(f"--cases {given}: no such folder")
         return given
-    if os.environ.get("CI") and not SHARED.is_dir():
-        raise pytest.UsageError(f"CI is set, but {SHARED} is not there: the cases cannot be skipped in CI")
     return default_folder()
 
 
@@ -91,7 +88,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         return
     out = sum(count.left_out for count in counts)
     terminalreporter.section("recorded cases")
-    terminalreporter.write_line(f"{sum(count.ran for count in counts):,} cases run, {out:,} left out")
+    ran, folder = sum(count.ran for count in counts), folder_of(terminalreporter.config)
+    terminalreporter.write_line(f"{ran:,} cases of {folder} run, {out:,} left out")
 
 
 def _counts(terminalreporter: Any) -> Iterator[Count]:

@@ -7,6 +7,7 @@ import pytest
 from kubernetes import client, config, watch
 from kubernetes.client.rest import ApiException
 
+from tests.simulator.test_definitions import KINDS
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
@@ -83,7 +84,7 @@ def test_leases_are_taken_once(api: client.ApiClient) -> None:
 def test_discovery_and_definitions(api: client.ApiClient) -> None:
     assert client.VersionApi(api).get_code().minor == "34"
     definitions = client.ApiextensionsV1Api(api).list_custom_resource_definition()
-    assert {each.spec.names.kind for each in definitions.items} == {"HyperNode", "Numatopology", "PodGroup", "Queue"}
+    assert {each.spec.names.kind for each in definitions.items} == set(KINDS)
     served = client.CustomObjectsApi(api).get_api_resources(*VOLCANO).resources
     names = {"namespacequeues", "namespacequeues/status", "podgroups", "queues", "queues/status"}
     assert {each.name for each in served} == names

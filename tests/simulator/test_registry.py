@@ -110,7 +110,8 @@ def test_status_at_creation_is_kept_only_without_a_subresource(
 
 
 def test_the_schemas_defaults_are_filled_in(registry: Registry) -> None:
-    queue = registry.create(QUEUES, "", {"metadata": {"name": "q"}}).obj
+    assert "spec" not in registry.create(QUEUES, "", {"metadata": {"name": "bare"}}).obj  # as on a real server
+    queue = registry.create(QUEUES, "", {"metadata": {"name": "q"}, "spec": {}}).obj
     group = registry.create(
         PODGROUPS, "default", {"metadata": {"name": "x"}, "spec": {"networkTopology": {}, "subGroupPolicy": [{}]}}
     ).obj

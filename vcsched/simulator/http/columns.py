@@ -30,7 +30,7 @@ def columns(resource: Resource) -> list[Cell]:
         own = [
             Cell(column.name, _at(column.path, missing=None), column.wide, column.type)
             if column.type != "date"
-            else Cell(column.name, age, column.wide)
+            else Cell(column.name, _since_at(column.path), column.wide)
             for column in resource.columns
         ]
         return [_NAME, *own]
@@ -83,6 +83,12 @@ def _at(path: str, missing: Any = "<none>") -> Callable[[Obj], Any]:
         return missing if value is None else value
 
     return of
+
+
+def _since_at(path: str) -> Callable[[Obj], str | None]:
+    """The time since the moment that stands at a path; the cell is empty if there is none."""
+    moment = _at(path, missing=None)
+    return lambda obj: since(stamp) if (stamp := moment(obj)) else None
 
 
 def _ready(obj: Obj) -> str:

@@ -1,6 +1,6 @@
 """Discovery: which groups, versions and kinds there are, in the plain and the aggregated form.
 
-The OpenAPI documents carry the schemas of PodGroup and Queue only, for `kubectl explain`. Otherwise they tell kubectl
+The OpenAPI documents carry the schemas of the project's CRDs only, for `kubectl explain`. Otherwise they tell kubectl
 that the server supports `fieldValidation`, so that kubectl does not validate objects itself.
 """
 
@@ -11,8 +11,8 @@ from functools import lru_cache
 from itertools import groupby
 from typing import Any
 
+from vcsched.simulator.storage.definitions import definitions
 from vcsched.simulator.storage.resources import CORE_VERBS, RESOURCES, Resource
-from vcsched.simulator.storage.seed import definitions
 from vcsched.simulator.storage.store import Obj
 
 _JSON = "application/json"
@@ -212,8 +212,8 @@ def _openapi(api: str, resources: list[Resource]) -> Obj:
 def _schemas(resources: list[Resource]) -> Obj:
     """What the CRDs say about these kinds, under names of the usual form."""
     made = {}
-    for definition in definitions() if any(each.columns is not None for each in resources) else ():
-        spec = definition["spec"]
+    groups = {each.group for each in resources}
+    for spec in (each["spec"] for each in definitions() if each["spec"]["group"] in groups):
         for version in spec["versions"]:
             kind = {"group": spec["group"], "version": version["name"], "kind": spec["names"]["kind"]}
             name = ".".join([*reversed(spec["group"].split(".")), version["name"], spec["names"]["kind"]])

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from vcsched.simulator.storage.definitions import fill_defaults
 from vcsched.simulator.storage.errors import ApiError
 from vcsched.simulator.storage.resources import Resource
 from vcsched.simulator.storage.store import Obj, Store
@@ -118,12 +119,8 @@ def defaults(resource: Resource, obj: Obj) -> None:
         case "storageclasses.storage.k8s.io":
             obj.setdefault("volumeBindingMode", "Immediate")
             obj.setdefault("reclaimPolicy", "Delete")
-        case "podgroups.scheduling.volcano.sh":
-            _podgroup_defaults(obj)
-        case "queues.scheduling.volcano.sh":
-            spec = obj.setdefault("spec", {})
-            spec.setdefault("weight", 1)
-            spec.setdefault("dequeueStrategy", "traverse")
+        case _:
+            fill_defaults(resource.defaults, obj)
 
 
 def generation_follows(resource: Resource, old: Obj, new: Obj) -> bool:
@@ -226,18 +223,6 @@ def _default_class(store: Store, spec: Obj) -> None:
         for version in store.table(STORAGE_CLASSES).objects.values():
             if (version.obj["metadata"].get("annotations") or {}).get(_IS_DEFAULT) == "true":
                 spec["storageClassName"] = version.obj["metadata"]["name"]
-
-
-def _podgroup_defaults(obj: Obj) -> None:
-    spec = obj.setdefault("spec", {})
-    spec.setdefault("queue", "default")
-    parts = [spec, *(part for part in spec.get("subGroupPolicy") or () if isinstance(part, dict))]
-    for part in parts[1:]:
-        part.setdefault("subGroupSize", 1)
-        part.setdefault("minSubGroups", 0)
-    for part in parts:
-        if isinstance(part.get("networkTopology"), dict):
-            part["networkTopology"].setdefault("mode", "hard")
 
 
 def condition(kind: str, status: str, now: str, *, reason: str = "", message: str = "") -> dict[str, Any]:

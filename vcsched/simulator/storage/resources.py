@@ -1,14 +1,17 @@
 """The kinds the simulator serves: what discovery says of them and how their paths are read.
 
-Only what kubectl, the official client, the scheduler and the demo need. Custom resources are known from the
-start with the names and columns of the CRDs in `deploy/first` (spec 08 §0; a test holds the two together). PodGroup
-has no status subresource: its status is written with the object. Other definitions that are created are served, too.
+Built-in kinds are limited to what kubectl, the official client, the scheduler and the controllers need. The CRDs of
+`deploy/first` are served from the start, with their names, columns, subresources and defaults. Other definitions that
+are created are served, too.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-from typing import Any
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from vcsched.simulator.storage.definitions import defaults_of, definitions
+from vcsched.simulator.storage.store import Obj
 
 CORE_VERBS = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
 
@@ -38,6 +41,7 @@ class Resource:
     categories: tuple[str, ...] = ()
     columns: tuple[Column, ...] | None = None  # set for custom resources
     verbs: tuple[str, ...] = CORE_VERBS
+    defaults: Obj = field(default_factory=dict, compare=False)  # of a custom resource; see `defaults_of`
     table: str = field(init=False)  # name of the table in the store
     subresources: frozenset[str] = field(init=False)
 
@@ -62,9 +66,8 @@ PODS_OTHERS = (("binding", "Binding"), ("eviction", "Eviction"))
 SCALE = (("scale", "Scale"),)
 ALL = ("all",)
 _RBAC = "rbac.authorization.k8s.io"
-_VOLCANO = "scheduling.volcano.sh"
 
-RESOURCES: tuple[Resource, ...] = (
+_BUILT_IN: tuple[Resource, ...] = (
     Resource("", "v1", "ConfigMap", "configmaps", short=("cm",)),
     Resource("", "v1", "Event", "events", short=("ev",)),
     Resource("", "v1", "Namespace", "namespaces", namespaced=False, short=("ns",), status=True),
@@ -79,6 +82,7 @@ RESOURCES: tuple[Resource, ...] = (
     Resource("", "v1", "Service", "services", short=("svc",), status=True, categories=ALL),
     Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", False,
              short=("crd", "crds"), status=True),
+    Resource("apps", "v1", "DaemonSet", "daemonsets", short=("ds",), status=True, categories=ALL),
     Resource("apps", "v1", "Deployment", "deployments", short=("deploy",), status=True, others=SCALE,
              categories=ALL),
     Resource("apps", "v1", "ReplicaSet", "replicasets", short=("rs",), status=True, others=SCALE,
@@ -87,16 +91,7 @@ RESOURCES: tuple[Resource, ...] = (
              categories=ALL),
     Resource("batch", "v1", "Job", "jobs", status=True, categories=ALL),
     Resource("coordination.k8s.io", "v1", "Lease", "leases"),
-    Resource("nodeinfo.volcano.sh", "v1alpha1", "Numatopology", "numatopologies", False, short=("numatopo",), columns=(
-        Column("POLICY", "spec.policies.TopologyManagerPolicy"),
-        Column("FREE", "spec.numares.cpu.allocatable"),
-        Column("AGE", AGE, "date"),
-    )),
-    Resource("topology.volcano.sh", "v1alpha1", "HyperNode", "hypernodes", False, short=("hn",), status=True, columns=(
-        Column("Tier", "spec.tier"),
-        Column("TierName", "spec.tierName"),
-        Column("AGE", AGE, "date"),
-    )),
+    Resource("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies", short=("netpol",)),
     Resource("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets", short=("pdb",), status=True),
     Resource(_RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings", False),
     Resource(_RBAC, "v1", "ClusterRole", "clusterroles", False),
@@ -112,53 +107,44 @@ RESOURCES: tuple[Resource, ...] = (
     Resource("storage.k8s.io", "v1", "CSIStorageCapacity", "csistoragecapacities"),
     Resource("storage.k8s.io", "v1", "StorageClass", "storageclasses", False, short=("sc",)),
     Resource("storage.k8s.io", "v1", "VolumeAttachment", "volumeattachments", False, status=True),
-    Resource("shard.volcano.sh", "v1alpha1", "NodeShard", "nodeshards", False, short=("nsh",), status=True, columns=(
-        Column("AGE", AGE, "date"),
-    )),
-    Resource(_VOLCANO, "v1beta1", "NamespaceQueue", "namespacequeues", short=("nq",), status=True, columns=(
-        Column("PARENT", "spec.parent"),
-        Column("READY", 'status.conditions[?(@.type=="Ready")].status'),
-        Column("AGE", AGE, "date"),
-        Column("REASON", 'status.conditions[?(@.type=="Ready")].message', wide=True),
-    )),
-    Resource(_VOLCANO, "v1beta1", "PodGroup", "podgroups", short=("pg", "podgroup-v1beta1"), columns=(
-        Column("STATUS", "status.phase"),
-        Column("minMember", "spec.minMember", "integer"),
-        Column("RUNNINGS", "status.running", "integer"),
-        Column("AGE", AGE, "date"),
-        Column("QUEUE", "spec.queue", wide=True),
-        Column("REASON", 'status.conditions[?(@.type=="Unschedulable")].message', wide=True),
-    )),
-    Resource(_VOLCANO, "v1beta1", "Queue", "queues", False, short=("q", "queue-v1beta1"), status=True,
-             columns=(
-        Column("PARENT", "spec.parent"),
-        Column("CPU", "status.allocated.cpu"),
-        Column("MEMORY", "status.allocated.memory"),
-        Column("GPU", r"status.allocated.nvidia\.com/gpu"),
-    )),
 )  # fmt: skip
 
+
+def _resource(spec: Obj, version: Obj) -> Resource:
+    """Return one version of a CustomResourceDefinition, without its columns and defaults."""
+    names = spec.get("names") or {}
+    return Resource(
+        str(spec.get("group", "")),
+        str(version.get("name", "")),
+        str(names.get("kind", "")),
+        str(names.get("plural", "")),
+        spec.get("scope") != "Cluster",
+        tuple(names.get("shortNames") or ()),
+        status="status" in (version.get("subresources") or {}),
+        columns=(Column("AGE", AGE, "date"),),
+    )
+
+
+def _installed() -> Iterator[Resource]:
+    """Yield the kinds of `deploy/first`."""
+    for definition in definitions():
+        for version in definition["spec"]["versions"]:
+            columns = tuple(
+                Column(each["name"], each["jsonPath"].removeprefix("."), each["type"], bool(each.get("priority")))
+                for each in version["additionalPrinterColumns"]
+            )
+            defaults = defaults_of(version["schema"]["openAPIV3Schema"])
+            yield replace(_resource(definition["spec"], version), columns=columns, defaults=defaults)
+
+
+RESOURCES: tuple[Resource, ...] = (*_BUILT_IN, *_installed())
 BY_PLURAL: dict[tuple[str, str, str], Resource] = {(r.group, r.version, r.plural): r for r in RESOURCES}
 BY_KIND: dict[tuple[str, str], Resource] = {(r.api_version, r.kind): r for r in RESOURCES}
 
 
-def defined_by(definition: dict[str, Any]) -> list[Resource]:
+def defined_by(definition: Obj) -> list[Resource]:
     """The kinds that a CustomResourceDefinition adds, one for each served version. They share one table, and have no
     schema."""
     spec = definition.get("spec") or {}
-    names = spec.get("names") or {}
-    found = [
-        Resource(
-            str(spec.get("group", "")),
-            str(version.get("name", "")),
-            str(names.get("kind", "")),
-            str(names.get("plural", "")),
-            spec.get("scope") != "Cluster",
-            tuple(names.get("shortNames") or ()),
-            status="status" in (version.get("subresources") or {}),
-            columns=(Column("AGE", AGE, "date"),),
-        )
-        for version in spec.get("versions") or ()
-        if version.get("served")
-    ]
+    found = [_resource(spec, version) for version in spec.get("versions") or () if version.get("served")]
     return [each for each in found if each.group and (each.group, each.version, each.plural) not in BY_PLURAL]

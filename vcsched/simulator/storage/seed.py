@@ -1,19 +1,14 @@
 """The objects that every simulated cluster has: namespaces, and the CRDs of what is ours.
 
 The CRDs are for reading (clients look whether they are there, and `kubectl explain` what they say); the kinds
-themselves are in `resources`. `simulator/first` is a link to `deploy/first`, so that its files are in the package.
+themselves are in `resources`.
 """
 
 from __future__ import annotations
 
-from pathlib import Path
-
-import yaml
-
+from vcsched.simulator.storage.definitions import definitions
 from vcsched.simulator.storage.store import Obj
 
-_FIRST = Path(__file__).parents[1] / "first"
-_DEFINED = ("hypernodes", "numatopologies", "podgroups", "queues")
 _NAMESPACES = ("default", "kube-node-lease", "kube-public", "kube-system", "volcano-system")
 
 
@@ -33,11 +28,6 @@ def _namespace(name: str) -> Obj:
         "spec": {"finalizers": ["kubernetes"]},
         "status": {"phase": "Active"},
     }
-
-
-def definitions() -> list[Obj]:
-    """The CRDs, as users install them."""
-    return [yaml.load((_FIRST / f"{name}.yaml").read_text(), yaml.CSafeLoader) for name in _DEFINED]
 
 
 def _established(definition: Obj) -> Obj:

@@ -1,0 +1,120 @@
+"""The scheduler and the controllers run on the simulator with the flags and the configuration of the chart."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.simulator.conftest import Obj, eventually
+from vcsched.cli import shipped
+from vcsched.simulator.cluster import ApiServer, Settings
+from vcsched.simulator.workers.kubelet import Pace
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+BATCH, FLOW = "batch.volcano.sh/v1alpha1", "flow.volcano.sh/v1alpha1"
+ANY_PORT = "127.0.0.1:0"
+
+
+@pytest.fixture(scope="module")
+def cluster() -> Iterator[ApiServer]:
+    """A simulator with both programs. At the end, they must exit with status 0 and have logged no warning or error."""
+    world = World()
+    world.nodes(4, cpu=8)
+    settings = Settings(pace=Pace(start_s=0.02, stop_s=0.02))
+    # Not pytest's folder: the path of the log-level socket may have 107 characters at most.
+    with ApiServer(world.objects(), settings) as server, tempfile.TemporaryDirectory() as folder:
+        kubeconfig = server.write_kubeconfig(Path(folder, "kubeconfig"))
+        local = [f"--kubeconfig={kubeconfig}", f"--healthz-address={ANY_PORT}", f"--listen-address={ANY_PORT}"]
+        scheduler = [f"--scheduler-conf={shipped.CONFIGURATION}", "--page-address=", "--schedule-period=100ms"]
+        commands = {"run": [*shipped.scheduler_flags(), *scheduler], "controllers": shipped.controllers_flags()}
+        processes = []
+        for name, flags in commands.items():
+            with Path(folder, name).open("wb") as log:
+                command = [sys.executable, "-m", "vcsched", name, *flags, *local]
+                environment = {**os.environ, "DEBUG_SOCKET_DIR": folder}
+                processes.append(subprocess.Popen(command, stdout=log, stderr=log, env=environment))
+        try:
+            eventually(lambda: "controllers started" in Path(folder, "controllers").read_text())
+            eventually(lambda: bool(server.objects("Queue", "scheduling.volcano.sh/v1beta1")))
+            yield server
+        finally:
+            for process in processes:
+                process.terminate()
+            statuses = [process.wait(60) for process in processes]
+            logs = "".join(Path(folder, name).read_text() for name in commands)
+            print(logs)
+    assert statuses == [0, 0]
+    assert re.findall(r"(?m)^(?:[WEF]\d{4} |Traceback).*", logs) == []
+
+
+def template(run_seconds: str = "0.2", **annotations: str) -> Obj:
+    container = {"name": "main", "image": "i", "resources": {"requests": {"cpu": "1"}}}
+    return {
+        "metadata": {"annotations": {"simulator.vcsched.io/run-seconds": run_seconds, **annotations}},
+        "spec": {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [container]},
+    }
+
+
+def create(server: ApiServer, api: str, kind: str, name: str, **fields: object) -> Obj:
+    return server.create({"apiVersion": api, "kind": kind, "metadata": {"name": name}, **fields})
+
+
+def status(server: ApiServer, api: str, kind: str, name: str) -> Obj:
+    return next((each.get("status", {}) for each in server.objects(kind, api) if each["metadata"]["name"] == name), {})
+
+
+def phase(server: ApiServer, name: str, api: str = BATCH, kind: str = "Job") -> str | None:
+    return status(server, api, kind, name).get("state", {}).get("phase")
+
+
+def test_both_programs_hold_their_leases(cluster: ApiServer) -> None:
+    def held() -> set[str]:
+        leases = cluster.objects("Lease", "coordination.k8s.io/v1")
+        return {lease["metadata"]["name"] for lease in leases if lease["spec"]["holderIdentity"]}
+
+    eventually(held, {"volcano", "vc-controller-manager"})
+
+
+def test_a_vcjob_with_plugins_runs_to_completion(cluster: ApiServer) -> None:
+    tasks = [{"name": "worker", "replicas": 3, "template": template()}]
+    create(cluster, BATCH, "Job", "mpi", spec={"tasks": tasks, "plugins": {"env": [], "svc": [], "ssh": []}})
+
+    eventually(lambda: phase(cluster, "mpi"), "Completed")
+
+    assert status(cluster, BATCH, "Job", "mpi")["succeeded"] == 3
+
+
+def test_a_plain_job_gets_a_pod_group_and_runs_to_completion(cluster: ApiServer) -> None:
+    gang = template(**{"scheduling.volcano.sh/group-min-member": "3"})
+    job = create(cluster, "batch/v1", "Job", "train", spec={"parallelism": 3, "completions": 3, "template": gang})
+
+    eventually(lambda: "completionTime" in status(cluster, "batch/v1", "Job", "train"))
+
+    groups = {each["metadata"]["name"]: each for each in cluster.objects("PodGroup", "scheduling.volcano.sh/v1beta1")}
+    assert groups[f"podgroup-{job['metadata']['uid']}"]["spec"]["minMember"] == 3
+
+
+def test_a_command_aborts_a_vcjob(cluster: ApiServer) -> None:
+    job = create(cluster, BATCH, "Job", "long", spec={"tasks": [{"replicas": 2, "template": template("3600")}]})
+    eventually(lambda: phase(cluster, "long"), "Running")
+
+    target = {"apiVersion": BATCH, "kind": "Job", "name": "long", "uid": job["metadata"]["uid"]}
+    create(cluster, "bus.volcano.sh/v1alpha1", "Command", "abort", action="AbortJob", target=target)
+
+    eventually(lambda: phase(cluster, "long"), "Aborted")
+
+
+def test_a_job_flow_runs_its_steps(cluster: ApiServer) -> None:
+    for name in ("first", "second"):
+        create(cluster, FLOW, "JobTemplate", name, spec={"tasks": [{"replicas": 1, "template": template()}]})
+    flows = [{"name": "first"}, {"name": "second", "dependsOn": {"targets": ["first"]}}]
+    create(cluster, FLOW, "JobFlow", "flow", spec={"flows": flows})
+
+    eventually(lambda: phase(cluster, "flow", FLOW, "JobFlow"), "Succeed")

@@ -1,14 +1,17 @@
 # Every target that needs Python makes .venv first, and again only when pyproject.toml has changed.
-# Needs Python 3.11 or newer and make; `make e2e` and `make fuzz` also need Go 1.26.
+# Needs Python 3.11 or newer and make; `make e2e`, `make e2e-scale` and `make fuzz` also need Go 1.26.
 
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo $$p && break; done)
 VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
+# The markers (pyproject.toml) give every test to exactly one of test, test-slow, e2e, e2e-scale and fuzz.
+NO_CLUSTER := not controlplane and not fuzz
+PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test lowest lint native compiled e2e cluster-test page fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale cluster-test page screenshots fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -25,8 +28,14 @@ $(READY): pyproject.toml
 demo: $(READY) ## Run a demonstration on an embedded cluster, in under a minute
 	@$(BIN)/vcsched demo
 
-test: $(READY) ## Run every test that needs no other program
-	$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser"
+test: $(READY) ## Run the fast tests of every package, in under three minutes
+	$(PYTEST) -m "$(NO_CLUSTER) and not slow and not browser"
+
+test-slow: $(READY) ## Run the tests that test-all adds to these
+	$(PYTEST) -m "$(NO_CLUSTER) and (slow or browser)"
+
+test-all: $(READY) ## Run every test that needs no cluster, but for the long random runs of fuzz
+	$(PYTEST) -m "$(NO_CLUSTER)"
 
 lowest: ## Run tests with each dependency at its lower bound, in build/lowest (TESTS=tests/kube for a part)
 	$(PYTHON) -m venv --clear build/lowest
@@ -55,7 +64,10 @@ compiled: native ## Run the session tests on that wheel, without the longest ran
 
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
 	$(BIN)/python -m tests.controlplane.build
-	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz" --timeout 600
+	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
+
+e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise idle machine
+	$(BIN)/pytest tests/e2e -m scale --timeout 900
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
 	tests/cluster/run.sh $(ARGS)
@@ -63,8 +75,11 @@ cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=
 page: $(READY) ## Test the web page in a real browser (Chromium)
 	$(BIN)/pytest tests/page -m browser
 
+screenshots: $(READY) ## Take the manual's screenshots again, in docs/images (Chromium)
+	$(BIN)/python -m tests.page.pictures
+
 fuzz: $(READY) ## Run the long random tests; those beside kube-scheduler need Go, too
-	$(BIN)/pytest -m fuzz -n 2 --dist worksteal
+	$(PYTEST) -m fuzz
 
 soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
 	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)

@@ -103,6 +103,14 @@ def test_nothing_fires_in_the_normal_course(pods):
     assert triggers(read(job(task(replicas=2), policies=[on("*", "AbortJob")])), *pods) == []
 
 
+def test_a_pod_that_fails_because_it_is_deleted_is_evicted_and_has_not_failed():
+    one = read(job(policies=[on("PodFailed", "TerminateJob"), on(143, "AbortJob"), on("PodEvicted", "RestartJob")]))
+    stopped = {"exit_code": 143, "deleting": True, "interrupted": True}
+
+    assert triggers(one, pod(0, "Failed", **stopped)) == []
+    assert triggers(one, pod(0, "Failed", **stopped, departed_s=5)) == [("RestartJob", "", 0)]
+
+
 def test_unknown_fires_also_after_a_restart():
     assert triggers(read(job(policies=[on("Unknown", "RestartJob")]), version=2), group="Unknown")
 

@@ -38,6 +38,7 @@ class JobPod(msgspec.Struct, gc=False):
     finished_s: float = 0.0
     departed_s: float = 0.0  # when the pod was seen to disappear
     deleting: bool = False
+    interrupted: bool = False  # its deletion began before it had finished
     marked: bool = False  # the controller itself deletes it
     replaces: str = ""  # the annotation `keys.REPLACES`
     version: int = 0
@@ -55,6 +56,7 @@ class _Meta(Wire, frozen=True, kw_only=True):
     resource_version: str = ""
     creation_timestamp: str | None = None
     deletion_timestamp: str | None = None
+    deletion_grace_period_seconds: int | None = None
     labels: dict[str, str] | None = None
     annotations: dict[str, str] | None = None
     owner_references: tuple[OwnerReference, ...] = ()
@@ -194,6 +196,7 @@ class Pods(Known[Pod]):
             self._forget(job_key, old.name, old.uid)
         elif old is not None:
             new.deleting |= old.deleting
+            new.interrupted |= old.interrupted
             new.marked |= old.marked
             old.version, old.watched = version, watched
             if old == new:
@@ -226,6 +229,8 @@ def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
     ends = {status.name: status.state.terminated for status in statuses if status.state.terminated}
     first = ends.get(pod.spec.containers[0].name) if pod.spec.containers else None  # statuses are sorted by name
     index = parse_int(meta.name.rpartition("-")[2])
+    # A finished pod is deleted without a grace period, so one that has a grace period was deleted before it finished.
+    was_unfinished = pod.status.phase not in (SUCCEEDED, FAILED) or bool(meta.deletion_grace_period_seconds)
     return JobPod(
         name=meta.name,
         task=annotations[keys.TASK_SPEC],
@@ -240,6 +245,7 @@ def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
         created_s=seconds(meta.creation_timestamp),
         finished_s=max((seconds(end.finished_at) for end in ends.values()), default=0.0),
         deleting=bool(meta.deletion_timestamp),
+        interrupted=bool(meta.deletion_timestamp) and was_unfinished,
         marked=keys.OUT_OF_SYNC in annotations,
         replaces=annotations.get(keys.REPLACES, ""),
     )

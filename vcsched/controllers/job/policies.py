@@ -146,7 +146,7 @@ def _pod_causes(pod: JobPod) -> Iterator[Cause]:
         event, exit_code, since = pod.replaces.split(",")
         if event in (POD_FAILED, POD_EVICTED):
             yield Cause(event, pod, parse_int(since, 40) or 0, parse_int(exit_code) or 0)
-    if pod.phase == FAILED:
+    if pod.phase == FAILED and not pod.interrupted:  # the kubelet fails every pod that it stops for a deletion
         yield Cause(POD_FAILED, pod, pod.finished_s, pod.exit_code)
     if pod.departed_s:
         yield Cause(POD_EVICTED, pod, pod.departed_s)

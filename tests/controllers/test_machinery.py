@@ -3,6 +3,8 @@
 import asyncio
 import contextlib
 import json
+import subprocess
+import sys
 
 import pytest
 from click.testing import CliRunner
@@ -75,6 +77,32 @@ def test_a_late_reply_does_not_bring_back_a_deleted_pod_whose_last_state_counts(
     pods.created(raw_pod(1))
 
     assert (pods.of("n/j"), [(pod.phase, pod.exit_code) for pod in departed]) == ({}, [("Failed", 137)])
+
+
+@pytest.mark.parametrize(
+    ("states", "interrupted"),
+    [
+        ([("Running", 30), ("Failed", 30), ("Failed", 0)], True),
+        ([("Running", 0), ("Failed", 0)], True),  # a forced deletion
+        ([("Failed", 30), ("Failed", 0)], True),  # first seen after a restart
+        ([("Running", None), ("Failed", None), ("Failed", 0)], False),
+    ],
+)
+def test_a_pod_is_interrupted_if_its_deletion_began_before_it_failed(watch, states, interrupted):
+    pods, departed = watch
+    for number, (phase, grace) in enumerate(states, 1):
+        pod = json.loads(raw_pod(number, phase=phase))
+        if grace is not None:
+            pod["metadata"] |= {"deletionTimestamp": "2026-01-01T00:00:00Z", "deletionGracePeriodSeconds": grace}
+        (pods.remove if number == len(states) else pods.upsert)(json.dumps(pod).encode())
+
+    assert [pod.interrupted for pod in departed] == [interrupted]
+
+
+@pytest.mark.slow
+def test_the_controllers_start_without_the_official_client_which_stays_importable():
+    code = "import sys, vcsched.controllers.app; assert 'kubernetes' not in sys.modules; import kubernetes"
+    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 @pytest.mark.parametrize(("watched", "evictions"), [(True, 1), (False, 0)])

@@ -118,3 +118,16 @@ def test_a_job_flow_runs_its_steps(cluster: ApiServer) -> None:
     create(cluster, FLOW, "JobFlow", "flow", spec={"flows": flows})
 
     eventually(lambda: phase(cluster, "flow", FLOW, "JobFlow"), "Succeed")
+
+
+def test_an_evicted_pod_restarts_a_vcjob_that_a_failed_pod_would_terminate(cluster: ApiServer) -> None:
+    policies = [{"event": "PodFailed", "action": "TerminateJob"}, {"event": "PodEvicted", "action": "RestartJob"}]
+    tasks = [{"name": "w", "replicas": 1, "template": template("3600")}]
+    create(cluster, BATCH, "Job", "evicted", spec={"tasks": tasks, "policies": policies})
+    eventually(lambda: phase(cluster, "evicted"), "Running")
+
+    cluster.call(lambda simulation: simulation.registry.evict("default", "evicted-w-0", {}))
+
+    eventually(lambda: "version" in status(cluster, BATCH, "Job", "evicted"))
+    assert status(cluster, BATCH, "Job", "evicted").get("retryCount") == 1
+    eventually(lambda: phase(cluster, "evicted"), "Running")

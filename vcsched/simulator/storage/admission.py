@@ -69,6 +69,8 @@ def check_shape(resource: Resource, obj: Obj) -> None:
     for owner in obj["metadata"].get("ownerReferences", ()):
         if not isinstance(owner.get("uid"), str) or not isinstance(owner.get("name"), str):
             raise _misshapen(resource, obj, f"metadata.ownerReferences has {owner!r:.100}; it needs name and uid")
+    if not isinstance(finalizers := obj["metadata"].get("finalizers") or [], list):
+        raise _misshapen(resource, obj, f"metadata.finalizers is {finalizers!r:.100}; it must be a list")
     for field in ("labels", "annotations"):
         for key, value in obj["metadata"].get(field, {}).items():
             if not isinstance(value, str):

@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 
+from vcsched.kube.keys import DISRUPTION_TARGET
 from vcsched.simulator.storage import admission
 from vcsched.simulator.storage.binding import bound
 from vcsched.simulator.storage.errors import ApiError, not_found
@@ -226,7 +227,7 @@ class Registry:
         return self.store.put(self._pods, key, bound(old.obj, binding, self.now()))
 
     def evict(self, namespace: str, name: str, eviction: Obj) -> Version:
-        """Delete a pod unless a disruption budget forbids it now (429)."""
+        """Mark a pod as `DisruptionTarget` and delete it, unless a disruption budget forbids it now (429)."""
         pod = self.get(PODS, namespace, name).obj
         labels = pod["metadata"].get("labels") or {}
         for version in self.store.table("poddisruptionbudgets.policy").objects.values():
@@ -236,7 +237,14 @@ class Registry:
             selected = matches(budget.get("spec", {}).get("selector"), labels)
             if selected and budget.get("status", {}).get("disruptionsAllowed", 0) < 1:
                 raise ApiError(429, "Cannot evict pod as it would violate the pod's disruption budget.", name=name)
-        return self.delete(PODS, namespace, name, eviction.get("deleteOptions") or {})
+        options = dict(eviction.get("deleteOptions") or {})
+        check_delete(PODS, pod["metadata"], options.pop("preconditions", None) or {})  # the mark changes the version
+        mark = admission.condition(
+            DISRUPTION_TARGET, "True", self.now(), reason="EvictionByEvictionAPI", message="Eviction API: evicting"
+        )
+        status = {**pod["status"], "conditions": admission.set_condition(pod["status"].get("conditions") or [], mark)}
+        self.update(PODS, namespace, name, lambda old: {**old, "status": status}, subresource="status")
+        return self.delete(PODS, namespace, name, options)
 
     # ---------------------------------------------------------------- delete
 

@@ -7,15 +7,17 @@ after each change of the object or of something it owns.
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import Callable, Mapping
 
 from vcsched.simulator.storage.errors import ApiError
-from vcsched.simulator.storage.registry import Registry, key_of
+from vcsched.simulator.storage.registry import PODS, Registry, key_of
 from vcsched.simulator.storage.resources import BY_PLURAL, Resource
 from vcsched.simulator.storage.store import Change, Obj, Table
 from vcsched.simulator.workers import deployments, jobs, replicas, stateful_sets
 from vcsched.simulator.workers.owners import Owners
 
+logger = logging.getLogger(__name__)
 _TICK_S = 0.05
 
 Settle = Callable[[Registry, Obj, Callable[[], list[Obj]]], Obj]
@@ -25,7 +27,7 @@ _KINDS: Mapping[Resource, Settle] = {
     BY_PLURAL["apps", "v1", "replicasets"]: replicas.settle,
     BY_PLURAL["apps", "v1", "deployments"]: deployments.settle,
     BY_PLURAL["apps", "v1", "statefulsets"]: stateful_sets.settle,
-    BY_PLURAL["batch", "v1", "jobs"]: jobs.settle,
+    jobs.JOBS: jobs.settle,
 }
 
 
@@ -38,6 +40,8 @@ class Controllers:
         self._settle = {resource.table: settle for resource, settle in _KINDS.items()}
         self._table_of = {(resource.api_version, resource.kind): resource.table for resource in _KINDS}
         self._dirty: dict[tuple[str, str], None] = {}
+        self._pods = registry.store.table(PODS.table)
+        self._tracked: dict[str, None] = {}  # changed pods with the finalizer of a Job, which may be gone
         registry.store.listeners.append(self._saw)
 
     async def run(self) -> None:
@@ -48,11 +52,17 @@ class Controllers:
                 table = self._registry.store.table(name)
                 if key in table.objects and "deletionTimestamp" not in table.objects[key].obj["metadata"]:
                     self._bring_up_to_date(table, key)
+            tracked, self._tracked = self._tracked, {}
+            for key in tracked:
+                if key in self._pods.objects:
+                    jobs.release_if_orphaned(self._registry, self._pods.objects[key].obj)
             await asyncio.sleep(_TICK_S)
 
     def _saw(self, table: Table, change: Change) -> None:
         if table.name in self._settle and change.type != "DELETED":
             self._dirty[table.name, change.version.key] = None
+        if table is self._pods and jobs.is_tracked(change.version.obj):
+            self._tracked[change.version.key] = None
         meta = change.version.obj["metadata"]
         for owner in meta.get("ownerReferences") or ():
             name = self._table_of.get((owner.get("apiVersion", ""), owner.get("kind", "")))
@@ -71,6 +81,9 @@ class Controllers:
             status = self._settle[table.name](self._registry, owner, owned)
         except ApiError:
             self._dirty[table.name, key] = None  # for example the namespace goes away: look again
+            return
+        except (AttributeError, LookupError, TypeError, ValueError) as error:  # a real API server would have refused it
+            logger.warning("%s %s is skipped, since it is not valid: %r", owner["kind"], key, error)
             return
         status["observedGeneration"] = owner["metadata"].get("generation", 1)
         if owner.get("status") != status:

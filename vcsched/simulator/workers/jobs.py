@@ -1,67 +1,153 @@
 """Jobs of `batch/v1`: pods until as many have succeeded as `spec.completions` asks.
 
-Failed pods are replaced up to `spec.backoffLimit`, without pauses. Pods count as long as they are there.
+As in Kubernetes, a finalizer keeps each pod until its end is counted in the status. A pod that others delete counts as
+failed, unless `spec.podFailurePolicy` ignores it. Failed pods are replaced up to `spec.backoffLimit`, but without the
+real controller's back-off delay. Limits per index, `successPolicy` and deadlines are not simulated.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any
+from itertools import groupby
 
 from vcsched.simulator.storage.admission import condition
-from vcsched.simulator.storage.registry import PODS, Registry
+from vcsched.simulator.storage.registry import NODES, PODS, Registry, key_of
+from vcsched.simulator.storage.resources import BY_PLURAL
 from vcsched.simulator.storage.store import Obj
-from vcsched.simulator.workers.pods import from_template, is_live, phase, running
+from vcsched.simulator.workers.failure_policy import FAIL_JOB, IGNORE, action_for
+from vcsched.simulator.workers.pods import ENDED, from_template, is_live, phase, running
 
+JOBS = BY_PLURAL["batch", "v1", "jobs"]
 _INDEX = "batch.kubernetes.io/job-completion-index"
+_TRACKING = "batch.kubernetes.io/job-tracking"
 
 
 def settle(registry: Registry, owner: Obj, owned: Callable[[], list[Obj]]) -> Obj:
-    """Make the pods that are missing; a job that has ended stays as it is."""
-    spec, status = owner["spec"], dict(owner.get("status") or {})
-    if status.get("conditions"):
-        return status
-    home, now = owner["metadata"]["namespace"], registry.now()
+    """Count the pods that have ended, or else create and delete pods; return the Job's status.
+
+    Each takes a turn of its own, so that a refused creation cannot lose a count. A counted pod brings the next turn.
+    """
+    spec, status = owner["spec"], {"succeeded": 0, "failed": 0, **(owner.get("status") or {})}
+    if ended := [pod for pod in owned() if is_tracked(pod) and _has_ended(registry, spec, pod)]:
+        _count(spec, status, ended, registry.now())
+        for pod in ended:
+            _release(registry, pod)
+    else:
+        _scale(registry, owner, status, owned())
     pods = owned()
-    live, succeeded, failed = _stand(pods)
-    at_once = int(spec.get("parallelism", 1))
-    ended = ""
-    if failed > int(spec.get("backoffLimit", 6)):
-        ended, wanted = "Failed", 0
-    elif "completions" in spec:
+    live = list(filter(is_live, pods))
+    return status | {"active": len(live), "ready": running(live), "terminating": len(_terminating(pods))}
+
+
+def is_tracked(pod: Obj) -> bool:
+    """Whether the pod still has the finalizer that keeps it until its Job has counted it."""
+    return _TRACKING in (pod["metadata"].get("finalizers") or ())
+
+
+def release_if_orphaned(registry: Registry, pod: Obj) -> None:
+    """Remove the finalizer from a pod that no Job will count."""
+    meta, jobs = pod["metadata"], registry.store.table(JOBS.table).objects
+    for owner in meta.get("ownerReferences") or ():
+        job = jobs.get(key_of(meta["namespace"], owner["name"]))
+        if job and job.obj["metadata"]["uid"] == owner["uid"] and "deletionTimestamp" not in job.obj["metadata"]:
+            return
+    _release(registry, pod)
+
+
+def _release(registry: Registry, pod: Obj) -> None:
+    def without_finalizer(old: Obj) -> Obj:
+        meta = dict(old["metadata"])
+        if others := [each for each in meta.pop("finalizers", None) or () if each != _TRACKING]:
+            meta["finalizers"] = others
+        return {**old, "metadata": meta}
+
+    registry.update(PODS, pod["metadata"]["namespace"], pod["metadata"]["name"], without_finalizer)
+
+
+def _waits_for_failure(spec: Obj) -> bool:
+    """Whether a deleted pod is counted and replaced only when it has stopped, and not as soon as it terminates."""
+    return bool(spec.get("podFailurePolicy")) or spec.get("podReplacementPolicy") == "Failed"
+
+
+def _has_ended(registry: Registry, spec: Obj, pod: Obj) -> bool:
+    """Whether the pod is to be counted. A deleted pod that has no kubelet is failed by Kubernetes' pod collector."""
+    if phase(pod) in ENDED:
+        return True
+    has_kubelet = pod["spec"].get("nodeName") in registry.store.table(NODES.table).objects
+    return "deletionTimestamp" in pod["metadata"] and not (has_kubelet and _waits_for_failure(spec))
+
+
+def _terminating(pods: list[Obj]) -> list[Obj]:
+    return [pod for pod in pods if "deletionTimestamp" in pod["metadata"] and phase(pod) not in ENDED]
+
+
+def _count(spec: Obj, status: Obj, ended: list[Obj], now: str) -> None:
+    """Add pods that have ended to the status, and fail the Job if they exhaust it."""
+    succeeded = [pod for pod in ended if phase(pod) == "Succeeded"]
+    actions = [action_for(spec, pod) for pod in ended if phase(pod) != "Succeeded"]
+    status["failed"] += len(actions) - actions.count(IGNORE)
+    if spec.get("completionMode") != "Indexed":
+        status["succeeded"] += len(succeeded)
+    elif done := _completed(status) | set(map(_index, succeeded)):
+        status |= {"succeeded": len(done), "completedIndexes": _ranges(done)}
+    if not status.get("conditions") and (FAIL_JOB in actions or status["failed"] > int(spec.get("backoffLimit", 6))):
+        reason = "PodFailurePolicy" if FAIL_JOB in actions else "BackoffLimitExceeded"
+        status["conditions"] = [condition("Failed", "True", now, reason=reason)]
+
+
+def _scale(registry: Registry, owner: Obj, status: Obj, pods: list[Obj]) -> None:
+    """Bring the number of live pods to what the Job still needs, and mark it Complete if it needs none."""
+    spec, home, now = owner["spec"], owner["metadata"]["namespace"], registry.now()
+    live = list(filter(is_live, pods))
+    if status.get("conditions"):
+        for pod in live:
+            registry.delete(PODS, home, pod["metadata"]["name"], {})
+        return
+    at_once, succeeded = int(spec.get("parallelism", 1)), status["succeeded"]
+    if "completions" in spec:
         left = int(spec["completions"]) - succeeded
-        ended, wanted = "" if left > 0 else "Complete", min(left, at_once)
+        complete, wanted = left <= 0, max(min(left, at_once), 0)
     else:  # a pod that succeeds says that the work is done
-        ended, wanted = "Complete" if succeeded and not live else "", len(live) if succeeded else at_once
+        complete, wanted = bool(succeeded and not live), len(live) if succeeded else at_once
     if spec.get("suspend"):
         wanted = 0
-    for pod in live[max(wanted, 0) :]:
-        registry.delete(PODS, home, pod["metadata"]["name"], {})
-    for number in _missing(spec, pods, wanted - len(live)):
-        registry.create(PODS, home, _pod(owner, number))
-    live, succeeded, failed = _stand(owned())
-    status |= {"active": len(live), "ready": running(live), "succeeded": succeeded, "failed": failed}
-    if not spec.get("suspend"):
+    else:
         status.setdefault("startTime", now)
-    if ended:
-        reason = "CompletionsReached" if ended == "Complete" else "BackoffLimitExceeded"
-        status["conditions"] = [condition(ended, "True", now, reason=reason)]
-        status |= {"completionTime": now} if ended == "Complete" else {}
-    return status
+    for pod in live[wanted:]:
+        _release(registry, pod)  # the Job's own deletions are not failures
+        registry.delete(PODS, home, pod["metadata"]["name"], {})
+    present = [*live, *_terminating(pods)] if _waits_for_failure(spec) else live
+    for number in _missing(spec, status, present, wanted - len(present)):
+        pod = _pod(owner, number)
+        pod["metadata"]["finalizers"] = [*(pod["metadata"].get("finalizers") or ()), _TRACKING]
+        registry.create(PODS, home, pod)
+    if complete:
+        status["conditions"] = [condition("Complete", "True", now, reason="CompletionsReached")]
+        status["completionTime"] = now
 
 
-def _stand(pods: list[Obj]) -> tuple[list[Obj], int, int]:
-    """The live pods, and how many have succeeded and failed."""
-    phases = [phase(pod) for pod in pods]
-    return list(filter(is_live, pods)), phases.count("Succeeded"), phases.count("Failed")
-
-
-def _missing(spec: Obj, pods: list[Obj], count: int) -> Iterable[Any]:
+def _missing(spec: Obj, status: Obj, present: list[Obj], count: int) -> Iterable[int | None]:
     """The indices of the pods to make; None for each where the job does not number them."""
     if spec.get("completionMode") != "Indexed":
         return [None] * count
-    done = {pod["metadata"]["annotations"][_INDEX] for pod in pods if is_live(pod) or phase(pod) == "Succeeded"}
-    return [number for number in range(int(spec["completions"])) if str(number) not in done][: max(count, 0)]
+    taken = _completed(status) | set(map(_index, present))
+    return [number for number in range(int(spec["completions"])) if number not in taken][: max(count, 0)]
+
+
+def _index(pod: Obj) -> int:
+    return int(pod["metadata"]["annotations"][_INDEX])
+
+
+def _completed(status: Obj) -> set[int]:
+    """Return the indices in `status.completedIndexes`."""
+    ranges = (part.split("-") for part in status.get("completedIndexes", "").split(",") if part)
+    return {number for ends in ranges for number in range(int(ends[0]), int(ends[-1]) + 1)}
+
+
+def _ranges(numbers: set[int]) -> str:
+    """Return numbers in the form of `status.completedIndexes`, such as "0-2,5"."""
+    runs = ([number for _, number in run] for _, run in groupby(enumerate(sorted(numbers)), lambda at: at[1] - at[0]))
+    return ",".join(f"{run[0]}-{run[-1]}" if len(run) > 2 else ",".join(map(str, run)) for run in runs)
 
 
 def _pod(owner: Obj, number: int | None) -> Obj:

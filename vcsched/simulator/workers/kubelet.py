@@ -3,6 +3,9 @@
 A pod's annotation `simulator.vcsched.io/run-seconds` says how long it runs (without it: `run_s`, None is for ever)
 and `…/exit-code` whether it then has Succeeded (0) or Failed. A pod waits until its claims have volumes. It runs no
 containers, and does not check whether the node has room: the scheduler under test must do that.
+
+A deleted pod first becomes Failed, with terminated containers, and disappears a moment later. Its other conditions
+stay. The kubelet does not add `DisruptionTarget`: whoever evicts sets it, and a plain deletion has none.
 """
 
 from __future__ import annotations
@@ -17,15 +20,18 @@ from typing import Literal
 
 from vcsched.simulator.fragments import EXIT_CODE, RUN_SECONDS
 from vcsched.simulator.storage.admission import condition, set_condition
-from vcsched.simulator.storage.errors import ApiError
 from vcsched.simulator.storage.registry import NODES, PODS, Registry
 from vcsched.simulator.storage.store import Change, Obj, Table
 from vcsched.simulator.workers.claims import CLAIMS, claims_of
+from vcsched.simulator.workers.pods import ENDED, is_live
 
 _TICK_S = 0.02  # due work is done in batches of this length
 _RETRY_S = 0.1
+_ACCEPT_S = 0.5  # a pod that starts within this time gets its `startTime` with the phase Running, in one write
+_CLEAN_UP_S = 0.1  # at most so long a stopped pod stays
+_SIGKILL, _SIGTERM = 137, 143  # exit codes
 _READY = ("Initialized", "ContainersReady", "Ready")
-Step = Literal["start", "end", "stop"]
+Step = Literal["accept", "start", "end", "stop", "remove"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +40,7 @@ class Pace:
 
     start_s: float = 0.1  # from the binding to Running
     run_s: float | None = None  # from Running to the end, for pods that do not say; None: they do not end
-    stop_s: float = 0.1  # from the deletion to the end, if the grace period is not shorter
+    stop_s: float = 0.1  # from the deletion to Failed, if the grace period is not shorter
 
 
 class Kubelet:
@@ -72,9 +78,14 @@ class Kubelet:
             return
         phase = pod["status"].get("phase")
         if "deletionTimestamp" in pod["metadata"]:
-            grace = pod["metadata"].get("deletionGracePeriodSeconds", 0)
-            self._plan("stop", pod, min(self._pace.stop_s, grace))
-        elif phase == "Pending":
+            if phase in ENDED:
+                self._plan("remove", pod, min(self._pace.stop_s, _CLEAN_UP_S))
+            else:
+                self._plan("stop", pod, min(self._pace.stop_s, _grace_s(pod)))
+            return
+        if "startTime" not in pod["status"] and (phase != "Pending" or self._pace.start_s > _ACCEPT_S):
+            self._plan("accept", pod, 0)
+        if phase == "Pending":
             self._plan("start", pod, self._pace.start_s)
         elif phase == "Running":
             seconds = _seconds(pod, self._pace.run_s)
@@ -91,26 +102,32 @@ class Kubelet:
         heapq.heappush(self._due, (time.monotonic() + delay_s, next(self._order), step, key, uid))
 
     def _do(self, step: Step, pod: Obj) -> None:
-        meta = pod["metadata"]
-        if step == "stop":
-            try:
-                options = {"gracePeriodSeconds": 0, "preconditions": {"uid": meta["uid"]}}
-                self._registry.delete(PODS, meta["namespace"], meta["name"], options)
-            except ApiError:
-                return  # deleted meanwhile
-        elif step == "start" and not self._has_volumes(pod):
-            self._plan("start", pod, _RETRY_S)
-        elif "deletionTimestamp" not in meta:
-            status = _running(pod, self._registry.now()) if step == "start" else _ended(pod, self._registry.now())
-            key = f"{meta['namespace']}/{meta['name']}"
-            made = {**pod, "metadata": dict(meta), "status": status}
-            self._registry.store.put(self._pods, key, made)
+        meta, status, now = pod["metadata"], pod["status"], self._registry.now()
+        if step == "remove":
+            self._registry.delete(PODS, meta["namespace"], meta["name"], {"gracePeriodSeconds": 0})
+            return
+        if step == "stop" and status.get("phase") not in ENDED:
+            status = _stopped(pod, now, killed=self._pace.stop_s > _grace_s(pod))
+        elif step == "end" and is_live(pod):
+            status = _ended(pod, now, _exit_code(pod))
+        elif step == "start" and is_live(pod):
+            if self._has_volumes(pod):
+                status = _running(pod, now)
+            else:
+                self._plan("start", pod, _RETRY_S)
+        if status is not pod["status"] or "startTime" not in status:
+            made = {**pod, "metadata": dict(meta), "status": {"startTime": now, **status}}
+            self._registry.store.put(self._pods, f"{meta['namespace']}/{meta['name']}", made)
 
     def _has_volumes(self, pod: Obj) -> bool:
         return all(
             (claim := self._claims.objects.get(key)) and claim.obj["status"]["phase"] == "Bound"
             for key in claims_of(pod)
         )
+
+
+def _grace_s(pod: Obj) -> float:
+    return float(pod["metadata"].get("deletionGracePeriodSeconds", 0))
 
 
 def _seconds(pod: Obj, otherwise: float | None) -> float | None:
@@ -129,7 +146,6 @@ def _running(pod: Obj, now: str) -> Obj:
         **pod["status"],
         "phase": "Running",
         "conditions": [*kept, *_ready_conditions(now)],
-        "startTime": now,
         "podIP": f"10.0.{number >> 8}.{number & 255}",
         "containerStatuses": [_container(box, state, ready=True) for box in pod["spec"]["containers"]],
     }
@@ -141,13 +157,24 @@ def _ready_conditions(now: str) -> tuple[Obj, ...]:
     return tuple(condition(kind, "True", now) for kind in _READY)
 
 
-def _ended(pod: Obj, now: str) -> Obj:
+def _exit_code(pod: Obj) -> int:
     text = (pod["metadata"].get("annotations") or {}).get(EXIT_CODE, "0")
-    code = int(text) if text.lstrip("-").isdigit() else 1
-    reason = "Error" if code else "Completed"
+    return int(text) if text.lstrip("-").isdigit() else 1
+
+
+def _stopped(pod: Obj, now: str, *, killed: bool) -> Obj:
+    """Return the status of a deleted pod whose containers have stopped; `killed` if its grace period ran out."""
+    if pod["status"].get("phase") != "Running":
+        return _ended(pod, now, _SIGKILL, "ContainerStatusUnknown")
+    return _ended(pod, now, _SIGKILL if killed else _SIGTERM)
+
+
+def _ended(pod: Obj, now: str, code: int, reason: str = "") -> Obj:
     conditions = pod["status"].get("conditions") or []
     for kind in _READY[1:]:
-        conditions = set_condition(conditions, condition(kind, "False", now, reason="PodCompleted"))
+        not_ready = condition(kind, "False", now, reason="PodFailed" if code else "PodCompleted")
+        conditions = set_condition(conditions, not_ready)
+    reason = reason or ("Error" if code else "Completed")
     state = {"terminated": {"exitCode": code, "reason": reason, "finishedAt": now}}
     return {
         **pod["status"],
@@ -158,5 +185,5 @@ def _ended(pod: Obj, now: str) -> Obj:
 
 
 def _container(box: Obj, state: Obj, *, ready: bool) -> Obj:
-    made = {"name": box["name"], "image": box.get("image", ""), "imageID": "", "restartCount": 0}
+    made = {"name": box.get("name", ""), "image": box.get("image", ""), "imageID": "", "restartCount": 0}
     return {**made, "ready": ready, "started": ready, "state": state}

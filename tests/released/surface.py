@@ -2,8 +2,17 @@
 
     python tests/released/surface.py CHECKOUT > tests/released/COMMIT/surface.txt
 
-Python names are read with griffe. Flags, commands and metric names come from running the tree, and routes
-from its string literals, so that the script also works on the layout of an older release.
+CHECKOUT is the released commit itself, such as the output of `git archive`. The script also works on the layout of an
+older release, and leaves out the kinds that it lacks.
+
+| kinds | source |
+|---|---|
+| name, parameter, optional | the Python modules, read with griffe |
+| command, option, choice, operand, flag, gate, action, plugin | running the tree |
+| route | running the tree, and its string literals |
+| metric | running the tree, and the generated reference |
+| argument, switch, annotation, key | the generated reference, which tests/docs compares with the code |
+| program, value | pyproject.toml, and the chart's schema |
 """
 
 from __future__ import annotations
@@ -12,6 +21,7 @@ import json
 import re
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -26,28 +36,58 @@ REACHED = ("ClusterView", "Filters", "Scores", "Victims", "Order", "Statement")
 MADE_BY_THE_FRAMEWORK = (*REACHED, "Session", "Nodes")
 
 _ASK_THE_TREE = """
-import importlib, importlib.util, click
+import importlib, os, click, vcsched
 from vcsched.cli.main import main
-old = importlib.util.find_spec("vcsched.daemon.options") is None
-for flag in importlib.import_module("vcsched.daemon.flags" if old else "vcsched.daemon.options.flags").FLAGS:
+assert vcsched.__file__.startswith(os.getcwd()), f"{vcsched.__file__} is not of the tree"
+
+def module(*names):
+    there = (name for name in names if os.path.exists(f"vcsched/{name.replace('.', '/')}.py"))
+    return next((importlib.import_module(f"vcsched.{name}") for name in there), None)
+
+for flag in module("daemon.options.flags", "daemon.flags").FLAGS:
     print("flag", "--" + flag.name)
-metrics = importlib.import_module("vcsched.framework.metrics" if old else "vcsched.metrics.metrics").Metrics()
-for line in metrics.exposition().decode().splitlines():
+    if flag.shorthand:
+        print("flag", "-" + flag.shorthand)
+for gate in getattr(module("daemon.options.gates"), "OWN", ()):
+    print("gate", gate)
+for line in module("metrics.metrics", "framework.metrics").Metrics().exposition().decode().splitlines():
     if line.startswith(("# TYPE volcano_", "# TYPE vcsched_")):
         print("metric", line.split()[2])
-context = click.Context(main)
-for name in main.list_commands(context):
-    print("command", name)
-    for parameter in main.get_command(context, name).params:
+
+registry = module("framework.registry").Registry()
+for kind, names in (("action", registry.action_names()), ("plugin", registry.plugin_names())):
+    for name in names:
+        print(kind, name)
+
+def describe(name, command):
+    for parameter in command.params:
         if isinstance(parameter, click.Option):
             for spelling in (*parameter.opts, *parameter.secondary_opts):
-                print("option", name, spelling)
+                print("option", name or "vcsched", spelling)
+            for choice in getattr(parameter.type, "choices", ()):
+                print("choice", name, max(parameter.opts, key=len), choice)
+        else:
+            print("operand", name)
+    if isinstance(command, click.Group):
+        context = click.Context(command)
+        for inner in command.list_commands(context):
+            path = f"{name} {inner}".strip()
+            print("command", path)
+            describe(path, command.get_command(context, inner))
+
+describe("", main)
+
+if (questions := module("daemon.http.questions")) and (page := module("daemon.http.page.routes")):
+    for route in (*questions.question_routes(None, None), *page.page_routes(None, None, None)):
+        if "." not in route and not route.startswith("/lib/"):  # the page's own files are internal
+            print("route", route)
 """
 
 
 def surface(tree: Path) -> set[str]:
-    """Every public name, parameter, flag, command, route, JSON key and metric of the checkout."""
-    return {*_python(tree), *_at_run_time(tree), *_routes(tree), *_json_keys(tree)}
+    """Everything public in the checkout. The first word of a line is its kind."""
+    parts = (_python, _at_run_time, _programs, _routes, _json_keys, _chart_values, _reference)
+    return {line for part in parts for line in part(tree)}
 
 
 def _python(tree: Path) -> Iterator[str]:
@@ -105,17 +145,54 @@ def _at_run_time(tree: Path) -> list[str]:
     return done.stdout.splitlines()
 
 
+def _programs(tree: Path) -> Iterator[str]:
+    scripts = tomllib.loads((tree / "pyproject.toml").read_text())["project"]["scripts"]
+    yield from (f"program {name}" for name in scripts)
+
+
 def _routes(tree: Path) -> Iterator[str]:
     for file in (tree / "vcsched/daemon").rglob("*.py"):
-        yield from (
-            f"route {route}" for route in re.findall(r'"(/(?!tmp|proc/|sys/|etc/)[a-z][a-z/]*)"', file.read_text())
-        )
+        routes = re.findall(r'(?<!with\()"(/(?!tmp|proc/|sys/|etc/)[a-z][a-z/]*)"', file.read_text())
+        yield from (f"route {route}" for route in routes)
+    for file in (tree / "vcsched/controllers").rglob("*.py"):
+        routes = re.findall(r'web\.(?:get|post)\("(/[^"]*)"', file.read_text())
+        yield from (f"route controllers {route}" for route in routes)
 
 
 def _json_keys(tree: Path) -> Iterator[str]:
     for schema in (tree / "docs").rglob("answers.schema.json"):
         for name, definition in json.loads(schema.read_text())["$defs"].items():
             yield from (f"key {name}.{key}" for key in definition.get("properties", ()))
+
+
+def _chart_values(tree: Path) -> Iterator[str]:
+    """The chart refuses a key that its schema lacks, so the schema has every value."""
+    for schema in tree.glob("deploy/chart/values.schema.json"):
+        yield from _values("", json.loads(schema.read_text()))
+
+
+def _values(path: str, schema: dict) -> Iterator[str]:
+    yield from (f"value {path} = {choice}" for choice in schema.get("enum", ()))
+    if "items" in schema:
+        yield from _values(f"{path}[]", schema["items"])
+    for name, inner in schema.get("properties", {}).items():
+        key = f"{path}.{name}".removeprefix(".")
+        yield f"value {key}"
+        yield from _values(key, inner)
+
+
+def _reference(tree: Path) -> Iterator[str]:
+    def text(page: str) -> str:
+        return "".join(file.read_text() for file in tree.glob(f"docs/reference/{page}.md"))
+
+    def first_column(part: str) -> list[str]:
+        return re.findall(r"(?m)^\| `([^`]+)`", part)
+
+    yield from (f"metric {name}" for name in first_column(text("metrics")))
+    yield from (f"annotation {name}" for name in first_column(text("annotations")))
+    yield from (f"switch {name}" for name in re.findall(r"(?m)^## (\w+)$", text("compatibility")))
+    for section in text("plugin-arguments").split("\n## ")[1:]:
+        yield from (f"argument {section.splitlines()[0]}: {name}" for name in first_column(section))
 
 
 if __name__ == "__main__":

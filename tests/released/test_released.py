@@ -10,10 +10,9 @@ import msgspec
 import pytest
 
 from tests.harness import SessionWorld
+from tests.released.json_keys import keys
 from tests.released.surface import surface
 from vcsched.cli.replay.sources import read
-from vcsched.daemon.http.page.routes import page_routes
-from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.questions.waiting import waiting
@@ -31,6 +30,7 @@ def todays_surface():
     return surface(ROOT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", RELEASES)
 def test_nothing_public_is_lost(release, todays_surface):
     released = set((HERE / release / "surface.txt").read_text().splitlines())
@@ -38,10 +38,35 @@ def test_nothing_public_is_lost(release, todays_surface):
     assert sorted(released - todays_surface) == []
 
 
-def test_the_routes_of_questions_and_of_the_page_stay():
-    assert {"/explain", "/plan", "/queues", "/when", "/record"} <= set(question_routes(None, None))
-    page = {f"/api/{name}" for name in ("queues", "nodes", "jobs", "minutes", "job", "when", "plan", "changes")}
-    assert page <= set(page_routes(None, None, None))
+@pytest.mark.parametrize(
+    "line",
+    [
+        "name framework.api.Plugin",
+        "parameter framework.api.compare(a) at 0",
+        "program kubectl-vcsched",
+        "command queue create",
+        "option queue create --weight",
+        "option controllers --leader-elect",
+        "choice jobs --state pending",
+        "flag --gangs-from",
+        "gate NamespaceQueue",
+        "plugin fairshare",
+        "action gangreclaim",
+        "argument binpack: binpack.weight",
+        "switch barePods",
+        "annotation vcsched.io/topology-required",
+        "value custom.scheduler_gangs_from",
+        "value custom.cluster_size = large",
+        "route /jobs",
+        "route /api/node",
+        "route controllers /readyz",
+        "metric volcano_vgpu_device_memory_limit",
+        "metric vcsched_controllers_leader",
+        "key JobList.jobs",
+    ],
+)
+def test_each_kind_of_promise_is_recorded(line):
+    assert line in (HERE / "444572a/surface.txt").read_text().splitlines()
 
 
 def world_with(directory: Path, *plugins: str) -> SessionWorld:
@@ -57,7 +82,7 @@ def is_reported_valid(world: SessionWorld) -> bool:
     return b"vcsched_configuration_valid 1.0" in world.scheduler.metrics.exposition()
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", sorted(path.parent.name for path in HERE.glob("*/plugins")))
 def test_the_example_plugins_of_a_release_work_unchanged(release, caplog):
     world = world_with(HERE / release / "plugins", "spot_only", "headroom", "gentle_start")
     world.nodes(2, labels={"pool": ["fixed", "spot"]}, cpu=4)
@@ -125,15 +150,6 @@ def test_a_recording_and_a_dump_of_format_1_open_whole(pattern, pods):
 
     assert sum(isinstance(obj, Node) for obj in workload.cluster) == 4
     assert sorted(len(arrival.pods) for arrival in workload.arrivals) == pods
-
-
-def keys(value, path=""):
-    """The paths of all keys in a JSON value."""
-    if isinstance(value, list):
-        return {key for item in value for key in keys(item, f"{path}[]")}
-    if isinstance(value, dict):
-        return {found for key, item in value.items() for found in (f"{path}.{key}", *keys(item, f"{path}.{key}"))}
-    return set()
 
 
 @pytest.mark.parametrize(

@@ -91,6 +91,13 @@ def test_a_vcjob_with_plugins_runs_to_completion(cluster: ApiServer) -> None:
     assert status(cluster, BATCH, "Job", "mpi")["succeeded"] == 3
 
 
+def test_a_vcjob_that_was_loaded_from_a_file_runs_to_completion(cluster: ApiServer) -> None:
+    spec = {"tasks": [{"replicas": 1, "template": template()}]}
+    cluster.load([{"apiVersion": BATCH, "kind": "Job", "metadata": {"name": "loaded"}, "spec": spec}])
+
+    eventually(lambda: phase(cluster, "loaded"), "Completed")
+
+
 def test_a_plain_job_gets_a_pod_group_and_runs_to_completion(cluster: ApiServer) -> None:
     gang = template(**{"scheduling.volcano.sh/group-min-member": "3"})
     job = create(cluster, "batch/v1", "Job", "train", spec={"parallelism": 3, "completions": 3, "template": gang})

@@ -99,6 +99,8 @@ class Registry:
         admission.check_shape(resource, obj)
         meta.setdefault("uid", str(uuid.uuid4()))
         meta.setdefault("creationTimestamp", self.now())
+        if resource.columns is not None:  # controllers rely on the generation of a custom resource
+            meta.setdefault("generation", 1)
         admission.defaults(resource, obj)
         table = self.store.table(resource.table)
         return self.store.put(table, key_of(meta.get("namespace", ""), meta["name"]), obj)

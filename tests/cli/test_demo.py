@@ -2,40 +2,124 @@
 
 from __future__ import annotations
 
+import contextlib
 import io
 import json
 import os
+import re
+import signal
 import subprocess
 import sys
-from dataclasses import replace
+from collections.abc import Callable, Iterator
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
+import psutil
+import pytest
 from rich.console import Console
 
 from tests.harness import wire
+from tests.simulator.conftest import eventually
+from vcsched.cli import shipped
+from vcsched.cli.controllers import controllers
 from vcsched.cli.demo.audience import Audience, Row
+from vcsched.cli.demo.command import NEXT
+from vcsched.cli.demo.stage import controllers_arguments, scheduler_arguments
 from vcsched.cli.demo.story import Story
 from vcsched.cli.demo.view import table
+from vcsched.daemon.options.flags import parse_options
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import Pod
 
 VCSCHED = str(Path(sys.executable).with_name("vcsched"))
+SIMULATOR_PAGE = Path(__file__).parents[2] / "docs/tasks/simulator.md"
+ADDRESSES = {"kubeconfig", "healthz_address", "listen_address"}
 
 
-def test_the_demo_takes_everything_with_it_when_it_is_told_to_end(tmp_path: Path) -> None:
-    environment = {**os.environ, "TMPDIR": str(tmp_path), "PYTHONUNBUFFERED": "1"}
-    command = [VCSCHED, "demo", "--nodes", "50"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=environment) as process:
+@contextlib.contextmanager
+def running_demo(folder: Path) -> Iterator[tuple[subprocess.Popen[str], list[psutil.Process]]]:
+    """A demo whose scheduler is up, and its descendants. At the end, no process and no file may be left."""
+    environment = {**os.environ, "TMPDIR": str(folder), "PYTHONUNBUFFERED": "1"}
+    with subprocess.Popen(
+        [VCSCHED, "demo", "--nodes", "50"],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        env=environment,
+        text=True,
+        process_group=0,
+        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # a shell's background jobs ignore it
+    ) as process:
         assert process.stdout is not None
-        assert any(b"pods bound" in line for line in process.stdout)
-        process.terminate()
-        process.communicate(timeout=60)
+        assert any("Web page" in line for line in process.stdout)
+        children = psutil.Process(process.pid).children(recursive=True)
+        yield process, children
+    eventually(lambda: [child for child in children if is_alive(child)], [])
+    assert list(folder.iterdir()) == []
+
+
+def is_alive(process: psutil.Process) -> bool:
+    with contextlib.suppress(psutil.NoSuchProcess):
+        return process.is_running() and process.status() != psutil.STATUS_ZOMBIE
+    return False
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("send", "number"), [(os.kill, signal.SIGTERM), (os.killpg, signal.SIGINT)], ids=["term", "int"]
+)
+def test_the_demo_takes_everything_with_it_when_it_is_told_to_end(
+    tmp_path: Path, send: Callable[[int, int], None], number: int
+) -> None:
+    with running_demo(tmp_path) as (process, _):
+        send(process.pid, number)
+        output, _ = process.communicate(timeout=60)
 
     assert process.returncode == 1
-    assert list(tmp_path.iterdir()) == []
+    assert "Traceback" not in output
 
 
+@pytest.mark.slow
+def test_the_demo_listens_on_loopback_and_reports_controllers_that_die(tmp_path: Path) -> None:
+    with running_demo(tmp_path) as (process, children):
+        sockets = [each for child in children for each in child.net_connections() if each.status == psutil.CONN_LISTEN]
+        next(child for child in children if "controllers" in child.cmdline()).kill()
+        output, _ = process.communicate(timeout=60)
+
+    assert {each.laddr.ip for each in sockets} == {"127.0.0.1"}
+    assert process.returncode == 1
+    assert "the controllers ended with status -9" in output
+
+
+def differences(arguments: list[str]) -> set[str]:
+    """The options in which a command line of `vcsched run` or `vcsched controllers` differs from the chart's."""
+    name, *flags = arguments
+
+    def read(given: list[str]) -> dict[str, Any]:
+        return asdict(parse_options(given)[0]) if name == "run" else controllers.make_context(name, given).params
+
+    ours, charts = read(flags), read(shipped.scheduler_flags() if name == "run" else shipped.controllers_flags())
+    return {option for option in ours if ours[option] != charts[option]}
+
+
+def test_the_demo_changes_only_addresses_and_paths_of_the_chart_s_flags() -> None:
+    kubeconfig = Path("folder/kubeconfig")
+    of_scheduler = ADDRESSES | {"page_address", "scheduler_conf", "cache_dump_dir"}
+
+    assert differences(controllers_arguments(kubeconfig)) == ADDRESSES
+    assert differences(scheduler_arguments(kubeconfig, fast=False)) == of_scheduler
+    assert differences(scheduler_arguments(kubeconfig, fast=True)) == of_scheduler | {"schedule_period"}
+
+
+@pytest.mark.parametrize("text", ["\n".join(NEXT), SIMULATOR_PAGE.read_text()], ids=["hints", "manual"])
+def test_the_commands_for_the_simulator_schedule_as_the_chart_does(text: str) -> None:
+    commands = re.findall(r"(?m)^vcsched ((?:run|controllers) .*) &$", text.replace("\\\n", " "))
+    harmless = ADDRESSES | {"page_address", "scheduler_conf", "enable_metrics", "v"}
+
+    assert [differences(command.split()) - harmless for command in commands] == [set(), set()]
+
+
+@pytest.mark.slow
 def test_the_demo_places_what_fits_and_nothing_else(tmp_path: Path) -> None:
     summary = tmp_path / "summary.json"
 
@@ -53,6 +137,7 @@ def test_the_demo_places_what_fits_and_nothing_else(tmp_path: Path) -> None:
     assert "queue capped may use cpu 8" in sets["limited"]["reason"]
     assert sets["giant"]["bound"] == 0
     assert sets["bare"]["bound"] == sets["bare"]["pods"]
+    assert (sets["tune"]["bound"], sets["mpi"]["bound"]) == (3, 3)
     assert 1.6 < sets["train"]["bound"] / sets["crunch"]["bound"] < 2.6
     assert "vcsched explain" in done.stdout
     assert "while the demo runs: http://127.0.0.1:" in done.stdout

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import multiprocessing
+import signal
 from collections.abc import Iterable
 from multiprocessing.connection import Connection
 from types import TracebackType
@@ -66,6 +67,7 @@ class ApiServerProcess(Address):
 
 def _process(settings: Settings, objects: list[Obj], pipe: Connection) -> None:
     """The body of the process: serve until the other end of the pipe is closed."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C reaches all processes; its clients need it while they stop
 
     async def main() -> None:
         until = asyncio.Event()

@@ -1,4 +1,4 @@
-"""`vcsched demo`: the scheduler at work on an embedded cluster, with nothing to install.
+"""`vcsched demo`: the scheduler and the controllers at work on an embedded cluster, with nothing to install.
 
 `story` has the objects that are submitted and the expected result, `stage` runs the processes, `audience` watches the
 API as any user could, `view` draws.

@@ -9,7 +9,7 @@ import time
 from collections import Counter, defaultdict
 from dataclasses import dataclass
 
-from vcsched.cli.demo.story import SET, Set, Story
+from vcsched.cli.demo.story import SET, VCJOB, VCJOB_API, Set, Story
 from vcsched.kube.keys import GROUP_NAME, REASON_UNSCHEDULABLE
 from vcsched.kube.link import Deleted, Inbound, Upsert
 from vcsched.kube.objects import Pod, PodGroup, key_of
@@ -65,6 +65,16 @@ class Audience:
         """How many pods there are."""
         return len(self._pods)
 
+    def is_grouped(self) -> bool:
+        """Return whether the controllers have given every workload its PodGroup.
+
+        A scheduler that starts after that sees all demand in its first session, so the weights decide the shares.
+        """
+        groups = self._groups.values()
+        has_vcjob = any(owner.api_version == VCJOB_API for group in groups for owner in group.metadata.owner_references)
+        grouped = sum(GROUP_NAME in pod.metadata.annotations for pod in self._pods.values())
+        return has_vcjob and grouped >= self._story.pods - self._story.sets[VCJOB].pods  # its pods follow its admission
+
     def rate(self) -> float:
         """Binds in the best second, per second."""
         times, best, first = self.binds, 0, 0
@@ -83,9 +93,11 @@ class Audience:
         return [self._row(each, members[each.name]) for each in self._story.sets.values()]
 
     def _row(self, each: Set, gangs: dict[str, list[Pod]]) -> Row:
-        bound = {gang: sum(bool(pod.spec.node_name) for pod in pods) for gang, pods in gangs.items()}
-        whole = sum(count == each.size for count in bound.values())
-        broken = sum(0 < count < each.size for count in bound.values())
+        # The pods of a ReplicaSet share a PodGroup, but each is placed alone.
+        units = [[pod] for pods in gangs.values() for pod in pods] if each.size == 1 else list(gangs.values())
+        bound = [sum(bool(pod.spec.node_name) for pod in pods) for pods in units]
+        whole = bound.count(each.size)
+        broken = sum(0 < count < each.size for count in bound)
         groups = [group for group in self._groups.values() if group.metadata.name in gangs]
         phases = [group.status.phase or "Pending" for group in groups] or [
             pod.status.phase for pods in gangs.values() for pod in pods
@@ -94,7 +106,7 @@ class Audience:
             name=each.name,
             queue=each.queue,
             phase=_counted(phases),
-            bound=sum(bound.values()),
+            bound=sum(bound),
             minimum=each.pods,
             pods=sum(map(len, gangs.values())),
             whole=whole,

@@ -8,6 +8,7 @@ import signal
 import tempfile
 import time
 from collections.abc import Sequence
+from contextlib import ExitStack
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -16,9 +17,9 @@ import click
 from rich.console import Console
 
 from vcsched.cli.demo.audience import Audience, Row
-from vcsched.cli.demo.stage import SchedulerProcess, submit
+from vcsched.cli.demo.stage import Program, controllers_arguments, scheduler_arguments, submit
 from vcsched.cli.demo.story import LEAST_NODES, Story
-from vcsched.cli.demo.view import Plain, Terminal, summary, view_for
+from vcsched.cli.demo.view import View, summary, view_for
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
@@ -28,8 +29,12 @@ from vcsched.simulator.process import ApiServerProcess
 
 PATIENCE_S = 120.0
 NEXT = (
-    "vcsched simulate --nodes 100 --kubeconfig-out sim.kubeconfig",
-    "vcsched run --kubeconfig sim.kubeconfig --enable-healthz --page-address 127.0.0.1:8090",
+    "vcsched simulate --nodes 100 --node-cpu 8 --kubeconfig-out sim.kubeconfig &",
+    "vcsched examples shipped > scheduler.conf",
+    "vcsched controllers --kubeconfig sim.kubeconfig --healthz-address= --listen-address= &",
+    "vcsched run --kubeconfig sim.kubeconfig --scheduler-conf scheduler.conf --gangs-from groups,owners \\",
+    "    --schedule-at-once --enable-healthz --healthz-address 127.0.0.1:11251 --page-address 127.0.0.1:8090 &",
+    "vcsched examples job | kubectl --kubeconfig sim.kubeconfig apply -f -",
     "vcsched explain   # or http://127.0.0.1:8090 in a browser",
 )
 
@@ -43,19 +48,20 @@ NEXT = (
 def demo(nodes: int, fast: bool, json_file: Path | None) -> None:
     """Run a demonstration on an embedded cluster, in under a minute.
 
-    Gangs in two queues of weight 2 and 1, a queue at its limit, a gang that cannot fit, one with a disk for each
-    pod, pods without a PodGroup and a ReplicaSet. Exits with status 0 only if exactly the expected pods were
-    placed.
+    The scheduler and the controllers run as the chart installs them. They get gangs in two queues of weight 2 and 1,
+    a queue at its limit, a gang that cannot fit, one with a disk for each pod, a Job, a vcjob, a ReplicaSet and plain
+    pods. Exits with status 0 only if exactly the expected pods were placed.
     """
     if json_file is not None and not json_file.parent.is_dir():
         raise click.BadParameter(f"there is no directory {json_file.parent}", param_hint="--json")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the scheduler and its files are cleaned up
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the processes and their files are cleaned up
     console = Console()
     story = Story(nodes)
-    with tempfile.TemporaryDirectory(prefix="vcsched-demo-") as folder, ApiServerProcess(story.nodes) as server:
-        kubeconfig = server.write_kubeconfig(Path(folder) / "kubeconfig")
+    with ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="vcsched-demo-")))
+        kubeconfig = stack.enter_context(ApiServerProcess(story.nodes)).write_kubeconfig(folder / "kubeconfig")
         try:
-            result = asyncio.run(_perform(story, kubeconfig, console, fast))
+            result = asyncio.run(_perform(story, kubeconfig, stack, console, fast))
         except ApiError as error:
             raise click.ClickException(f"the embedded API server refused: {error}") from None
     if json_file is not None:
@@ -64,7 +70,10 @@ def demo(nodes: int, fast: bool, json_file: Path | None) -> None:
         raise SystemExit(1)
 
 
-async def _perform(story: Story, kubeconfig: Path, console: Console, fast: bool) -> dict[str, Any]:
+async def _perform(story: Story, kubeconfig: Path, stack: ExitStack, console: Console, fast: bool) -> dict[str, Any]:
+    """Play the story and return its summary. `stack` stops the programs, after the event loop has ended."""
+    folder = kubeconfig.parent
+    controllers = stack.enter_context(Program("controllers", controllers_arguments(kubeconfig), folder))
     client = Client(Login.load(str(kubeconfig)), qps=100_000, burst=100_000)
     await client.open()
     audience = Audience(story)
@@ -74,8 +83,12 @@ async def _perform(story: Story, kubeconfig: Path, console: Console, fast: bool)
             began = time.monotonic()
             view.show((), f"{len(story.nodes):,} nodes; submitting {story.pods:,} pods")
             await submit(client, story.submitted)
+            while not audience.is_grouped() and time.monotonic() - began < PATIENCE_S:
+                _check(controllers)
+                await asyncio.sleep(0.1)
             view.show(audience.rows(), f"submitted in {time.monotonic() - began:.1f} s; starting the scheduler")
-            rows = await _watch(audience, view, kubeconfig, console, fast)
+            scheduler = stack.enter_context(Program("scheduler", scheduler_arguments(kubeconfig, fast), folder))
+            rows = await _watch(audience, view, scheduler, controllers, console, fast)
         return _sum_up(story, audience, rows, console)
     finally:
         for task in following:
@@ -84,34 +97,36 @@ async def _perform(story: Story, kubeconfig: Path, console: Console, fast: bool)
         await client.close()
 
 
+def _check(*programs: Program) -> None:
+    """Raise `ClickException` if one of the programs has ended."""
+    for program in programs:
+        if ended := program.ended():
+            raise click.ClickException(ended)
+
+
 async def _watch(
-    audience: Audience, view: Terminal | Plain, kubeconfig: Path, console: Console, fast: bool
+    audience: Audience, view: View, scheduler: Program, controllers: Program, console: Console, fast: bool
 ) -> Sequence[Row]:
-    """Run the scheduler until the result is as expected and stays so, or time is up; returns the last state."""
-    period, settled_s, look_s = ("100ms", 0.5, 0.1) if fast else ("1s", 3.0, 0.5)
-    scheduler = SchedulerProcess(kubeconfig, kubeconfig.with_name("scheduler.log"), period)
+    """Wait until the result is as expected and stays so, or time is up; returns the last state."""
+    settled_s, look_s = (0.5, 0.1) if fast else (3.0, 0.5)
     began = good_since = shown = time.monotonic()
     bound, page = 0, ""
-    try:
-        while True:
-            await asyncio.sleep(look_s)
-            now = time.monotonic()
-            rows = audience.rows()
-            if not page and (page := scheduler.page()):
-                console.print(f"Web page, while the demo runs: {page}", highlight=False, soft_wrap=True)
-            if not all(row.good and (row.reason or row.bound == row.pods) for row in rows):
-                good_since = now
-            if now - shown >= 1.0 or now - good_since >= settled_s:
-                count = len(audience.binds)
-                rate = (count - bound) / (now - shown)
-                view.show(rows, f"{now - began:5.1f} s  {count:,} pods bound  {rate:,.0f} pods/s")
-                shown, bound = now, count
-            if ended := scheduler.ended():
-                raise click.ClickException(ended)
-            if now - good_since >= settled_s or now - began > PATIENCE_S:
-                return rows
-    finally:
-        scheduler.stop()
+    while True:
+        await asyncio.sleep(look_s)
+        now = time.monotonic()
+        rows = audience.rows()
+        if not page and (page := scheduler.page()):
+            console.print(f"Web page, while the demo runs: {page}", highlight=False, soft_wrap=True)
+        if not all(row.good and (row.reason or row.bound == row.pods) for row in rows):
+            good_since = now
+        if now - shown >= 1.0 or now - good_since >= settled_s:
+            count = len(audience.binds)
+            rate = (count - bound) / (now - shown)
+            view.show(rows, f"{now - began:5.1f} s  {count:,} pods bound  {rate:,.0f} pods/s")
+            shown, bound = now, count
+        _check(scheduler, controllers)
+        if now - good_since >= settled_s or now - began > PATIENCE_S:
+            return rows
 
 
 def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Console) -> dict[str, Any]:
@@ -126,7 +141,7 @@ def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Cons
     )
     if not ok:
         console.print("[red]Some results differ from what was expected.[/]")
-    console.print("Next, start a simulated cluster and a scheduler, and ask why a job is pending:")
+    console.print("Next, run this set-up yourself; wait for `simulator ready` after the first line:")
     for line in NEXT:
         console.print(f"  {line}", highlight=False, markup=False, soft_wrap=True)
     return {

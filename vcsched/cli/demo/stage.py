@@ -1,63 +1,100 @@
-"""The processes of the demo: an embedded API server and the scheduler, each in its own process, and a client.
+"""The processes of the demo: the scheduler and the controllers, and a client that submits objects.
 
-The scheduler is started with a kubeconfig, exactly as on a real cluster.
+Both programs run with the flags and the configuration of the chart. Only addresses, paths and the period of `--fast`
+differ, and they listen on the loopback interface alone.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import os
 import re
 import subprocess
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
+from typing import Self
 
 import msgspec
 
+from vcsched.cli import shipped
+from vcsched.controllers.kinds import BATCH_JOB
 from vcsched.kube.http.client import Client
 from vcsched.kube.objects import KINDS
 from vcsched.simulator.fragments import Obj
 
 AT_A_TIME = 32
+_ANY_PORT = "127.0.0.1:0"
+_STOP_S = 30
 _PAGE = re.compile(r"the page is on (\S+)")
-_BY_KIND = {resource.kind: resource for resource in KINDS.values()}
+_BY_KIND = {(resource.api_version, resource.kind): resource for resource in (*KINDS.values(), BATCH_JOB)}
 
 
-class SchedulerProcess:
-    """`vcsched run` as a process; its log goes to a file that is shown only if it ends by itself."""
+def scheduler_arguments(kubeconfig: Path, fast: bool) -> list[str]:
+    """Return the scheduler's command line after `vcsched`. Its files go into the folder of the kubeconfig."""
+    return [
+        "run",
+        *shipped.scheduler_flags(),
+        *_local_flags(kubeconfig),
+        f"--scheduler-conf={shipped.CONFIGURATION}",
+        f"--cache-dump-dir={kubeconfig.parent}",
+        f"--page-address={_ANY_PORT}",
+        *(["--schedule-period=100ms"] if fast else []),
+    ]
 
-    def __init__(self, kubeconfig: Path, log: Path, period: str) -> None:
-        self._log = log
-        flags = [
-            f"--kubeconfig={kubeconfig}",
-            f"--schedule-period={period}",
-            "--schedule-at-once",
-            "--page-address=127.0.0.1:0",
-        ]
-        command = [sys.executable, "-m", "vcsched", "run", *flags]
-        with log.open("wb") as out:
-            self._process = subprocess.Popen(command, stdout=out, stderr=subprocess.STDOUT)
+
+def controllers_arguments(kubeconfig: Path) -> list[str]:
+    """Return the controllers' command line after `vcsched`."""
+    return ["controllers", *shipped.controllers_flags(), *_local_flags(kubeconfig)]
+
+
+def _local_flags(kubeconfig: Path) -> list[str]:
+    return [f"--kubeconfig={kubeconfig}", f"--healthz-address={_ANY_PORT}", f"--listen-address={_ANY_PORT}"]
+
+
+class Program:
+    """A `vcsched` command as a process, until the `with` block ends. Its log is shown only if it ends by itself."""
+
+    def __init__(self, name: str, arguments: Sequence[str], folder: Path) -> None:
+        self._name = name
+        self._log = folder / f"{name}.log"
+        command = [sys.executable, "-m", "vcsched", *arguments]
+        environment = {**os.environ, "DEBUG_SOCKET_DIR": str(folder)}
+        with self._log.open("wb") as out:
+            self._process = subprocess.Popen(command, stdout=out, stderr=subprocess.STDOUT, env=environment)
+
+    @property
+    def log(self) -> str:
+        """Everything that the program has printed."""
+        return self._log.read_text(errors="replace")
 
     def page(self) -> str:
-        """Where its page is, as its log says; "" until it does."""
-        found = _PAGE.search(self._log.read_text(errors="replace"))
+        """Return the address of the scheduler's web page; "" until its log names it."""
+        found = _PAGE.search(self.log)
         return found[1] if found is not None else ""
 
     def ended(self) -> str:
-        """ "" while it runs; else how it ended, with the end of its log."""
+        """Return "" while the program runs; else how it ended, with the end of its log."""
         code = self._process.poll()
-        if code is None:
-            return ""
-        return f"the scheduler ended with status {code}:\n{self._log.read_text(errors='replace')[-2000:]}"
+        return "" if code is None else f"the {self._name} ended with status {code}:\n{self.log[-2000:]}"
 
     def stop(self) -> int:
-        """SIGTERM; the exit code."""
-        self._process.terminate()
+        """Send SIGTERM and return the exit status. A timeout or a second Ctrl-C kills the process."""
         try:
-            return self._process.wait(30)
-        except subprocess.TimeoutExpired:
+            self._process.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self._process.wait(_STOP_S)
+        finally:
             self._process.kill()
-            return self._process.wait()
+            self._process.wait()
+        return self._process.returncode
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
 
 
 async def submit(client: Client, objects: Iterable[Obj]) -> None:
@@ -68,6 +105,6 @@ async def submit(client: Client, objects: Iterable[Obj]) -> None:
         for obj in waiting:
             namespace = obj["metadata"].get("namespace", "")
             body = {key: value for key, value in obj.items() if key != "status"}
-            await client.create(_BY_KIND[obj["kind"]].path(namespace), msgspec.json.encode(body))
+            await client.create(_BY_KIND[obj["apiVersion"], obj["kind"]].path(namespace), msgspec.json.encode(body))
 
     await asyncio.gather(*(work() for _ in range(AT_A_TIME)))

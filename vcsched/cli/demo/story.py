@@ -2,9 +2,12 @@
 
 Sizes are in proportion to the number of nodes, so the result looks the same with 50 nodes and with 3,000: two queues
 of weight 2 and 1 that together ask for a sixth more than the cluster has, a queue whose limit admits half of its
-gangs, a gang that fits no node, one that must stay in one rack, one with a new disk for each pod, and pods without a
-PodGroup. The total is below what admission allows (1.2 times the cluster), so the weights decide the shares and not the
-order of arrival.
+gangs, a gang that fits no node, one that must stay in one rack, one with a new disk for each pod, a Job, a vcjob, a
+ReplicaSet and plain pods. The total is about what admission allows (1.2 times the cluster), so the weights decide the
+shares and not the order of arrival.
+
+The pods of a vcjob are created only after its admission, when the others may have filled the cluster. Its queue
+therefore has a guarantee.
 """
 
 from __future__ import annotations
@@ -13,7 +16,7 @@ import math
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from vcsched.kube.keys import TOPOLOGY_REQUIRED
+from vcsched.kube.keys import GROUP_MIN_MEMBER, TOPOLOGY_REQUIRED
 from vcsched.simulator.fragments import ClaimOptions, Obj
 from vcsched.simulator.world import World
 
@@ -26,7 +29,9 @@ NODE_CPU = 8
 RACK_NODES = 10
 LEAST_NODES = 50
 
-RESEARCH, BATCH, CAPPED, DEFAULT = "research", "batch", "capped", "default"
+RESEARCH, BATCH, CAPPED, ASSURED, DEFAULT = "research", "batch", "capped", "assured", "default"
+VCJOB, VCJOB_API = "mpi", "batch.volcano.sh/v1alpha1"
+"""The set that is a vcjob, and its API."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,10 +63,12 @@ class Story:
         gang = room // 48  # pods of a gang in the two big queues
         small = gang // 2
         bare = disks = near = 5
-        left = room - 2 * small - small - bare - disks - near  # for the two big queues, by weight
+        job = vcjob = 3
+        left = room - 2 * small - small - bare - disks - near - job - vcjob  # for the two big queues, by weight
         world.queue(RESEARCH, weight=2, state=None)
         world.queue(BATCH, weight=1, state=None)
         world.queue(CAPPED, capability={"cpu": 2 * small}, state=None)
+        world.queue(ASSURED, guarantee={"cpu": vcjob}, state=None)
         for name, queue, share, gangs in (("train", RESEARCH, left * 2 / 3, 34), ("crunch", BATCH, left / 3, 20)):
             fits = share / gang
             shows = f"{fits:.1f} gangs by weight"
@@ -70,8 +77,10 @@ class Story:
         self._add(Set("giant", DEFAULT, 1, 2, 0, 0, "0, larger than a node"))
         self._add(Set("racked", DEFAULT, 1, near, 1, 1, "all, in one rack"))
         self._add(Set("database", DEFAULT, 1, disks, 1, 1, "all, a disk for each pod"))
+        self._add(Set("tune", DEFAULT, 1, job, 1, 1, "all, a Job"))
+        self._add(Set(VCJOB, ASSURED, 1, vcjob, 1, 1, "all, a vcjob"))
         self._add(Set("web", DEFAULT, small, 1, small, small, "all, a ReplicaSet"))
-        self._add(Set("bare", DEFAULT, bare, 1, bare, bare, "all, no PodGroup"))
+        self._add(Set("bare", DEFAULT, bare, 1, bare, bare, "all, plain pods"))
         self._build(world)
         self.submitted: list[Obj] = world.objects(nodes)
 
@@ -91,6 +100,8 @@ class Story:
         world.storage_class()
         own = {"data": ClaimOptions(size="10Gi")}
         world.gang("database-0", pods=self.sets["database"].size, cpu=1, labels={SET: "database"}, claims=own)
+        world.add(_job(self.sets["tune"]))
+        world.add(_vcjob(self.sets[VCJOB]))
         world.replica_set("web", self.sets["web"].gangs, make_pods=False, cpu=1, labels={SET: "web"})
         for number in range(self.sets["bare"].gangs):
             world.pod(f"bare-{number}", cpu=1, labels={SET: "bare"})
@@ -98,3 +109,26 @@ class Story:
     @property
     def pods(self) -> int:
         return sum(each.pods for each in self.sets.values())
+
+
+def _template(each: Set) -> Obj:
+    container = {"name": "work", "image": "registry.k8s.io/pause:3.10", "resources": {"requests": {"cpu": "1"}}}
+    spec = {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [container]}
+    return {"metadata": {"labels": {SET: each.name}}, "spec": spec}
+
+
+def _job(each: Set) -> Obj:
+    """Return a Job that an annotation makes a gang."""
+    template = _template(each)
+    template["metadata"]["annotations"] = {GROUP_MIN_MEMBER: str(each.size)}
+    meta = {"name": each.name, "namespace": "default"}
+    spec = {"parallelism": each.size, "completions": each.size, "template": template}
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": spec}
+
+
+def _vcjob(each: Set) -> Obj:
+    """Return a vcjob of one launcher and its workers."""
+    replicas = {"launcher": 1, "worker": each.size - 1}
+    tasks = [{"name": name, "replicas": count, "template": _template(each)} for name, count in replicas.items()]
+    meta = {"name": each.name, "namespace": "default"}
+    return {"apiVersion": VCJOB_API, "kind": "Job", "metadata": meta, "spec": {"queue": each.queue, "tasks": tasks}}

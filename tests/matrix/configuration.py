@@ -1,0 +1,31 @@
+"""The scheduler's configuration in the matrix: the shipped one, plus what a row or a column needs."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+from functools import cache
+
+import yaml
+
+from vcsched.cli.shipped import CONFIGURATION
+from vcsched.conf.configuration import Configuration
+from vcsched.conf.reader import parse
+from vcsched.simulator.fragments import Obj
+
+
+def configuration(*, evicts: str = "", shares: str = "proportion", plugins: Iterable[Obj] = ()) -> Configuration:
+    """Return the shipped configuration with the actions `evicts` before `backfill`, the plugin `shares` in place of
+    `proportion`, and further `plugins` at the end of the last tier."""
+    return _configuration(evicts, shares, json.dumps(list(plugins)))
+
+
+@cache
+def _configuration(evicts: str, shares: str, plugins_json: str) -> Configuration:
+    document = yaml.safe_load(CONFIGURATION.read_text())
+    if evicts:
+        document["actions"] = document["actions"].replace("backfill", f"{evicts}, backfill")
+    last_tier = document["tiers"][-1]["plugins"]
+    last_tier[last_tier.index({"name": "proportion"})] = {"name": shares}
+    last_tier += json.loads(plugins_json)
+    return parse(yaml.safe_dump(document))

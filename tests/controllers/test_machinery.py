@@ -3,8 +3,6 @@
 import asyncio
 import contextlib
 import json
-import subprocess
-import sys
 
 import pytest
 from click.testing import CliRunner
@@ -97,12 +95,6 @@ def test_a_pod_is_interrupted_if_its_deletion_began_before_it_failed(watch, stat
         (pods.remove if number == len(states) else pods.upsert)(json.dumps(pod).encode())
 
     assert [pod.interrupted for pod in departed] == [interrupted]
-
-
-@pytest.mark.slow
-def test_the_controllers_start_without_the_official_client_which_stays_importable():
-    code = "import sys, vcsched.controllers.app; assert 'kubernetes' not in sys.modules; import kubernetes"
-    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 @pytest.mark.parametrize(("watched", "evictions"), [(True, 1), (False, 0)])

@@ -14,11 +14,11 @@ from collections.abc import Iterable
 from typing import Any, TypedDict
 
 import aiohttp
+import kopf
 import msgspec
 from yarl import URL
 
 from vcsched.controllers.cluster import Cluster
-from vcsched.controllers.imports import kopf
 from vcsched.controllers.objects import Obj, key_of
 from vcsched.controllers.store import Store
 from vcsched.kube.http.client import Client

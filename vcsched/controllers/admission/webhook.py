@@ -8,10 +8,11 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
+import kopf
+
 from vcsched.controllers import cronjob, hypernode, jobflow, kinds
 from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.cluster import Cluster
-from vcsched.controllers.imports import kopf
 from vcsched.controllers.job import validation
 from vcsched.controllers.job.spec import read_job, with_defaults
 from vcsched.controllers.objects import Obj, annotations_of, at, is_deleting, is_name, merge_patch, namespace_of

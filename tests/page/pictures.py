@@ -1,25 +1,28 @@
-"""The screenshots in docs/images: the page of a cluster with something to tell, and the report of a simulated day.
+"""Takes the screenshots in docs/images: the web page of a full cluster, and the report of a replayed day.
 
-`python -m tests.page.pictures` takes them anew. It needs Chromium, as `make page` does.
+`make screenshots` runs it, and needs Chromium and the font Liberation Sans. Every run shows the same jobs and numbers,
+except for times and the duration of the last session.
 """
 
 from __future__ import annotations
 
+import json
 import random
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+import urllib.request
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
-from itertools import groupby
 from pathlib import Path
 
 from playwright.sync_api import Page, sync_playwright
 
 from tests.controlplane.launch import ports_of, reserve_ports
-from tests.e2e.daemon import DEPLOY, Daemon
+from tests.e2e.daemon import CONFIGURATION as SHIPPED
+from tests.e2e.daemon import Daemon
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.fragments import Obj
 from vcsched.simulator.world import World
@@ -28,7 +31,9 @@ DOCS = Path(__file__).parents[2] / "docs/images"
 GPU = "nvidia.com/gpu"
 TEAMS = {"vision": ("medical", 14), "language": ("llm", 14), "speech": ("voice", 9), "products": ("search", 20)}
 """By queue: the namespace of its jobs, and how many there are."""
-WIDTH, PAUSE_S = 1200, 0.2
+WIDTH, SETTLE_S = 1240, 15.0
+FONT = """body { font-family: "Liberation Sans" !important }"""
+"""The pages use the system's font, which differs between machines."""
 CONFIGURATION = """\
 actions: "enqueue, allocate, backfill"
 tiers:
@@ -42,7 +47,10 @@ tiers:
 
 
 def world() -> World:
-    """384 GPUs, for which four teams ask half as much again; jobs came all morning and say how long they may run."""
+    """384 GPUs, for which four teams ask half as much again; jobs came all morning and say how long they may run.
+
+    Those that fit are placed here and fill the cluster, so that the picture does not depend on the timing of sessions.
+    """
     chance = random.Random(4)
     made = World(start=datetime.now(UTC) - timedelta(hours=5))
     made.queue("root")
@@ -54,21 +62,29 @@ def world() -> World:
     for zone in "abc":
         labels = {"topology.kubernetes.io/zone": f"zone-{zone}", "nvidia.com/gpu.product": "H200"}
         made.nodes(16, prefix=zone, cpu=128, memory="1Ti", resources={GPU: 8}, labels=labels)
+    free = {f"{zone}-{number}": 8 for zone in "abc" for number in range(16)}
     teams = [team for team, (_, jobs) in TEAMS.items() for _ in range(jobs)]
     chance.shuffle(teams)
     for number, team in enumerate(teams):
         made.tick(chance.randint(60, 500))
         pods, each = chance.choice([(1, 4), (1, 8), (2, 8), (2, 8), (4, 8), (1, 2)])
-        made.gang(
-            f"{chance.choice(['train', 'eval', 'tune'])}-{number}",
-            pods=pods,
-            queue=team,
-            namespace=TEAMS[team][0],
-            cpu=8 * each,
-            memory=f"{64 * each}Gi",
-            requests={GPU: each},
-            spec={"activeDeadlineSeconds": 3600 * chance.randint(6, 18)},
-        )
+        name = f"{chance.choice(['train', 'eval', 'tune'])}-{number}"
+        options = {
+            "queue": team,
+            "namespace": TEAMS[team][0],
+            "cpu": 8 * each,
+            "memory": f"{64 * each}Gi",
+            "requests": {GPU: each},
+            "spec": {"activeDeadlineSeconds": 3600 * chance.randint(6, 18)},
+        }
+        nodes = [node for node, gpus in free.items() if gpus >= each][:pods]
+        if len(nodes) < pods:
+            made.gang(name, pods=pods, **options)
+            continue
+        for pod in made.running(name, on=nodes, **options).pods:
+            pod["status"]["startTime"] = pod["metadata"]["creationTimestamp"]
+            free[pod["spec"]["nodeName"]] -= each
+    assert not any(free.values()), "the scheduler would place more jobs"
     return made
 
 
@@ -92,53 +108,59 @@ def day() -> World:
 
 
 def main() -> None:
-    """Take them all."""
+    """Replace all three images."""
     with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--no-sandbox"])
-        _take_report(browser.new_page(viewport={"width": 1000, "height": 400}), Path(folder))
-        _take_page(browser.new_page(viewport={"width": WIDTH, "height": 500}))
+        _take_report(browser.new_page(viewport={"width": WIDTH, "height": 400}), Path(folder))
+        _take_page(browser.new_page(viewport={"width": WIDTH, "height": 460}, bypass_csp=True))
         browser.close()
 
 
 def _take_report(page: Page, folder: Path) -> None:
-    shipped = (DEPLOY / "volcano-scheduler.conf").read_text()
+    without = SHIPPED.replace("  - name: reservation\n", "")
+    assert without != SHIPPED, "the shipped configuration has no reservation, so there is nothing to compare"
     (folder / "day.yaml").write_text(day().yaml())
-    (folder / "today.conf").write_text(shipped)
-    (folder / "without-reservation.conf").write_text(shipped.replace("  - name: reservation\n", ""))
+    (folder / "shipped.conf").write_text(SHIPPED)
+    (folder / "without-reservation.conf").write_text(without)
     replay = [str(Path(sys.executable).with_name("vcsched")), "replay", "day.yaml"]
-    subprocess.run([*replay, "--conf=today.conf", "--conf=without-reservation.conf"], cwd=folder, check=True)
+    subprocess.run([*replay, "--conf=shipped.conf", "--conf=without-reservation.conf"], cwd=folder, check=True)
     page.goto(f"file://{folder}/replay.html")
+    page.add_style_tag(content=FONT)
     page.screenshot(path=DOCS / "replay.png", full_page=True)
 
 
 def _take_page(page: Page) -> None:
-    objects = world().objects()
-    first = next(number for number, obj in enumerate(objects) if obj["kind"] == "PodGroup")
     reserved = reserve_ports(1)
     (port,) = ports_of(reserved)
-    with tempfile.TemporaryDirectory() as folder, ApiServer(objects[:first]) as server:
+    with tempfile.TemporaryDirectory() as folder, ApiServer(world().objects()) as server:
         config = server.write_kubeconfig(Path(folder) / "kubeconfig")
-        daemon = Daemon(config, f"--page-address=127.0.0.1:{port}", configuration=CONFIGURATION)
-        try:
-            daemon.wait_until("/readyz")
-            for job in _by_job(objects[first:]):
-                server.load(job)
-                time.sleep(PAUSE_S)
-            _take(page, f"http://127.0.0.1:{port}")
-        finally:
-            daemon.close()
+        with closing(Daemon(config, f"--page-address=127.0.0.1:{port}", configuration=CONFIGURATION)) as daemon:
+            daemon.wait_until("/jobs")  # only the leader answers
+            address = f"http://127.0.0.1:{port}"
+            _settle(address)
+            _take(page, address)
     for one in reserved:
         one.close()
 
 
-def _by_job(objects: list[Obj]) -> Iterator[list[Obj]]:
-    """Each with its pods, so that they come one after the other, as they did."""
-    for _, job in groupby(objects, key=lambda obj: obj["metadata"]["creationTimestamp"]):
-        yield list(job)
+def _get(url: str) -> Obj:
+    with urllib.request.urlopen(url, timeout=60) as reply:
+        return json.load(reply)
+
+
+def _settle(address: str) -> None:
+    """Wait until the page's counts of reasons stop changing. A new reason is reported after it has held for 5 s."""
+    counts, since = None, time.monotonic()
+    while time.monotonic() - since < SETTLE_S:
+        if (now := _get(f"{address}/api/queues")["why"]) != counts:
+            counts, since = now, time.monotonic()
+        time.sleep(0.5)
 
 
 def _take(page: Page, address: str) -> None:
     page.goto(f"{address}/#/queues")
+    page.add_style_tag(content=FONT)
+    page.get_by_text("are in use").wait_for()
     page.get_by_text("last session").wait_for()
     page.screenshot(path=DOCS / "page-queues.png", full_page=True)
     page.goto(f"{address}/#/jobs")

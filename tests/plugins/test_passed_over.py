@@ -1,4 +1,4 @@
-"""What was admitted and cannot start keeps its phase, and nobody from room (issue 14)."""
+"""An admitted job that cannot start keeps its phase, and holds no resources from other jobs."""
 
 from __future__ import annotations
 

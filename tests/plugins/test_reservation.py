@@ -1,4 +1,4 @@
-"""reservation: a gang that has waited too long keeps the nodes that will be free soonest (issue 14)."""
+"""reservation: a gang that has waited too long keeps the nodes that will be free soonest."""
 
 from __future__ import annotations
 

@@ -47,7 +47,7 @@ def add_node(world, name, **options):
 
 
 def racks(*arguments, **options):
-    """Racks A, B and C of 4 nodes `A0`… with 4 GPUs. A and B are in block 1, C is in block 2 (spec 13 §6)."""
+    """Racks A, B and C of 4 nodes `A0`… with 4 GPUs. A and B are in block 1, C is in block 2."""
     world = empty(*arguments, **options)
     for rack, block in (("A", "1"), ("B", "1"), ("C", "2")):
         for number in range(4):

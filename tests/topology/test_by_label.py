@@ -1,4 +1,4 @@
-"""Topology by node label: the cases T1 to T10 of spec 13 §6, and what surrounds them."""
+"""Topology by node label: required and preferred domains, segments and ranks (docs/concepts/topology.md)."""
 
 import pytest
 

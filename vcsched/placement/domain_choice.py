@@ -1,4 +1,4 @@
-"""The order in which domains are tried for one part of a job (spec 13 §5, 07 §5.3)."""
+"""The order in which domains are tried for one part of a job (docs/concepts/topology.md, spec 07 §5.3)."""
 
 from __future__ import annotations
 

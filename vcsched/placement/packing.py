@@ -71,8 +71,8 @@ def by_rank(task: Task) -> tuple[str, Rank]:
 def order_by_rank(statement: Statement, tree: DomainTree) -> None:
     """Exchange nodes between the equal pods of a statement, so that their ranks follow the order of the tree.
 
-    Pods with neighbouring ranks exchange the most data, so a ring then crosses few domain borders (spec 13 §4). A pod
-    keeps its nominated node.
+    Pods with neighbouring ranks exchange the most data, so a ring then crosses few domain borders
+    (docs/concepts/topology.md#ranks). A pod keeps its nominated node.
     """
     ops = statement.ops
     equal: dict[tuple[Shape, str], list[int]] = {}

@@ -1,4 +1,4 @@
-"""Domains from node labels: the nodes with one value of a label are one domain (spec 13 §1)."""
+"""Domains from node labels: the nodes with one value of a label are one domain (docs/concepts/topology.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builds the layout of a job from its annotations, or from pod affinity to its own pods (spec 13 §2, §3)."""
+"""Builds the layout of a job from its annotations or from affinity to its own pods (docs/concepts/topology.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The rank of a pod in its job, from the index that its controller gives it (spec 13 §4)."""
+"""The rank of a pod in its job, from the index that its controller gives it (docs/concepts/topology.md#ranks)."""
 
 from __future__ import annotations
 

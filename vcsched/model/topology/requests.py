@@ -1,4 +1,4 @@
-"""What annotations request of the network: our own, Kueue's and KAI's (spec 13 §2)."""
+"""What annotations request of the network: our own, Kueue's and KAI's (docs/concepts/topology.md)."""
 
 from __future__ import annotations
 

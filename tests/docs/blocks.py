@@ -39,9 +39,11 @@ class Block(NamedTuple):
 
     @property
     def needs(self):
-        """What it takes to run the block: `tools` of the host, a `control plane`, or only the `simulator`."""
+        """What it takes to run the block: `tools` of the host, `kubelets`, a `control plane`, or the `simulator`."""
         if any(re.match("(pip|make|docker) ", command) for command in self.commands):
             return "tools"
+        if any(" rollout status " in command for command in self.commands):
+            return "kubelets"
         is_real = any(re.search(r"^helm | -k deploy|-n volcano-system|--from volcano", each) for each in self.commands)
         return "control plane" if is_real else "simulator"
 

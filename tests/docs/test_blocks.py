@@ -27,9 +27,14 @@ RUN_ELSEWHERE = {
     r"make demo": ("tests/cli/test_demo.py", "demo"),
     r"make test": (".ci/run", "step test"),
     r"docker build -t \S+ -f deploy/Dockerfile \.": ("tests/cluster/run.sh", "deploy/Dockerfile"),
+    r"kubectl -n volcano-system rollout status deployment/vcsched-scheduler --timeout=5m": (
+        "tests/cluster/kubectl.py",
+        '"rollout", "status"',
+    ),
 }
-"""Commands that change the host, with the file that does the same and a text from it."""
+"""Commands that change the host or need real pods, with the file that does the same and a text from it."""
 
+NOT_HERE = ("tools", "kubelets")
 NOT_RUN = "docker push "  # it needs a registry
 
 
@@ -91,9 +96,9 @@ def test_the_commands_succeed_and_print_what_is_shown(page, cluster, tmp_path):
             shell.play(page, "simulator", operator)
 
 
-@pages_with(lambda block: block.needs == "tools")
-def test_commands_that_need_the_host_s_tools_have_a_counterpart(page):
-    for command in [each for block in blocks_of(page) if block.needs == "tools" for each in block.commands]:
+@pages_with(lambda block: block.needs in NOT_HERE)
+def test_commands_that_need_the_host_s_tools_or_kubelets_have_a_counterpart(page):
+    for command in [each for block in blocks_of(page) if block.needs in NOT_HERE for each in block.commands]:
         if command.startswith(NOT_RUN):
             continue
         (pattern,) = [each for each in RUN_ELSEWHERE if re.fullmatch(each, command.partition("#")[0].strip())]

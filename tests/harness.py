@@ -28,6 +28,7 @@ from vcsched.kube.link import Bind, Deleted, Event, Evict, Outbound, PodGroupSta
 from vcsched.kube.objects import KINDS, decode
 from vcsched.model.job import Job
 from vcsched.model.task import Task
+from vcsched.simulator.storage.registry import stamp_of
 from vcsched.simulator.world import World
 
 KIND_OF = {resource.kind: kind for kind, resource in KINDS.items()}
@@ -36,6 +37,12 @@ KIND_OF = {resource.kind: kind for kind, resource in KINDS.items()}
 def wire(obj: dict[str, Any]) -> Any:
     """An object as the I/O side would decode it."""
     return decode(KIND_OF[obj["kind"]], json.dumps(obj).encode())
+
+
+def start_pod(pod: dict[str, Any], node: str, now: float) -> None:
+    """Bind a pod and start it as a kubelet does, which sets `startTime` once and never changes it."""
+    pod["spec"]["nodeName"] = node
+    pod["status"] = {"startTime": stamp_of(now), **pod.get("status", {}), "phase": "Running"}
 
 
 class SessionWorld(World):
@@ -117,8 +124,7 @@ class SessionWorld(World):
         """The watch shows every bind: pods sit on their nodes and run."""
         for message in self.of_type(Bind):
             pod = self.get("Pod", message.name, message.namespace)
-            pod["spec"]["nodeName"] = message.node
-            pod["status"] = {**pod.get("status", {}), "phase": "Running"}
+            start_pod(pod, message.node, self.now)
             self.upsert([pod])
 
     # -- what came out

@@ -20,7 +20,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from tests.harness import SessionWorld
+from tests.harness import SessionWorld, start_pod
 from vcsched.cache.writes.evictions import Evicted
 from vcsched.framework.scheduler import Report
 from vcsched.kube import keys
@@ -236,6 +236,9 @@ class LiveWorld(SessionWorld):
                 self.add(pod)
 
     def _leave(self, pod: Obj) -> None:
+        """The kubelet reports the victim as Failed, and only then removes it."""
+        pod["status"]["phase"] = "Failed"
+        self.show(pod)
         self.vanish(pod["metadata"]["name"])
         if not self.come_back:
             return
@@ -262,8 +265,7 @@ class LiveWorld(SessionWorld):
             return False
         status = obj.setdefault("status", {})
         if isinstance(write, Bind):
-            obj["spec"]["nodeName"] = write.node
-            obj["status"] = {**status, "phase": "Running"}
+            start_pod(obj, write.node, self.now)
         elif isinstance(write, Evict):
             obj["metadata"]["deletionTimestamp"] = "2027-01-15T08:00:00Z"
             _set_conditions(status, write)

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.harness import SessionWorld
+from tests.harness import SessionWorld, start_pod
 from vcsched.cache.writes.refusing import MOST_S, RefusingNodes
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import Bind, Evict, Wrote
@@ -26,8 +26,8 @@ def play(world: SessionWorld, refuses: Policy, seconds: int) -> dict[str, str]:
                 world.cache.link.put(Wrote(bind.no, ok=False, status=403, reason="denied by policy"))
             else:
                 world.cache.link.put(Wrote(bind.no, ok=True, status=201))
-                pod["spec"]["nodeName"] = standing[bind.name] = bind.node
-                pod["status"] = {**pod.get("status", {}), "phase": "Running"}
+                standing[bind.name] = bind.node
+                start_pod(pod, bind.node, world.now)
                 world.upsert([pod])
         for evicted in world.of_type(Evict):
             standing.pop(evicted.name, None)

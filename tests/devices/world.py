@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.harness import SessionWorld, wire
+from tests.harness import SessionWorld, start_pod, wire
 from vcsched.conf.loader import BUILT_IN
 from vcsched.kube.link import ReleaseClaim, ReserveClaim, Wrote
 
@@ -73,7 +73,7 @@ class DeviceWorld(SessionWorld):
             for bind in self.binds_of(alive):
                 pod = self.get("Pod", bind.name, bind.namespace)
                 if not pod["spec"].get("nodeName"):
-                    pod["spec"]["nodeName"], pod["status"]["phase"] = bind.node, "Running"
+                    start_pod(pod, bind.node, self.now)
                     self.upsert([pod])
 
     def binds_of(self, uids):

@@ -14,6 +14,7 @@ from typing import Any
 
 from tests.cases.loader import Case
 from tests.cases.product import InMemory, key_of
+from tests.harness import start_pod
 from vcsched.kube.link import Bind, Evict, Outbound, PodGroupStatus, PodStatus, Wrote
 from vcsched.kube.write.bodies import podgroup_status
 
@@ -81,7 +82,7 @@ class Series:
             self.world.cache.link.put(Wrote(number, True, 200))
         if isinstance(message, Bind):
             pod = self._copy("Pod", message.namespace, message.name)
-            pod["spec"]["nodeName"] = message.node
+            start_pod(pod, message.node, self.world.now)
             pod["metadata"].setdefault("annotations", {}).update(message.annotations or {})
             pod["status"]["phase"] = self.situation.draw.pick(("Running", "Pending"))
             self._change(pod)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime
 
-from tests.harness import SessionWorld
+from tests.harness import SessionWorld, start_pod
 from tests.plugins.asking import behind_its_limit
 from vcsched.kube.link import Bind
 from vcsched.simulator.minting import owner_reference
@@ -55,9 +55,7 @@ class Stream:
         for message in world.of_type(Bind):
             pod = world.get("Pod", message.name)
             if "nodeName" not in pod["spec"]:
-                when = datetime.datetime.fromtimestamp(world.now, datetime.UTC)
-                pod["spec"]["nodeName"] = message.node
-                pod["status"] = {"phase": "Running", "startTime": when.strftime("%Y-%m-%dT%H:%M:%SZ")}
+                start_pod(pod, message.node, world.now)
                 world.upsert([pod])
                 name = message.gang.partition("/")[2]
                 if name.startswith("small"):

@@ -10,7 +10,7 @@ import copy
 from collections.abc import Iterable
 from typing import Any
 
-from tests.harness import SessionWorld
+from tests.harness import SessionWorld, start_pod
 from tests.stories.answers import GONE_AT, answer
 from tests.stories.events import (
     CLASSES,
@@ -179,8 +179,8 @@ class Story:
         """A pod is seen on a node, its own or one that somebody else has put it on."""
         pod = self._some_pod(index)
         if pod is not None:
-            pod["spec"].setdefault("nodeName", NODES[node % len(NODES)])
-            pod["status"] = {"phase": "Running"}
+            pod["status"] = {}
+            start_pod(pod, pod["spec"].get("nodeName", NODES[node % len(NODES)]), self.world.now)
             self.happens(pod)
 
     def _kubelet(self) -> None:
@@ -191,7 +191,7 @@ class Story:
                 self.remove(pod)
             elif pod["spec"].get("nodeName") and pod.get("status", {}).get("phase") == "Pending":
                 pod = copy.deepcopy(pod)
-                pod["status"]["phase"] = "Running"
+                start_pod(pod, pod["spec"]["nodeName"], self.world.now)
                 self.happens(pod)
 
     def _resized(self, index: int, kind: int) -> None:

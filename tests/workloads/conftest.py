@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from tests.harness import SessionWorld, wire
+from tests.harness import SessionWorld, start_pod, wire
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.kube.link import Deleted, Upsert
@@ -51,7 +51,7 @@ class WorkloadWorld(SessionWorld):
         self.session()
         for key, node in self.binds().items():
             if (pod := self.made.get(key.partition("/")[2])) is not None and "nodeName" not in pod["spec"]:
-                pod["spec"]["nodeName"], pod["status"] = node, {"phase": "Running"}
+                start_pod(pod, node, self.now)
                 self.upsert([pod])
         self.session()
         return sum("nodeName" in pod["spec"] for pod in self.made.values())

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from tests.actions.playing import LiveWorld
-from tests.harness import SessionWorld
+from tests.harness import SessionWorld, start_pod
 from vcsched.kube.keys import GROUP_NAME, TASK_SPEC
 
 Obj = dict[str, Any]
@@ -108,7 +108,7 @@ class Promises(logging.Handler):
         pods = [obj for obj in objects if obj["kind"] == "Pod"]
         for pod in pods:
             if _key(pod) in binds.keys() - later:
-                pod["spec"]["nodeName"] = binds[_key(pod)]
+                start_pod(pod, binds[_key(pod)], self.world.now)
         others = [pod for pod in pods if not pod["spec"].get("nodeName") and _group(pod) != gang]
         return [obj for obj in objects if all(obj is not other for other in others)]
 

@@ -84,7 +84,7 @@ def gang(queue: int, pods: int, *, least: int = 1, on: tuple[int, ...] = ()) -> 
 @pytest.mark.parametrize("action", ["reclaim", "preempt"])
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_no_node_would_have_cost_less(conf: str, action: str) -> None:
-    @settings(examples(12), suppress_health_check=[HealthCheck.too_slow])
+    @settings(examples(25), suppress_health_check=[HealthCheck.too_slow])
     @given(situations(conf))
     def play(situation: Situation) -> None:
         searches.append(judged(situation, action))

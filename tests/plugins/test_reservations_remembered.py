@@ -83,10 +83,6 @@ class History:
         world.writes.clear()
         world.session()
         world.confirm()
-        for each in world.of_type(Bind):
-            pod = world.get("Pod", each.name)
-            pod["status"]["startTime"] = stamp(world)
-            world.upsert([pod])
         self._leaving += [world.get("Pod", each.name) for each in world.of_type(Evict)]
         return [(each.name, getattr(each, "node", "")) for each in world.writes if isinstance(each, Bind | Evict)]
 
@@ -135,7 +131,7 @@ class History:
                 world.upsert(there)
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("conf", CONFS)
 def test_who_is_not_asked_again_would_have_been_refused(seed: int, conf: str) -> None:
     fast, slow = (History(seed, CONFS[conf], forgets=forgets) for forgets in (False, True))

@@ -21,7 +21,7 @@ from tests.e2e.volumes.upstream import SCHEDULER, Upstream, reader
 
 pytestmark = pytest.mark.controlplane
 
-FEW, MANY = 20, 300
+FEW, MANY = 100, 300
 LAG_S = 2.0
 
 

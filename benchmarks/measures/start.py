@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from multiprocessing.connection import Connection
 from pathlib import Path
+from typing import Any
 
 import uvloop
 
@@ -33,7 +34,10 @@ PATIENCE_S = 300.0
 
 
 class MeasuredDaemon(Daemon):
-    """A daemon whose process can be looked at."""
+    """A daemon whose process can be looked at. It has no page, and waits for no lease unless a flag says so."""
+
+    def __init__(self, kubeconfig: Path, *flags: str, **options: Any) -> None:
+        super().__init__(kubeconfig, "--page-address=", "--leader-elect=false", *flags, **options)
 
     @property
     def ended(self) -> bool:

@@ -22,12 +22,12 @@ import uvloop
 from benchmarks import machine
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.loader import CONNECTIONS, server_of
+from benchmarks.measures.start import MeasuredDaemon
 from tests.controllers.objects import job, pod_spec, queue, task
 from tests.controlplane.kubectl import DEPLOY, kubectl
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
 from tests.e2e.controllers.process import Controllers, install
-from tests.e2e.daemon import Daemon
 from vcsched.controllers import kinds
 from vcsched.controllers.cluster import typed
 from vcsched.controllers.job import manifests
@@ -93,7 +93,7 @@ def _ours(jobs: int) -> _Run:
 
 def _scheduler_mb(plane: ControlPlane) -> float:
     kubectl(plane.admin, "apply", "-k", str(DEPLOY))
-    with closing(Daemon(plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler"))) as daemon:
+    with closing(MeasuredDaemon(plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler"))) as daemon:
         daemon.wait_until("/readyz")
         return machine.resident_mb(daemon.pid)
 

@@ -22,7 +22,7 @@ from click.testing import CliRunner
 from kubernetes import stream
 
 from tests.cli.test_ui import forwarded
-from tests.e2e.daemon import Daemon
+from tests.e2e.installation import as_installed
 from tests.workloads.operators import definition, made, pod, samples, template
 from vcsched.cli import asking
 from vcsched.cli.main import _COMMANDS, main
@@ -46,7 +46,7 @@ class Stage:
         config = yaml.safe_load(self.kubeconfig.read_text())
         config["contexts"].append({"name": "team", "context": config["contexts"][0]["context"] | {"namespace": "team"}})
         self.kubeconfig.write_text(yaml.safe_dump(config))
-        self.daemon = Daemon(self.kubeconfig)
+        self.daemon = None
         self.forwards = []
 
     def forward(self, _, name, namespace, ports):
@@ -89,11 +89,8 @@ def stage(tmp_path_factory):
     )
     with ApiServer([*objects, lease], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
         stage = Stage(server, tmp_path_factory.mktemp("kubectl"))
-        try:
-            stage.daemon.wait_until()
+        with as_installed(stage.kubeconfig, "--leader-elect=false") as stage.daemon:  # the lease names its pod already
             yield stage
-        finally:
-            stage.daemon.close()
 
 
 @pytest.fixture(autouse=True)

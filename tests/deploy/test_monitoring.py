@@ -11,7 +11,8 @@ import yaml
 
 from tests.controlplane.launch import ports_of, reserve_ports
 from tests.deploy.rendering import CHART, DEPLOY, chart
-from tests.e2e.daemon import CONFIGURATION, Daemon
+from tests.e2e.daemon import CONFIGURATION
+from tests.e2e.installation import as_installed
 from tests.programs import program
 from tests.simulator.conftest import eventually
 from vcsched.simulator.cluster import ApiServer, Settings
@@ -102,12 +103,8 @@ def scheduler(tmp_path):
         server.fault(verb="delete", resource="pods", code=403)
         server.fault(verb="create", resource="pods/binding", code=403)
         preempting = CONFIGURATION.replace("allocate,", "allocate, preempt,")
-        daemon = Daemon(server.write_kubeconfig(tmp_path / "kubeconfig"), configuration=preempting)
-        try:
-            daemon.wait_until()
+        with as_installed(server.write_kubeconfig(tmp_path / "kubeconfig"), configuration=preempting) as daemon:
             yield daemon
-        finally:
-            daemon.close()
 
 
 @pytest.fixture

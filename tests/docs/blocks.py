@@ -126,7 +126,7 @@ class Shell:
             server = subprocess.Popen(command.split(), cwd=self.folder, env=self.environment, stdout=out, stderr=out)
         self.servers.append(server)
         give_up = time.monotonic() + PATIENCE_S
-        while ("all initial lists" if is_scheduler else "simulator ready") not in log.read_text():
+        while not re.search("all initial lists|controllers started|simulator ready", log.read_text()):
             assert server.poll() is None, log.read_text()
             assert time.monotonic() < give_up, log.read_text()
             time.sleep(0.05)

@@ -10,8 +10,8 @@ from click.testing import CliRunner
 from tests.deploy.rendering import chart
 from tests.docs.blocks import PAGES, Shell, blocks_of
 from tests.docs.generated import ROOT
-from tests.e2e.daemon import Daemon
 from tests.e2e.embedded.test_workloads import install, load
+from tests.e2e.installation import as_installed
 from tests.harness import wire
 from tests.workloads.operators import example, operate
 from vcsched.cli.check_conf import check_conf
@@ -38,15 +38,14 @@ NOT_HERE = ("tools", "kubelets")
 NOT_RUN = "docker push "  # it needs a registry
 
 
-def pages_with(wanted, long=()):
+def pages_with(wanted):
     pages = [page for page in PAGES if any(map(wanted, blocks_of(page)))]
-    marked = [pytest.param(page, id=page.stem, marks=[pytest.mark.fuzz] * (page.stem in long)) for page in pages]
-    return pytest.mark.parametrize("page", marked)
+    return pytest.mark.parametrize("page", pages, ids=lambda page: page.stem)
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    """An embedded cluster that serves the operators' kinds, and a scheduler with the shipped flags."""
+    """An embedded cluster that serves the operators' kinds, and vcsched as the chart installs it."""
     world = World()
     for number in range(12):
         world.node(f"node-{number}", cpu=32, memory="256Gi", resources={NVIDIA_GPU: 8})
@@ -54,12 +53,8 @@ def cluster(tmp_path_factory):
         tops = [example(name)[-1] for name in WORKLOADS]
         install(server, [obj for top in tops for obj in (top, *next(operate(top)))])
         kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("manual") / "kubeconfig")
-        daemon = Daemon(kubeconfig)
-        try:
-            daemon.wait_until()
+        with as_installed(kubeconfig) as daemon:
             yield server, kubeconfig, daemon.healthz
-        finally:
-            daemon.close()
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
@@ -71,7 +66,8 @@ def test_every_block_has_a_language_that_is_tested(page):
     assert page.read_text().count("```text") == sum(bool(b.output and b.commands) for b in blocks_of(page))
 
 
-@pages_with(lambda block: block.commands and block.needs == "simulator", long=set(WORKLOADS) - {"pytorch"})
+@pytest.mark.slow
+@pages_with(lambda block: block.commands and block.needs == "simulator")
 def test_the_commands_succeed_and_print_what_is_shown(page, cluster, tmp_path):
     server, kubeconfig, daemon = cluster
 

@@ -151,5 +151,5 @@ class Cluster(World):
         if any(self.of("DeviceClass")) or any(self.of("ResourceSlice")):
             for kind in DEVICES:
                 self.api.remove({**made, "kind": kind} for made in self.api.list(kind))
-        # A daemon that was killed still holds its lease, and the next one would wait for it to run out.
-        self.api.delete("Lease", LEASE, SYSTEM)
+        # A process that was killed still holds its lease, and the next one would wait for it to run out.
+        self.api.delete_all("Lease", SYSTEM)

@@ -1,6 +1,6 @@
 """Fixtures of the end-to-end tests: a real API server with deploy/ applied, and daemons that run against it.
 
-`cluster` is an empty cluster to describe and submit, `daemon` starts a scheduler under our role, `kubectl`
+`cluster` is an empty cluster to describe and submit, `daemon` starts vcsched as the chart installs it, `kubectl`
 runs a command as the admin. One control plane serves the whole run; a test leaves it empty.
 """
 
@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import subprocess
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -17,8 +18,10 @@ from tests.controlplane.kubectl import install
 from tests.controlplane.kubectl import kubectl as run_kubectl
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
-from tests.e2e.cluster import Cluster
+from tests.e2e.cluster import SYSTEM, Cluster
+from tests.e2e.controllers import process
 from tests.e2e.daemon import Daemon
+from tests.e2e.installation import Installation
 from tests.e2e.kubelet import Kubelet
 
 OUR_ACCOUNT = "vcsched-scheduler"
@@ -51,6 +54,7 @@ def kubectl(control_plane: ControlPlane) -> Kubectl:
 def installed(control_plane: ControlPlane, kubectl: Kubectl) -> ControlPlane:
     """The control plane with everything in deploy/ applied, and the account and role of Volcano."""
     install(control_plane.admin)
+    process.install(control_plane)
     kubectl("apply", "-f", str(Path(__file__).with_name("reference-role.yaml")))
     return control_plane
 
@@ -77,24 +81,27 @@ def cluster(api: Api) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def daemon(installed: ControlPlane, cluster: Cluster) -> Iterator[StartDaemon]:
-    """Starts schedulers, each a process of its own and under our role unless told otherwise.
+def has_controllers() -> bool:
+    """Whether `daemon` starts the controllers, too; the marks in `installation.py` override it."""
+    return True
 
-    `daemon("--leader-elect=true", account=REFERENCE_ACCOUNT, ready="/healthz")`; what they printed is shown
-    when the test fails. Depends on `cluster`, so that they end before the cluster is emptied.
+
+@pytest.fixture
+def daemon(installed: ControlPlane, cluster: Cluster, has_controllers: bool) -> Iterator[StartDaemon]:
+    """Starts a scheduler with each call, and the controllers with the first; each runs under its own role.
+
+    `daemon("--default-queue=a", account=REFERENCE_ACCOUNT, ready="/healthz")`. Depends on `cluster`, so that the
+    processes end before the cluster is emptied.
     """
-    started: list[Daemon] = []
 
-    def start(*flags: str, account: str = OUR_ACCOUNT, ready: str = "/readyz", **options: str) -> Daemon:
-        kubeconfig = installed.service_account_kubeconfig("volcano-system", account)
+    def kubeconfig(account: str) -> Path:
+        return installed.service_account_kubeconfig(SYSTEM, account)
+
+    def start(*flags: str, account: str = OUR_ACCOUNT, **options: str) -> Daemon:
         if account == REFERENCE_ACCOUNT:  # a swap keeps the arguments as well as the role
-            flags = ("--gangs-from=", *flags)
-        one = Daemon(kubeconfig, *flags, **options)
-        started.append(one)
-        one.wait_until(ready)
-        return one
+            return installation.start("--gangs-from=", *flags, kubeconfig=kubeconfig(account), **options)
+        return installation.start(*flags, **options)
 
-    yield start
-    for number, one in enumerate(started, 1):
-        print(f"---- end of the log of daemon {number}\n{one.log[-6000:]}")
-        one.close()
+    controllers = kubeconfig(process.ACCOUNT) if has_controllers else None
+    with closing(Installation(kubeconfig(OUR_ACCOUNT), controllers)) as installation:
+        yield start

@@ -1,4 +1,4 @@
-"""The daemon as a process of its own, started with the very arguments of `deploy/deployment.yaml`.
+"""The daemon as a process of its own, started with the arguments that the chart gives it.
 
 Its configuration lies in a folder like a mounted ConfigMap: the file is a link through `..data`, and a change
 replaces that link. Settings that a test needs otherwise (ports, paths, a shorter period) follow the deployed
@@ -19,13 +19,12 @@ from collections.abc import Mapping
 from pathlib import Path
 from types import MappingProxyType
 
-import yaml
-
 from tests.controlplane.launch import ports_of, reserve_ports
+from vcsched.cli import shipped
 
 ROOT = Path(__file__).parents[2]
 DEPLOY = ROOT / "deploy"
-CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
+CONFIGURATION = shipped.CONFIGURATION.read_text()
 READY_WITHIN_S = 120.0
 
 
@@ -54,14 +53,13 @@ class Daemon:
         self._log = self.folder / "log"
         command = [
             str(Path(sys.executable).with_name("vc-scheduler")),
-            *(each for each in _deployed_arguments() if "--gangs-from=" not in flags or "--gangs-from" not in each),
+            *(each for each in shipped.scheduler_flags() if "--gangs-from=" not in flags or "--gangs-from" not in each),
             f"--kubeconfig={kubeconfig}",
             f"--scheduler-conf={self._mount / name}",
             f"--listen-address=127.0.0.1:{metrics}",
             f"--healthz-address=127.0.0.1:{healthz}",
             f"--cache-dump-dir={self.folder}",
-            "--page-address=",
-            "--leader-elect=false",
+            "--page-address=127.0.0.1:0",
             "--schedule-period=100ms",
             *flags,
             "2>&1",  # the stock manifests pass this as an argument
@@ -153,8 +151,3 @@ class Daemon:
         for one in self._reserved:
             one.close()
         shutil.rmtree(self.folder)
-
-
-def _deployed_arguments() -> list[str]:
-    deployment = yaml.safe_load((DEPLOY / "deployment.yaml").read_text())
-    return list(deployment["spec"]["template"]["spec"]["containers"][0]["args"])

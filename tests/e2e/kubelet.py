@@ -1,13 +1,14 @@
 """A cluster state of all pods, and a stand-in for the kubelets of a control plane that has none.
 
-Bound pods become Running, end when their World said so (`run_seconds`, `exit_code`), and go when they are
-deleted. The cluster state is what the API server's watch showed, never what was asked for.
+Bound pods become Running, and end when their World said so (`run_seconds`, `exit_code`). A deleted pod becomes
+Failed before it goes. The cluster state is what the API server's watch showed, never what was asked for.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from typing import Any
 
 import aiohttp
@@ -15,6 +16,7 @@ import msgspec
 
 from tests.e2e.api import Api, ApiError, path
 from vcsched.simulator.fragments import EXIT_CODE, RUN_SECONDS
+from vcsched.simulator.storage.registry import stamp_of
 
 Obj = dict[str, Any]
 
@@ -95,7 +97,7 @@ class Kubelet:
 
     async def _run(self, pod: Obj) -> None:
         ready = [{"type": kind, "status": "True"} for kind in ("PodScheduled", "Initialized", "Ready")]
-        await self._status(pod, {"phase": "Running", "conditions": ready})
+        await self._status(pod, {"phase": "Running", "conditions": ready, "startTime": stamp_of(time.time())})
         notes = pod["metadata"].get("annotations", {})
         if (seconds := notes.get(RUN_SECONDS)) is not None:
             await asyncio.sleep(float(seconds))
@@ -107,6 +109,9 @@ class Kubelet:
         await self._insist("PATCH", _where(pod) + "/status", patch)
 
     async def _finish_deleting(self, pod: Obj) -> None:
+        if pod["status"]["phase"] not in ("Succeeded", "Failed"):
+            await self._status(pod, {"phase": "Failed"})  # the watch shows it, and that calls this again
+            return
         precondition = {"preconditions": {"uid": pod["metadata"]["uid"]}, "gracePeriodSeconds": 0}
         await self._insist("DELETE", _where(pod), precondition)
 

@@ -7,11 +7,13 @@ import pytest
 from tests.e2e.api import path
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import REFERENCE_ACCOUNT, Kubectl, StartDaemon
+from tests.e2e.installation import WITHOUT_CONTROLLERS
 from vcsched.kube.keys import GROUP_NAME
 
 pytestmark = pytest.mark.controlplane
 
 
+@WITHOUT_CONTROLLERS
 def test_a_pod_waits_for_the_podgroup_that_a_controller_makes(
     cluster: Cluster, daemon: StartDaemon, kubectl: Kubectl
 ) -> None:

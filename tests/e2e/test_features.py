@@ -11,7 +11,7 @@ from tests.plugins.configuring import conf, entry
 from tests.stub_server import serving
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE as GATE
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+pytestmark = pytest.mark.controlplane
 
 
 def test_gates_namespace_queues_loads_and_history_work_together(cluster, daemon):

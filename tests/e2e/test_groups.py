@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 
@@ -11,13 +12,15 @@ from tests.controlplane.kubectl import install
 from tests.controlplane.launch import ControlPlane
 from tests.e2e.api import Api
 from tests.e2e.cluster import Cluster
+from tests.e2e.controllers import process
 from tests.e2e.daemon import CONFIGURATION, Daemon
+from tests.e2e.installation import Installation
 from tests.e2e.kubelet import Kubelet
 from tests.workloads.operators import QUEUE, group, members
 from vcsched.cli.asking import ask
 from vcsched.kube import keys
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+pytestmark = pytest.mark.controlplane
 
 GATES = "--feature-gates=GenericWorkload=true,GangScheduling=true,WorkloadAwarePreemption=true,TopologyAwareWorkloadScheduling=true"  # noqa: E501
 SERVED = (GATES, "--runtime-config=scheduling.k8s.io/v1alpha2=true")
@@ -49,21 +52,24 @@ class Groups(Cluster):
         self.wait(lambda: text in self.condition(pod).get("message", ""))
 
 
+@pytest.fixture(scope="module", params=[True, False], ids=["chart", "scheduler alone"])
+def has_controllers(request: pytest.FixtureRequest) -> bool:
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def plane(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
+def plane(tmp_path_factory: pytest.TempPathFactory, has_controllers: bool) -> Iterator[ControlPlane]:
+    """A control plane for each set-up, because the last test switches the API off."""
     with ControlPlane(tmp_path_factory.mktemp("groups"), flags=SERVED) as plane:
         install(plane.admin)
         yield plane
 
 
 @pytest.fixture(scope="module")
-def scheduler(plane: ControlPlane) -> Iterator[Daemon]:
+def scheduler(plane: ControlPlane, has_controllers: bool) -> Iterator[Daemon]:
     kubeconfig = plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler")
-    daemon = Daemon(kubeconfig, configuration=CONFIGURATION.replace("backfill", "preempt, backfill"))
-    daemon.wait_until()
-    yield daemon
-    print(daemon.log[-6000:])
-    daemon.close()
+    with closing(Installation(kubeconfig, process.install(plane) if has_controllers else None)) as installation:
+        yield installation.start(configuration=CONFIGURATION.replace("backfill", "preempt, backfill"))
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from tests.programs import program
 from vcsched.cli.main import main
 from vcsched.kube.keys import TOKEN_HEADER
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+pytestmark = pytest.mark.controlplane
 
 
 def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, daemon, kubectl, tmp_path):

@@ -30,7 +30,6 @@ def test_these_are_all_pages_that_need_a_control_plane():
     assert pages == {"README", "install", "upgrade", "replace-volcano"}
 
 
-@pytest.mark.fuzz
 def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
     shell.play(README, "control plane")
     shell.run("helm uninstall vcsched -n volcano-system")

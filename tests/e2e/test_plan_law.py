@@ -16,10 +16,9 @@ import yaml
 from click.testing import CliRunner
 
 from tests.controlplane.beside import controllers
-from tests.e2e.controllers.process import Controllers, install
 from vcsched.cli.plan import plan
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+pytestmark = pytest.mark.controlplane
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 GPU, RACK, MINIMUM = "nvidia.com/gpu", "example.com/rack", "scheduling.volcano.sh/group-min-member"
@@ -31,13 +30,8 @@ ROUNDS, MANIFESTS = int(os.environ.get("ROUNDS", "12")), 5
 def real_controllers(installed, tmp_path_factory):
     folder = tmp_path_factory.mktemp("controllers")
     names = [f"{name}-controller" for name in ("job", "deployment", "replicaset", "statefulset", "resourceclaim")]
-    ours = Controllers(install(installed), folder / "ours.log")
     with controllers(folder, installed.admin, names):
-        try:
-            ours.start()
-            yield
-        finally:
-            ours.close()
+        yield
 
 
 class Law:
@@ -160,6 +154,7 @@ def manifest(chance, name):
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}
 
 
+@pytest.mark.fuzz
 def test_random_manifests(cluster, daemon, kubectl, tmp_path):
     chance = random.Random(int(os.environ.get("SEED", "1")))
     cluster.node("control-plane", cpu=4, taints=["node-role.kubernetes.io/control-plane:NoSchedule"])

@@ -9,7 +9,7 @@ import pytest
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]  # takes minutes, and needs the machine to itself
+pytestmark = [pytest.mark.controlplane, pytest.mark.scale]
 
 NODES, GANGS, PODS = 1000, 100, 100
 

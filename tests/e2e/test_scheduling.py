@@ -11,6 +11,7 @@ import pytest
 
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
+from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 
 pytestmark = pytest.mark.controlplane
 
@@ -132,6 +133,7 @@ def test_room_that_finished_pods_leave_is_used_again(cluster: Cluster, daemon: S
     cluster.wait(lambda: cluster.phase("first") == "Completed")
 
 
+@WITH_AND_WITHOUT_CONTROLLERS
 def test_pods_without_a_podgroup_are_placed_too(cluster: Cluster, daemon: StartDaemon) -> None:
     cluster.nodes(1, cpu=2)
     cluster.pod("bare", cpu=1)

@@ -6,7 +6,7 @@ from tests.plugins.deviceshare.test_vgpu import MIG
 from tests.plugins.deviceshare.worlds import configuration, vgpu
 from vcsched.kube import keys
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz]
+pytestmark = pytest.mark.controlplane
 
 
 def test_a_gang_gets_mig_slots_one_pod_after_the_other(cluster, daemon):

@@ -37,13 +37,14 @@ def test_a_scheduler_killed_in_mid_burst_leaves_nothing_half_done(
     for number in range(50):
         cluster.gang(f"g{number}", pods=20, cpu=1)
     submitted = {pod["metadata"]["name"]: pod["metadata"]["uid"] for pod in cluster.submit() if pod["kind"] == "Pod"}
-    first = daemon("--kube-api-qps=50", "--kube-api-burst=200", ready="/healthz")  # all 600 binds would take 8 s
+    slowly = "--kube-api-qps=50", "--kube-api-burst=200"  # all 600 binds would take 8 s
+    first = daemon(*SHORT_LEASE, *slowly, ready="/healthz")
     cluster.wait(lambda: cluster.bound() >= 100)
 
     first.kill()
 
     assert cluster.bound() < 600
-    daemon()
+    daemon(*SHORT_LEASE)
     cluster.wait(lambda: cluster.bound() == 600)
     cluster.wait(lambda: all(cluster.why(gang) or cluster.events(gang) for gang in waiting(cluster)))
     assert set(cluster.bound_of_gangs().values()) == {20}

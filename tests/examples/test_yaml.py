@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.e2e.api import Api
-from tests.e2e.daemon import Daemon
+from tests.e2e.installation import as_installed
 from tests.simulator.conftest import eventually
 from vcsched.cli.simulate import read
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
 
 FOLDER = Path(__file__).parents[2] / "examples"
 
@@ -28,16 +31,13 @@ def submit(tmp_path: Path) -> Iterator[Submit]:
     world.nodes(3, cpu=4)
     with ApiServer(world.objects(), Settings(pace=Pace(start_s=0.0, stop_s=0.0))) as server:
         kubeconfig = server.write_kubeconfig(tmp_path / "kubeconfig")
-        api, daemon = Api(kubeconfig), Daemon(kubeconfig)
-        daemon.wait_until()
+        with as_installed(kubeconfig), closing(Api(kubeconfig)) as api:
 
-        def submit(name: str) -> Api:
-            server.load(read(FOLDER / name))
-            return api
+            def submit(name: str) -> Api:
+                server.load(read(FOLDER / name))
+                return api
 
-        yield submit
-        daemon.close()
-        api.close()
+            yield submit
 
 
 def running(api: Api, prefix: str) -> int:

@@ -7,6 +7,7 @@ import urllib.request
 
 from tests.controlplane.kubectl import DEPLOY, kubectl
 from tests.controlplane.launch import ports_of, reserve_ports
+from vcsched.cli import shipped
 
 ACCOUNT = "vcsched-controllers"
 PATIENCE_S = 90
@@ -30,12 +31,13 @@ def wait(condition, expected=None):
 
 
 class Controllers:
-    """One replica. Its output of all starts is in `log_file`."""
+    """One replica with the chart's flags. Its output of all starts is in `log_file`."""
 
     def __init__(self, kubeconfig, log_file, *flags):
         self._reserved = reserve_ports(1)
         self._address = f"127.0.0.1:{ports_of(self._reserved)[0]}"
-        self._flags = [f"--kubeconfig={kubeconfig}", f"--healthz-address={self._address}", "--listen-address=", *flags]
+        addresses = f"--healthz-address={self._address}", "--listen-address="
+        self._flags = [*shipped.controllers_flags(), f"--kubeconfig={kubeconfig}", *addresses, *flags]
         self._log_file = log_file
         self._offset = 0
         self.process = None

@@ -6,10 +6,11 @@ import pytest
 
 from tests.e2e.conftest import OUR_ACCOUNT, REFERENCE_ACCOUNT
 from tests.e2e.evicting import CAPACITY, PREEMPT
+from tests.e2e.test_survival import SHORT_LEASE
 from vcsched.kube.keys import CLAIM_FINALIZER
 from vcsched.simulator.devices import DRIVER
 
-pytestmark = [pytest.mark.controlplane, pytest.mark.fuzz, pytest.mark.usefixtures("claim_controller")]
+pytestmark = [pytest.mark.controlplane, pytest.mark.usefixtures("claim_controller")]
 
 GPUS, CORES = f"deviceclass/{DRIVER}", f"cores.deviceclass/{DRIVER}"
 CONDITIONS = {"bindingConditions": ["Attached"], "bindingFailureConditions": ["Broken"]}
@@ -191,12 +192,12 @@ def test_a_daemon_killed_between_allocation_and_bind_leaks_no_device(cluster, da
     gpu_nodes(cluster, 1, 2, fields=CONDITIONS)  # the conditions hold the binds back until the daemon is killed
     cluster.gang("g", pods=2, cpu=1, devices={"gpu": "one"})
     cluster.submit()
-    first = daemon()
+    first = daemon(*SHORT_LEASE)
     cluster.wait(lambda: len(allocated(cluster)) == 2)
     first.kill()
     cluster.api.merge("Node", "n-0", {"spec": {"unschedulable": True}})
 
-    daemon()
+    daemon(*SHORT_LEASE)
 
     cluster.wait(lambda: not allocated(cluster))
     assert not cluster.bound("g")

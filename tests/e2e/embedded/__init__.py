@@ -1,1 +1,1 @@
-"""The daemon as a process on the embedded API server: part of `make test`, needs no other program."""
+"""The daemon as a process on the embedded API server: needs no other program."""

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,7 @@ import pytest
 from tests.e2e.api import Api
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
-from tests.e2e.daemon import Daemon
+from tests.e2e.installation import Installation
 from tests.e2e.kubelet import Kubelet
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -45,20 +46,10 @@ def cluster(kubeconfig: Path) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def daemon(kubeconfig: Path, cluster: Cluster) -> Iterator[StartDaemon]:
-    """Starts schedulers, each a process of its own; what they printed is shown when the test fails."""
-    started: list[Daemon] = []
-
-    def start(*flags: str, ready: str = "/readyz", **options: str) -> Daemon:
-        one = Daemon(kubeconfig, *flags, **options)
-        started.append(one)
-        one.wait_until(ready)
-        return one
-
-    yield start
-    for number, one in enumerate(started, 1):
-        print(f"---- end of the log of daemon {number}\n{one.log[-6000:]}")
-        one.close()
+def daemon(kubeconfig: Path, cluster: Cluster, has_controllers: bool) -> Iterator[StartDaemon]:
+    """Starts a scheduler with each call, and the controllers with the first."""
+    with closing(Installation(kubeconfig, kubeconfig if has_controllers else None)) as installation:
+        yield installation.start
 
 
 @pytest.fixture

@@ -1,7 +1,11 @@
 """Resource claims on the embedded API server: tests of the real control plane, with the simulator's controller."""
 
+import pytest
+
 from tests.e2e.devices import test_claims
 from tests.e2e.devices.test_claims import test_a_preemptor_gets_the_device_of_its_victim
+
+pytestmark = pytest.mark.slow
 
 __all__ = ["test_a_preemptor_gets_the_device_of_its_victim"]
 

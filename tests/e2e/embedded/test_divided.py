@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.e2e.cluster import SYSTEM, Cluster
 from tests.e2e.conftest import StartDaemon
 from tests.e2e.daemon import Daemon
 from vcsched.kube.watch.ring import Ring
+
+pytestmark = pytest.mark.slow
 
 BASE = "volcano-scheduler"
 SHORT_LEASE = (

@@ -28,6 +28,8 @@ from tests.e2e.test_evictions_reclaim import (
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 
+pytestmark = pytest.mark.slow
+
 __all__ = [
     "test_a_job_of_a_queue_that_does_not_exist_says_so_and_takes_nothing",
     "test_a_job_that_fits_no_node_is_admitted_and_reclaims_nothing",

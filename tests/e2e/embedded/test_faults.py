@@ -1,7 +1,7 @@
 """Whatever goes wrong between scheduler and API server: gangs start whole, those that do not fit do not start.
 
 One scheduler lives through all of it. Each fault of `simulator.http.faults` hits requests of its own or the
-streams of everybody, the test's too.
+streams of everybody, the test's too. The controllers do not run, because their requests would use up the faults.
 """
 
 from __future__ import annotations
@@ -17,6 +17,8 @@ from tests.e2e.cluster import Cluster
 from tests.e2e.daemon import Daemon
 from tests.e2e.kubelet import Kubelet
 from vcsched.simulator.cluster import ApiServer
+
+pytestmark = pytest.mark.slow
 
 Fault = dict[str, Any]
 

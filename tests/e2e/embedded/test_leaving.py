@@ -13,6 +13,8 @@ from tests.e2e.evicting import PREEMPT, classes, evicted, runs, start
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def server() -> Iterator[ApiServer]:

@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner
 
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
 from tests.e2e.daemon import CONFIGURATION
+from tests.e2e.test_survival import SHORT_LEASE
 from vcsched.cli.explain import explain
 from vcsched.cli.simulate import read
 from vcsched.kube.keys import NUMA_CPUS
 from vcsched.simulator.cluster import ApiServer
+
+pytestmark = pytest.mark.slow
 
 EXAMPLE = Path(__file__).parents[3] / "examples" / "numa.yaml"
 CONF = CONFIGURATION + "  - name: numa-aware\n"
@@ -24,7 +28,7 @@ def cpus(cluster: Cluster, pod: str) -> str:
 
 
 def test_a_pod_waits_for_cpus_of_one_numa_node(server: ApiServer, cluster: Cluster, daemon: StartDaemon) -> None:
-    first = daemon()
+    first = daemon(*SHORT_LEASE)
     first.configure(CONF)  # a plugin that comes later follows its objects, too
     cluster.wait(lambda: "a new configuration is in force" in first.log)
     server.load(read(EXAMPLE))
@@ -38,7 +42,7 @@ def test_a_pod_waits_for_cpus_of_one_numa_node(server: ApiServer, cluster: Clust
 
     # the next scheduler knows what the first one chose, though the agent says that all CPUs are free
     first.kill()
-    daemon(configuration=CONF)
+    daemon(*SHORT_LEASE, configuration=CONF)
     cluster.api.merge("Numatopology", "twin", {"spec": {"numares": {"cpu": {"allocatable": "0-15"}}}})
 
     cluster.wait(lambda: cpus(cluster, "solver"))

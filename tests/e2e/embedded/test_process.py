@@ -12,14 +12,19 @@ from collections import Counter
 from pathlib import Path
 
 import psutil
+import pytest
 
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import StartDaemon
 from tests.e2e.daemon import Daemon
+from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 from vcsched.daemon.session_thread import NICENESS
 from vcsched.simulator.cluster import ApiServer
 
+pytestmark = pytest.mark.slow
+
 READS = ("get", "list", "watch")
+RENEWAL = "update leases.coordination.k8s.io"
 
 
 def sessions(scheduler: Daemon) -> float:
@@ -29,9 +34,9 @@ def sessions(scheduler: Daemon) -> float:
 
 
 def writes(server: ApiServer) -> Counter[str]:
-    """What was asked of the server so far, reads not counted."""
+    """What was asked of the server so far, but for reads and the renewals of leases."""
     asked = server.requests().items()
-    return Counter({request: count for request, count in asked if not request.startswith(READS)})
+    return Counter({request: count for request, count in asked if not request.startswith((*READS, RENEWAL))})
 
 
 def run_sessions(cluster: Cluster, scheduler: Daemon, count: int) -> None:
@@ -39,6 +44,7 @@ def run_sessions(cluster: Cluster, scheduler: Daemon, count: int) -> None:
     cluster.wait(lambda: sessions(scheduler) >= goal)
 
 
+@WITH_AND_WITHOUT_CONTROLLERS
 def test_an_idle_scheduler_writes_nothing(server: ApiServer, cluster: Cluster, daemon: StartDaemon) -> None:
     cluster.nodes(2, cpu=2)
     cluster.gang("runs", pods=2, cpu=1)

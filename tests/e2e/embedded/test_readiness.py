@@ -4,10 +4,13 @@ import signal
 import urllib.error
 import urllib.request
 
+import pytest
 from click.testing import CliRunner
 
 from tests.e2e.daemon import CONFIGURATION
 from vcsched.cli.explain import explain
+
+pytestmark = pytest.mark.slow
 
 ELECT = "--leader-elect=true"
 

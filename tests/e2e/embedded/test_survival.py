@@ -5,7 +5,9 @@ from __future__ import annotations
 import signal
 from pathlib import Path
 
-from tests.e2e.cluster import Cluster
+import pytest
+
+from tests.e2e.cluster import LEASE, Cluster
 from tests.e2e.conftest import StartDaemon
 from tests.e2e.daemon import CONFIGURATION
 from tests.e2e.test_survival import (
@@ -16,6 +18,8 @@ from tests.e2e.test_survival import (
     waiting,
 )
 from vcsched.simulator.cluster import ApiServer
+
+pytestmark = pytest.mark.slow
 
 __all__ = [
     "test_a_changed_configuration_is_used_and_a_broken_one_is_not",
@@ -42,14 +46,14 @@ def test_a_scheduler_killed_in_mid_burst_leaves_nothing_half_done(
     server: ApiServer, cluster: Cluster, daemon: StartDaemon
 ) -> None:
     submitted = burst(cluster, server, answered=70)
-    first = daemon(ready="/healthz")
+    first = daemon(*SHORT_LEASE, ready="/healthz")
     cluster.wait(lambda: cluster.bound() >= 50)
 
     first.kill()
 
     assert cluster.bound() < 600
     server.call(lambda simulation: simulation.faults.clear())
-    daemon()
+    daemon(*SHORT_LEASE)
     cluster.wait(lambda: cluster.bound() == 600)
     cluster.wait(lambda: all(cluster.why(gang) or cluster.events(gang) for gang in waiting(cluster)))
     assert set(cluster.bound_of_gangs().values()) == {20}
@@ -106,7 +110,7 @@ def test_a_leader_that_cannot_renew_ends_and_the_other_goes_on(
     leader = daemon(*SHORT_LEASE)
     cluster.wait(cluster.leader)
     old = cluster.leader()
-    server.fault(verb="update", resource="leases.coordination.k8s.io", code=500, count=None)
+    server.fault(verb="update", resource="leases.coordination.k8s.io", name=LEASE, code=500, count=None)
 
     assert leader.wait() == 255
 
@@ -157,7 +161,7 @@ def test_nothing_is_decided_on_a_picture_that_nobody_keeps_up_to_date(
 ) -> None:
     cluster.nodes(1, cpu=4)
     cluster.submit()
-    scheduler = daemon()
+    scheduler = daemon("--leader-elect=false")
     assert scheduler.log.count("a second scheduler of volcano beside this one would overfill nodes") == 1
     server.fault(verb="watch", resource="nodes", code=429, retry_after_s=3600, count=None)
     server.fault(verb="watch", resource="nodes", action="cut")

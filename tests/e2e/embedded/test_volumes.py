@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.e2e.volumes.test_claims import (
     test_a_claim_for_one_pod_serves_one_pod_and_the_more_important_takes_it,
     test_a_class_that_makes_no_volumes_holds_up_nobody_else,
@@ -13,6 +15,8 @@ from tests.e2e.volumes.test_claims import (
     test_pods_that_share_a_claim_meet_where_its_volume_was_made,
     test_volumes_made_by_hand_go_whole_to_one_gang,
 )
+
+pytestmark = pytest.mark.slow
 
 __all__ = [
     "test_a_claim_for_one_pod_serves_one_pod_and_the_more_important_takes_it",

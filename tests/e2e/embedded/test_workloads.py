@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
 from tests.workloads.operators import (
     definition,
     example,
@@ -18,6 +19,8 @@ from tests.workloads.operators import (
 )
 from vcsched.cli.asking import ask
 from vcsched.kube import keys
+
+pytestmark = pytest.mark.slow
 
 
 def install(server, objects):
@@ -48,7 +51,8 @@ def told(server, text, prefix=""):
     return found and all(text in str(each["status"].get("conditions")) for each in found)
 
 
-def test_one_object_of_each_kind_is_a_gang_in_its_queue(server, cluster, daemon):
+@WITH_AND_WITHOUT_CONTROLLERS
+def test_one_object_of_each_kind_is_a_gang_in_its_queue(server, cluster, daemon, has_controllers):
     workloads = {kind.lower(): [obj, *next(operate(obj))] for kind, (obj, _) in samples().items()}
     install(server, [obj for objects in workloads.values() for obj in objects])
     cluster.nodes(1, cpu=100)
@@ -70,9 +74,11 @@ def test_one_object_of_each_kind_is_a_gang_in_its_queue(server, cluster, daemon)
     cluster.api.merge("Queue", "team", {"spec": {"capability": {"cpu": "100"}}})
     cluster.wait(lambda: bound(server) == len(pods(server)))
     written = {name.split()[1] for name in server.requests() if name.split()[0] not in ("get", "list", "watch")}
-    assert not [name for name in written if "." in name and not name.startswith("queues.")]
+    ours = ("queues.", "leases.", *["podgroups.scheduling.volcano.sh"] * has_controllers)
+    assert not [name for name in written if "." in name and not name.startswith(ours)]
 
 
+@WITH_AND_WITHOUT_CONTROLLERS
 def test_the_manifests_of_the_guides_run(server, cluster, daemon):
     counts = {"pytorch": 4, "ray": 5, "spark": 4, "mpi": 4, "argo": 5, "serving": 4}
     guides = {name: example(name) for name in counts}
@@ -92,7 +98,7 @@ def test_the_manifests_of_the_guides_run(server, cluster, daemon):
     assert expected == sum(counts.values())
 
 
-@pytest.mark.fuzz
+@WITH_AND_WITHOUT_CONTROLLERS
 def test_absent_kinds_are_not_asked_for_and_later_ones_are_picked_up(server, cluster, daemon):
     cluster.nodes(1, cpu=1)
     cluster.submit()

@@ -9,6 +9,7 @@ import pytest
 from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import REFERENCE_ACCOUNT, StartDaemon
 from tests.e2e.evicting import PREEMPT
+from tests.e2e.test_survival import SHORT_LEASE
 from tests.e2e.volumes.laws import cut_off
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
@@ -102,14 +103,14 @@ def test_a_scheduler_killed_between_claim_and_bind_goes_on_where_it_was(cluster:
     cluster.storage_class("slow", parameters={"seconds": "4"})
     cluster.gang("patient", pods=2, cpu=1, claims={"data": {"storage_class": "slow"}})
     cluster.submit()
-    first = daemon()
+    first = daemon(*SHORT_LEASE)
     cluster.wait(lambda: all(chosen(cluster, f"data-patient-{n}") for n in range(2)))
 
     first.kill()
 
     before = {chosen(cluster, f"data-patient-{n}") for n in range(2)}
     assert cluster.bound("patient") == 0
-    daemon()
+    daemon(*SHORT_LEASE)
     cluster.wait(lambda: cluster.bound("patient") == 2)
     assert nodes_of(cluster, "patient") == before
     assert cut_off(cluster) == []

@@ -25,6 +25,7 @@ def play(conf: str, count: int) -> None:
     judged()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_evictions_come_to_an_end_and_break_no_law(conf: str) -> None:
     play(conf, 25)

@@ -13,6 +13,7 @@ from tests.stories.story import Story
 from vcsched.cache.verify import verify
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("conf", CONFIGURATIONS.values(), ids=CONFIGURATIONS.keys())
 @examples(20)
 @given(events=stories)

@@ -38,7 +38,9 @@ class Chunk:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("recorded cases")
-    group.addoption("--cases", metavar="DIR", type=Path, help="folder of case files (default: ../shared/cases or tests/cases/data)")
+    group.addoption(
+        "--cases", metavar="DIR", type=Path, help="folder of case files (default: ../shared/cases or tests/cases/data)"
+    )
     group.addoption("--case", metavar="TEXT", default="", help="only cases whose name contains this")
 
 

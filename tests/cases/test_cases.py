@@ -43,6 +43,7 @@ def without_the_defect(case: Case, lines: list[str], outcome: Outcome) -> list[s
     return verdict(case, outcome)[0] if lines else ["comes out as recorded: remove it from defects.toml"]
 
 
+@pytest.mark.slow
 def test_under_the_default_profile_only_deliberate_differences_show(
     case_file: Path, request: pytest.FixtureRequest
 ) -> None:

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from vcsched.cli.demo.story import LEAST_NODES
 
 NOT_LINUX = """
@@ -18,6 +20,7 @@ for module, prefixes in ((os, ("eventfd", "EFD_", "memfd", "pidfd", "sched_getaf
 """
 
 
+@pytest.mark.slow
 def test_the_demo_runs_without_the_calls_of_linux(tmp_path: Path) -> None:
     (tmp_path / "sitecustomize.py").write_text(NOT_LINUX)  # so that its child processes lack them, too
     code = "import os; assert not hasattr(os, 'eventfd'); from vcsched.cli.main import main; main()"

@@ -111,6 +111,7 @@ def test_a_small_text_that_comes_to_too_much_is_refused_where_it_does(line: str)
     assert caught.value.line == 6
 
 
+@pytest.mark.slow
 @given(st.text(max_size=40))
 def test_any_text_is_read_or_refused_with_a_place(text: str) -> None:
     try:

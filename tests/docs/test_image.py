@@ -32,6 +32,7 @@ def test_every_dependency_is_locked() -> None:
     assert names(project["dependencies"]) - names(locked) == set()
 
 
+@pytest.mark.slow
 def test_the_plain_wheel_builds_from_what_the_dockerfile_copies(tmp_path: Path) -> None:
     dockerfile = (ROOT / "deploy" / "Dockerfile").read_text()
     stage = dockerfile[: dockerfile.rindex("\nFROM ")]

@@ -31,6 +31,7 @@ def decisions(world: LiveWorld):
     return [(each.binds, [(gone.pod, gone.beneficiary) for gone in each.evictions]) for each in world.rounds]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_a_full_cluster_is_decided_the_same_without_caches(conf: str) -> None:
     @settings(examples(8), suppress_health_check=[HealthCheck.too_slow])
@@ -120,6 +121,7 @@ class History:
         self.world.show(priority_class)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("conf", OF_HISTORIES)
 def test_a_cluster_that_keeps_changing_is_decided_the_same_without_caches(conf: str, monkeypatch) -> None:
     monkeypatch.setattr(index, "FEW", 2)  # so that some of twelve nodes stay unread

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ class Reception:
         self.world.cache.drain()
 
 
+@pytest.mark.slow
 @examples(100)
 @given(st.lists(hostile.objects, min_size=1, max_size=15), st.booleans())
 def test_no_object_breaks_the_path_and_the_healthy_gang_is_bound(objects: list[Any], early: bool) -> None:

@@ -25,6 +25,7 @@ from vcsched.plugins.priority import Priority
 Places = Iterable[tuple[Any, Job]]
 
 
+@pytest.mark.slow
 @pytest.mark.inside
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_a_place_that_is_kept_is_the_one_found_anew(conf: str, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -73,6 +73,7 @@ def test_a_restart_from_lists_gives_the_world_that_events_have_kept(events: list
         assert portrait(told_by_kind(story, KINDS).cache) == portrait(story.cache)
 
 
+@pytest.mark.slow
 @examples(18)
 @given(histories, st.permutations(KINDS))
 def test_kinds_may_come_in_any_order_and_the_decisions_are_the_same(events: list[Event], kinds: list[str]) -> None:
@@ -131,6 +132,7 @@ def test_tombstones_are_given_back_once_they_are_many(world: SessionWorld) -> No
     assert world.bound("late") == 10
 
 
+@pytest.mark.slow
 @examples(18)
 @given(events=stories)
 @pytest.mark.parametrize("conf", CONFIGURATIONS.values(), ids=CONFIGURATIONS.keys())
@@ -162,6 +164,7 @@ def test_a_job_that_is_skipped_would_fail_again(conf: str, events: list[Event]) 
             assert not [key for (action, key), job in skipped.items() if action == "enqueue" and job.phase == "Inqueue"]
 
 
+@pytest.mark.slow
 @examples(18)
 @given(events=stories)
 @pytest.mark.parametrize("conf", CONFIGURATIONS.values(), ids=CONFIGURATIONS.keys())
@@ -222,6 +225,7 @@ print(story.writes)
 """
 
 
+@pytest.mark.slow
 def test_the_seed_of_hashes_changes_nothing() -> None:
     root = Path(__file__).parents[2]
     said: list[Any] = [

@@ -48,6 +48,7 @@ def compare(family: Family, with_settings: Callable[[Any], Any], name: str) -> N
     permitted()
 
 
+@pytest.mark.slow
 @by_name(FAMILIES)
 def test_the_product_decides_within_what_the_oracle_permits(family: Family) -> None:
     compare(family, few(max_examples=80), family.name)
@@ -95,6 +96,7 @@ def compare_crossed(with_settings: Callable[[Any], Any], name: str) -> None:
     permitted()
 
 
+@pytest.mark.slow
 def test_the_product_decides_within_what_the_oracle_permits_where_families_meet() -> None:
     compare_crossed(few(max_examples=150), "crossed")
 
@@ -115,6 +117,7 @@ def tell_stories(family: Family, with_settings: Callable[[Any], Any], name: str)
     permitted()
 
 
+@pytest.mark.slow
 @by_name(FAMILIES)
 def test_what_the_picture_keeps_over_sessions_changes_no_decision(family: Family) -> None:
     tell_stories(family, few(max_examples=25), f"series-{family.name}")

@@ -12,6 +12,7 @@ from tests.plugins.asking import world_with
 from vcsched import plugins
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plugin", [module.name for module in pkgutil.iter_modules(plugins.__path__)])
 def test_nothing_of_a_cluster_outlives_it(plugin: str) -> None:
     world = world_with("nodegroup {strict: false}" if plugin == "nodegroup" else plugin.replace("_", "-"))

@@ -155,6 +155,7 @@ def test_each_resource_is_divided_by_weight_from_the_root_down(seed: int) -> Non
         assert found == pytest.approx([min(expected[end], want) for end, want in zip(ends, wanted, strict=True)])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 def test_every_branch_gets_its_part_and_then_nobody_goes(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """One queue holds all when the others come. No truce helps: the rule itself comes to an end."""

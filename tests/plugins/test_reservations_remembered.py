@@ -131,6 +131,7 @@ class History:
                 world.upsert(there)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("conf", CONFS)
 def test_who_is_not_asked_again_would_have_been_refused(seed: int, conf: str) -> None:

@@ -72,6 +72,7 @@ def fits(free: list[int], zones: list[str], sizes: list[int], rule: str) -> bool
     return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", ["none", "one zone", "apart"])
 def test_a_gang_starts_exactly_if_an_exhaustive_search_places_it(rule):
     outcomes = set()

@@ -164,6 +164,7 @@ def check(conf, seed):
         assert world.probe("last", most, steps=12) is None, f"seed {seed}: {world.log}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("conf", "seed"), [("reserving", 75), ("lending", 1), ("capacity", 11)])
 def test_holds_follow_the_cluster_are_named_and_end(conf, seed):
     check(CONFS[conf], seed)

@@ -94,6 +94,7 @@ def repaired(*, as_arrays: bool) -> Iterator[None]:
         yield
 
 
+@pytest.mark.slow
 @examples(16)
 @given(stories, st.booleans(), st.booleans())
 def test_kept_columns_stay_right_over_events_and_sessions(events: list[Event], own: bool, as_arrays: bool) -> None:

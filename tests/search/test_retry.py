@@ -188,6 +188,7 @@ def play(seed, keywords, *, retry_all):
     return history
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("in_set", [False, pytest.param(True, marks=pytest.mark.inside)])
 @pytest.mark.parametrize("keywords", [(), ("hint",), (None,), ("hint", "hint"), ("hint", None)], ids=str)
 def test_skipping_blocked_jobs_changes_no_decision(keywords, in_set, monkeypatch):

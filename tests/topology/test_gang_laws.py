@@ -100,6 +100,7 @@ class Cluster:
         return cost
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clusters", [120, pytest.param(1000, marks=pytest.mark.fuzz)])
 def test_plans_are_as_good_as_those_of_an_exhaustive_search(clusters):
     evicting = worse = 0
@@ -114,6 +115,7 @@ def test_plans_are_as_good_as_those_of_an_exhaustive_search(clusters):
     assert worse <= 0.05 * evicting
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shares", ["capacity", "proportion"])
 @pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 60), marks=pytest.mark.fuzz)], ids=["few", "many"])
 def test_no_two_gangs_evict_each_other_in_turn(shares, seeds):

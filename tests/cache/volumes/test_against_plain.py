@@ -87,6 +87,7 @@ class Situation:
         return claim
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(200))
 def test_random_storage_is_judged_as_the_plain_algorithm_does(seed: int) -> None:
     situation = Situation(seed)

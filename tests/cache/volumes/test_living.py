@@ -11,6 +11,7 @@ from tests.cache.volumes.living import StorageLife
 SEED = int(os.environ["SEED"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(20))
 def test_what_is_chosen_is_written_or_free_again(number: int) -> None:
     life = StorageLife(1000 * SEED + number)

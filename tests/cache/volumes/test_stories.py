@@ -163,6 +163,7 @@ def _is_kept(volume: Obj, claim: Obj) -> bool:
     return bool(volume["spec"].get("claimRef", {}).get("uid") == claim["metadata"]["uid"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(25))
 def test_whatever_happens_to_storage_the_picture_is_right(seed: int) -> None:
     story = Story(seed)

@@ -95,6 +95,7 @@ def test_what_lies_free_in_pieces() -> None:
     assert figures["total"] == 16
 
 
+@pytest.mark.slow
 def test_the_same_source_gives_the_same_bytes(tmp_path: Path) -> None:
     (tmp_path / "nodes.csv").write_text("name,cpu,gpu\n" + "".join(f"n{i},16,4\n" for i in range(5)))
     source = tmp_path / "jobs.csv"

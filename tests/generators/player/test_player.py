@@ -15,6 +15,7 @@ def play(games: int, moves: int) -> None:
     run_state_machine_as_test(seed(SEED)(Player), settings=quiet)
 
 
+@pytest.mark.slow
 def test_the_promises_are_kept_whatever_happens() -> None:
     play(30, 30)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -38,6 +39,7 @@ def test_two_departments_fill_an_empty_cluster_side_by_side() -> None:
     assert sum(world.bound(f"few-0-{job}") for job in range(12)) == 6
 
 
+@pytest.mark.slow
 @examples(60)
 @given(SHAPES, st.data())
 def test_each_turn_is_found_from_the_root_down(shape: list[Any] | None, data: st.DataObject) -> None:
@@ -85,6 +87,7 @@ def _grow(world: SessionWorld, shape: list[Any] | None, name: str, parent: str, 
         _grow(world, below, f"{name}-{number}", name, priority)
 
 
+@pytest.mark.slow
 @examples(60)
 @given(st.data())
 def test_queues_that_are_sorted_take_the_turns_of_those_that_are_compared(data: st.DataObject) -> None:

@@ -50,6 +50,7 @@ ROW = st.fixed_dictionaries(
 )  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SCORES)
 @settings(max_examples=80, deadline=None)
 @given(rows=st.lists(ROW, min_size=1, max_size=6), asked=AMOUNTS, nonzero=st.tuples(CPU_AMOUNT, MEMORY_AMOUNT))

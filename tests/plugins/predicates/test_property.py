@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -182,6 +183,7 @@ class Play:
         stage.cluster_state.counters.verify()
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.data())
 def test_filters_and_scores_follow_every_move_as_the_plain_algorithm_does(data: Any) -> None:
@@ -192,6 +194,7 @@ def test_filters_and_scores_follow_every_move_as_the_plain_algorithm_does(data: 
         play.check()
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.data())
 def test_scores_of_some_candidates_are_those_of_the_plain_algorithm(data: Any) -> None:

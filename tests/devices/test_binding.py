@@ -1,5 +1,7 @@
 """Between the choice of devices and the bind: writes, binding conditions, failures and restarts."""
 
+import pytest
+
 from vcsched.cache.writes.claim_writes import STRANDED_S
 from vcsched.kube.link import Bind, PodStatus, ReleaseClaim, ReserveClaim, Wrote
 from vcsched.simulator.devices import DRIVER
@@ -144,3 +146,37 @@ def test_a_device_that_another_scheduler_allocated_meanwhile_is_not_bound_to(wor
 
     assert (world.bound("g"), world.claims_of("g-0")) == (0, [])
     assert "was allocated to another claim in the meantime" in world.why("g")
+
+
+@pytest.mark.parametrize("cause", ["a sibling is replaced", "the write of a sibling fails"])
+def test_a_pod_whose_bind_is_called_off_during_the_write_starts_where_its_device_is(world, cause):
+    world.gpu_nodes(4, 1)
+    world.claim_template("one")
+    world.gang("g", pods=2, cpu=1, devices={"gpu": "one"})
+    world.session()
+    if cause == "a sibling is replaced":
+        world.delete(world.remove("Pod", "g-0"))
+        world.pod("g-2", gang="g", cpu=1, devices={"gpu": "one"})
+    else:
+        world.answer(refuse=["g-0"], delay=["g-1"])
+    world.session(2)
+
+    world.run(3)
+
+    nodes = {key.removeprefix("default/"): node for key, node in world.binds().items()}
+    assert len(nodes) == 2
+    assert {pod: world.given(pod) for pod in nodes} == {pod: [f"{node}/gpu-0"] for pod, node in nodes.items()}
+    assert not [mark for mark in world.of_type(PodStatus) if "not available" in str(mark.conditions)]
+
+
+def test_a_pod_is_not_bound_to_a_node_that_cannot_use_the_devices_of_its_claim(world):
+    """The watch shows an allocation that differs from the one that was chosen."""
+    gang(world, 1)
+    world.session()
+    (write,) = world.of_type(ReserveClaim)
+    write.allocation["nodeSelector"]["nodeSelectorTerms"][0]["matchFields"][0]["values"] = ["elsewhere"]
+
+    world.answer()
+
+    assert world.bound("g") == 0
+    assert "are not available on the node" in world.why("g")

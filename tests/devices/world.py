@@ -45,9 +45,9 @@ class DeviceWorld(SessionWorld):
         self.writes.extend(self.cache.link.take())
         return [m for m in self.writes if type(m) in (ReserveClaim, ReleaseClaim) and id(m) not in self._answered]
 
-    def answer(self, *, refuse=()):
-        """Answer all writes of claims, also those that follow; refuse those for the named pods."""
-        while writes := self.unanswered():
+    def answer(self, *, refuse=(), delay=()):
+        """Answer all writes of claims, also those that follow. Those for the named pods are refused, or left open."""
+        while writes := [write for write in self.unanswered() if write.pods[0][0] not in delay]:
             for write in writes:
                 self._answered.add(id(write))
                 if write.pods[0][0] in refuse:

@@ -196,6 +196,8 @@ class Allocations:
             if len(claim.holders) + len(claim.status.reserved_for) >= MOST_CONSUMERS:
                 _reshape_others(claim)
             claim.holders = tuple([uid for uid in claim.holders if uid != task.uid])
+            if claim.is_writing and not claim.holders:
+                _reshape_users(claim)  # the write fixes the devices, so they wait for its result
             self.drop_unless_held(claim)
         self.jobs[job_key] -= 1
         if not self.jobs[job_key]:
@@ -251,5 +253,10 @@ def _extended_name(task: Task, served: tuple[Backed, ...]) -> str:
 def _reshape_others(claim: ResourceClaim) -> None:
     """Invalidate the shapes of the pods that share a claim."""
     if len(claim.users) > 1:
-        for user in claim.users.values():
-            user.match_version = -1
+        _reshape_users(claim)
+
+
+def _reshape_users(claim: ResourceClaim) -> None:
+    """Invalidate the shapes of all pods that name a claim."""
+    for user in claim.users.values():
+        user.match_version = -1

@@ -84,6 +84,8 @@ class ClaimWrites(PreBindStep):
                 return f"claim {claim.key} got deallocated elsewhere in the meantime"
             if not claim.is_reserved_for(task.uid):
                 return WRITING  # the watch has not shown our write yet
+            if not results.is_available_on(claim.status, node.labels, node.name):
+                return f"the devices of claim {claim.key} are not available on the node"
             pending, failure = results.binding_state(claim.status)
             if failure:
                 return f"claim {claim.key}: {failure}"

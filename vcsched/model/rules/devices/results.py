@@ -10,7 +10,7 @@ import msgspec
 
 from vcsched.kube.objects import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from vcsched.model.rules.devices import amounts
-from vcsched.model.rules.node_affinity import NAME_FIELD
+from vcsched.model.rules.node_affinity import NAME_FIELD, required_rule
 
 if TYPE_CHECKING:
     from vcsched.kube.objects.devices import ResourceClaimStatus
@@ -79,6 +79,14 @@ def _config(spec: Spec, picks: Sequence[Pick], classes: Mapping[str, Class]) -> 
         elif not chosen.isdisjoint(each.requests):
             config.append({"source": "FromClaim", "requests": list(each.requests), "opaque": each.opaque})
     return config
+
+
+def is_available_on(status: ResourceClaimStatus, labels: dict[str, str], node_name: str) -> bool:
+    """Return whether a claim is allocated, and a node with these labels and this name can use its devices."""
+    if status.allocation is None:
+        return False
+    selector = status.allocation.node_selector
+    return selector is None or required_rule(selector).matches(labels, node_name)
 
 
 def binding_state(status: ResourceClaimStatus) -> tuple[str, str]:

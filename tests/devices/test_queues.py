@@ -5,6 +5,7 @@ import pytest
 from tests.devices.world import DeviceWorld
 from vcsched.kube.link import PodStatus, QueueStatus
 from vcsched.simulator.devices import DRIVER
+from vcsched.simulator.storage.registry import stamp_of
 
 GPUS, CORES = f"deviceclass/{DRIVER}", f"cores.deviceclass/{DRIVER}"
 SHAREABLE = {"capacity": {"cores": 1000}, "fields": {"allowMultipleAllocations": True}}
@@ -116,6 +117,50 @@ def test_preemption_evicts_only_the_pod_with_the_wanted_device_and_waits_for_its
     world.deallocate(victim)
     world.run()
     assert world.given("high-0") == device
+
+
+@pytest.mark.parametrize("actions", ["allocate, preempt", "preempt, allocate", "allocate, gangpreempt"])
+def test_the_replacement_of_a_victim_does_not_take_the_claim_whose_device_the_preemptor_waits_for(actions):
+    """A ReplicaSet creates the replacement at once, and it names the same claim."""
+    world = configured(actions=f"enqueue, {actions}")
+    world.gpu_nodes(1, 1)
+    world.priority_class("high", 100)
+    world.resource_claim("model")
+    world.claim_template("one")
+    (victim,) = world.gang("serve", min_member=0, cpu=1, devices=["model"]).pods
+    world.run()
+    world.gang("urgent", cpu=1, priority_class="high", devices={"gpu": "one"})
+    world.run()
+    victim["metadata"]["deletionTimestamp"] = stamp_of(world.now + 30)
+    world.upsert([victim])
+    world.gang("again", cpu=1, devices=["model"])
+
+    world.run(3)
+    assert "default/model is being deallocated, because another pod waits for its devices" in world.why("again")
+    world.end("serve-0", deallocate=False)
+    world.run(3)
+    world.deallocate("serve-0")
+    world.run(2)
+
+    assert (world.evicted(), world.given("urgent-0"), world.bound("again")) == (["default/serve-0"], ["n-0/gpu-0"], 0)
+    world.end("urgent-0")
+    world.run(2)
+    assert world.given("again-0") == ["n-0/gpu-0"]
+
+
+def test_a_replacement_shares_the_claim_of_a_terminating_pod_if_nobody_waits_for_its_device():
+    world = configured(actions="enqueue, allocate, preempt")
+    world.gpu_nodes(1, 1)
+    world.resource_claim("model")
+    (old,) = world.gang("old", cpu=1, devices=["model"]).pods
+    world.run()
+    old["metadata"]["deletionTimestamp"] = stamp_of(world.now + 30)
+    world.upsert([old])
+    world.gang("new", cpu=1, devices=["model"])
+
+    world.run()
+
+    assert world.bound("new") == 1
 
 
 def test_a_shared_claim_is_freed_only_by_evicting_all_its_pods():

@@ -2,7 +2,8 @@
 
 A claim holds the devices in its status, or those that were chosen for it and are not written yet. Filters do not see
 the devices of a claim whose pods are all being evicted, as they do not see the pods' host ports. A pod may be pipelined
-on such devices, but is never bound to them: they are free only once the claim's status says so.
+on such devices, but is never bound to them: they are free only once the claim's status says so. Until then the claim
+takes no new pod: the replacement of a victim would keep it allocated, and be evicted in turn.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.allocator import Pick
     from vcsched.model.rules.devices.claims import Held, PodClaims
     from vcsched.model.rules.devices.extended import Backed
+    from vcsched.model.rules.devices.pools import Pool
     from vcsched.model.rules.devices.requests import Spec
     from vcsched.model.task import Task
 
@@ -46,6 +48,7 @@ class Allocations:
         self._steady = steady
         self.jobs: Counter[str] = Counter()
         self._chosen: dict[str, tuple[str, list[ResourceClaim]]] = {}  # by uid of the pod: its job and claims
+        self._awaited: dict[str, list[ResourceClaim]] = {}  # by uid of a pipelined pod: claims that it waits for
         self._unseen: set[ResourceClaim] = set()  # allocated, and hidden from filters
         self._vacated: dict[str, dict[ResourceClaim, float]] = {}  # by node: claims whose pods have left, and when
 
@@ -143,12 +146,27 @@ class Allocations:
                 _reshape_others(claim)
         self._chosen[task.uid] = task.job_key, claims
         self.jobs[task.job_key] += 1
+        if picks and not to_bind:
+            self._await_deallocation(task, node, {device.pool for devices in picks for _, device, _ in devices})
+
+    def _await_deallocation(self, task: Task, node: Node, pools: set[Pool]) -> None:
+        """Close the leaving claims in the pools of a pipelined pod's devices to new pods, unless its own job uses them.
+        The pool decides and not the device, because devices of one pool may share counters."""
+        awaited = [
+            claim
+            for claim in self._leaving(node)
+            if any(pool in pools for pool, _, _ in claim.allocated)
+            and not any(user.job is task.job and user.status == PENDING for user in claim.users.values())
+        ]
+        if awaited:
+            self._awaited[task.uid] = awaited
+            _count_awaiting(awaited, 1)
 
     def _allocate(self, specs: Sequence[Spec], node: Node, to_bind: bool) -> list[list[Pick]]:
         """Pick devices for a pod that is bound now, or else pipelined.
 
         A pipelined pod may have the devices of pods that are leaving the node. If those do not suffice it overcommits
-        devices, as it may other resources: the victim search pipelines a pod again while it tries to spare a victim.
+        devices, as it may other resources: whether a pod fits is decided by the filters.
         """
         if not all(option.class_name in self._inventory.classes for spec in specs for option in spec.options):
             raise Refused("a device class does not exist")
@@ -192,6 +210,8 @@ class Allocations:
         job_key, claims = self._chosen.pop(task.uid, ("", None))
         if claims is None:
             return
+        if self._awaited:
+            _count_awaiting(self._awaited.pop(task.uid, ()), -1)
         for claim in claims:
             if len(claim.holders) + len(claim.status.reserved_for) >= MOST_CONSUMERS:
                 _reshape_others(claim)
@@ -248,6 +268,12 @@ def _extended_name(task: Task, served: tuple[Backed, ...]) -> str:
     """Return a name that follows from the pod and the spec, so that another attempt finds the claim again."""
     suffix = hashlib.sha256(repr((task.uid, served)).encode()).hexdigest()[:8]
     return f"{task.name[:200].rstrip('.-')}-extended-resources-{suffix}"
+
+
+def _count_awaiting(claims: Sequence[ResourceClaim], sign: int) -> None:
+    for claim in claims:
+        claim.awaited += sign
+        _reshape_users(claim)
 
 
 def _reshape_others(claim: ResourceClaim) -> None:

@@ -100,6 +100,8 @@ class Needs:
             return f"ResourceClaim {claim.key} was not created for pod {task.key} (pod is not owner)"
         if claim.is_writing and not claim.holders:
             return f"resource claim {claim.key} is in the process of being allocated or deallocated"
+        if claim.awaited:
+            return f"resource claim {claim.key} is being deallocated, because another pod waits for its devices"
         if claim.status.devices and (failure := binding_state(claim.status)[1]):
             return f"resource claim {claim.key}: {failure}"
         if len(claim.holders) + len(claim.status.reserved_for) >= MOST_CONSUMERS:

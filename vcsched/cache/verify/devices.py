@@ -32,6 +32,7 @@ def verify_devices(cluster_state: ClusterState, *, inside_session: bool) -> None
         placed = [user.hidden for user in users if user.node is not None]
         same(who, "users on nodes", (claim.visible, claim.hidden), (placed.count(False), placed.count(True)))
         if not inside_session:
+            same(who, "pipelined pods that wait for it", claim.awaited, 0)
             same(who, "held devices", claim.held, claim.allocated if claim.choice is None else claim.choice.held)
             same(
                 who,

@@ -44,11 +44,13 @@ class ResourceClaim:
 
     `allocated` has the devices in its status, and `held` those that count in the pools' usage now. `holders` are the
     uids of the pods that were given a node and are not bound yet. `visible` and `hidden` count its users on nodes.
+    `awaited` counts the pipelined pods that wait for it to be deallocated; meanwhile it takes no new pod.
     """
 
     __slots__ = (
-        "allocated", "choice", "exists", "held", "hidden", "holders", "is_extended", "is_leaving", "is_vacated",
-        "is_writing", "name", "namespace", "owner", "queues", "sharers", "spec", "status", "uid", "users", "visible",
+        "allocated", "awaited", "choice", "exists", "held", "hidden", "holders", "is_extended", "is_leaving",
+        "is_vacated", "is_writing", "name", "namespace", "owner", "queues", "sharers", "spec", "status", "uid", "users",
+        "visible",
     )  # fmt: skip
 
     def __init__(self, namespace: str, name: str) -> None:
@@ -71,6 +73,7 @@ class ResourceClaim:
         self.holders: tuple[str, ...] = ()
         self.visible = 0
         self.hidden = 0
+        self.awaited = 0
         self.queues: dict[Queue, tuple[int, dict[str, int]]] | None = None  # see `cache.devices.charges`
 
     @property

@@ -27,10 +27,14 @@ class _Pipelined(NamedTuple):
     after_eviction: bool
 
 
-def give_back_needless(ssn: Session, statement: Statement, action: str) -> None:
-    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority."""
+def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
+    """Undo the evictions that no pipelined task needs: gangs first, then the pods with the highest priority.
+
+    Returns False if a task has lost its node on the way, and the statement must be rolled back. A ledger chooses
+    devices again each time a task is pipelined, and is not certain to find its earlier choice.
+    """
     if sum(op.kind == EVICT for op in statement.ops) < 2:
-        return
+        return True
     units = _units(statement, action)
     pipelined = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
     units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
@@ -40,9 +44,13 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> None:
             continue
         for task, _ in unit:
             statement.spare(task)
-        if not all(_holds(ssn, statement, placement) for placement in pipelined):
+        displaced = _first_displaced(ssn, statement, pipelined)
+        if displaced is not None:
             for task, reason in unit:
                 statement.evict(task, reason)
+            if not _pipeline(statement, displaced):
+                return False
+    return True
 
 
 def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
@@ -68,14 +76,19 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], nodes: set[str]) -
     return all(future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
 
 
-def _holds(ssn: Session, statement: Statement, placement: _Pipelined) -> bool:
-    """Return whether a pipelined task still fits its node and its queue's limit."""
-    task, node = placement.task, placement.node
-    ask = ssn.search.ask(task)
-    assert ask.queue is not None
-    statement.withdraw(task)
-    with WithoutLeaving(ssn, node):
-        holds = fit_test(ssn, ask, node, ask.queue)()
-    refusal = statement.pipeline(task, node, after_eviction=placement.after_eviction)
-    assert not refusal, refusal  # the same task was pipelined there before
-    return holds
+def _first_displaced(ssn: Session, statement: Statement, pipelined: list[_Pipelined]) -> _Pipelined | None:
+    """Pipeline the tasks again, one after the other. Returns the first that no longer fits its node or its queue's
+    limit, which is left withdrawn."""
+    for placement in pipelined:
+        ask = ssn.search.ask(placement.task)
+        assert ask.queue is not None
+        statement.withdraw(placement.task)
+        with WithoutLeaving(ssn, placement.node):
+            fits = fit_test(ssn, ask, placement.node, ask.queue)()
+        if not (fits and _pipeline(statement, placement)):
+            return placement
+    return None
+
+
+def _pipeline(statement: Statement, placement: _Pipelined) -> bool:
+    return not statement.pipeline(placement.task, placement.node, after_eviction=placement.after_eviction)

@@ -32,8 +32,9 @@ class Outcome:
         if not statement or not ssn.job_pipelined(job):
             statement.rollback()
             return False
-        if self._reprieves and not is_reprieved:
-            give_back_needless(ssn, statement, self._action)
+        if self._reprieves and not is_reprieved and not give_back_needless(ssn, statement, self._action):
+            statement.rollback()
+            return False
         if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
             self._needless.append(statement)
             return True

@@ -18,7 +18,7 @@ from vcsched.model.rules.sharing.cards import UNUSED, Holding, SharingError
 from vcsched.model.rules.sharing.config import CONFIG_KEY, DEFAULT_CONFIG, parse_config
 from vcsched.model.rules.sharing.kind import NS
 from vcsched.model.rules.sharing.kinds import enabled_kinds, not_enabled
-from vcsched.model.status import HOLDING
+from vcsched.model.status import HOLDING, RELEASING
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -202,13 +202,18 @@ class SharedDevices:
                 found.append(f"{kind} card {gone[0][:60]!r} is held by a pod but no longer registered")
         return found
 
-    def state_of(self, node: Node, *, with_hidden: bool = False) -> State:
-        """Sum up the use of a node's cards from the pods on it."""
+    def state_of(self, node: Node, *, with_hidden: bool = False, with_leaving: bool = True) -> State:
+        """Sum up the use of a node's cards from the pods on it. Leaving pods are terminating, and not overdue."""
         state = []
+        tasks = [
+            task
+            for task in node.tasks.values()
+            if (with_hidden or not task.hidden) and (with_leaving or task.status != RELEASING or task.lingers)
+        ]
         for pool in self.pools.get(node.name, ()):
             uses, kind = [UNUSED] * len(pool.ids), pool.board.kind.name
-            for task in node.tasks.values():
-                if task.cards is not None and (with_hidden or not task.hidden):
+            for task in tasks:
+                if task.cards is not None:
                     for card_id, grant in task.cards.shares.get(kind, ()):
                         if (at := pool.positions.get(card_id)) is not None:
                             uses[at] = uses[at].plus(grant)
@@ -293,14 +298,14 @@ class SharedDevices:
 
     def take(self, task: Task, need: Need, node: Node, *, to_bind: bool) -> str:
         """Give cards to a pod that a session has put on a node. Returns "", or why there are none. A pod that is to be
-        bound gets nothing that a victim still holds."""
-        cells, pools, wanted = self._table.cells, self.pools.get(node.name, ()), task.form.pinned
+        bound gets nothing that a victim still holds, and a pipelined one may have the cards of terminating pods."""
+        cells, pools = self._table.cells, self.pools.get(node.name, ())
         number = visible = cells.cards[node.row]
         if to_bind and cells.view_pods[node.row] != len(node.tasks):
             number = self.states.number(self.state_of(node, with_hidden=True))
-        outcome = self.chooser.outcome(need, number, need.barred(pools))
-        if wanted is not None and task.cpus is not None and outcome.refusal is None:
-            outcome = self._with_cpus(task, need, node, number)
+        outcome = self._choose(task, need, node, number)
+        if outcome.refusal is not None and not to_bind:
+            outcome = self._choose(task, need, node, self.states.number(self.state_of(node, with_leaving=False)))
         if outcome.refusal is not None:
             return outcome.refusal.reason
         shares = {
@@ -313,6 +318,13 @@ class SharedDevices:
             self._cluster_state.room_log.rows.append(node.row)
             self.changed.add(node.name)
         return ""
+
+    def _choose(self, task: Task, need: Need, node: Node, number: float) -> Outcome:
+        """Choose cards on a node whose cards are in the state with this number."""
+        outcome = self.chooser.outcome(need, number, need.barred(self.pools.get(node.name, ())))
+        if task.form.pinned is not None and task.cpus is not None and outcome.refusal is None:
+            return self._with_cpus(task, need, node, number)
+        return outcome
 
     def _with_cpus(self, task: Task, need: Need, node: Node, number: float) -> Outcome:
         """Choose cards together with the pod's pinned CPUs, which move to the cards if necessary."""

@@ -152,7 +152,7 @@ class InDomain:
         self.evictions += len(statement.ops)
         if placed is not None:
             statement.absorb(placed)
-            give_back_needless(self._ssn, statement, self._rules.action)
+        if placed is not None and give_back_needless(self._ssn, statement, self._rules.action):
             node = next(op.node for op in statement.ops if op.kind == PIPELINE)
             victims = [[op.task] for op in statement.ops if op.kind == EVICT]
             if not victims or self._rules.objection(self._ctx, Eviction(node, victims)) is None:

@@ -28,7 +28,8 @@ class Cost(NamedTuple):
 
 
 class GangPlan(NamedTuple):
-    """Evictions and pipelined pods that have been tried and undone."""
+    """Evictions and pipelined pods that have been tried and undone. The evictions come first, because a ledger refuses
+    a pod the devices that a victim still holds."""
 
     cost: Cost
     ops: Plan
@@ -39,7 +40,7 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
     victims = [op.task for op in statement.ops if op.kind == EVICT]
     jobs: dict[Job, bool] = {task.job: task.job.is_whole() for task in victims}
     without_node = stranded(ssn, victims)
-    ops = statement.plan()
+    ops = tuple(sorted(statement.plan(), key=lambda op: op.kind != EVICT))  # the reprieve has mixed them
     broken = sum([job.is_whole() and not is_whole for job, is_whole in jobs.items()])
     highest = float(max([job.priority for job in jobs])) if jobs else -np.inf
     return GangPlan(Cost(highest, broken, without_node, len(victims)), ops)

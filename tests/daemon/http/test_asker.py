@@ -12,15 +12,16 @@ from vcsched.daemon.http.asker import Asker
 
 
 @pytest.mark.parametrize(
-    ("missing", "says"),
+    ("missing", "is_leading", "says"),
     [
-        (["the first session has not ended"], "no answer yet: the first session has not ended"),
-        ([], "this replica stands by; other leads: ask there"),
+        ([], True, "no answer yet: this replica has just become the leader"),
+        (["the first session has not ended"], True, "no answer yet: the first session has not ended"),
+        ([], False, "this replica stands by; other leads: ask there"),
     ],
-    ids=["a leader that has just begun", "a standby"],
+    ids=["a leader that has just got the lease", "a leader that has just begun", "a standby"],
 )
-def test_who_runs_no_sessions_says_why(missing: list[str], says: str) -> None:
-    io = SimpleNamespace(stats=lambda: SimpleNamespace(leader="other"))
+def test_who_runs_no_sessions_says_why(missing: list[str], is_leading: bool, says: str) -> None:
+    io = SimpleNamespace(stats=lambda: SimpleNamespace(leader="other", leading=is_leading))
     scheduling: Any = SimpleNamespace(runs_sessions=False, lacking=lambda: missing, io=io)
 
     with pytest.raises(TimeoutError, match=says):

@@ -46,8 +46,10 @@ class Asker:
         if not self._scheduling.runs_sessions:
             if missing := self._scheduling.lacking():
                 raise TimeoutError(f"no answer yet: {'; '.join(missing)}")
-            leader = (await asyncio.to_thread(self._scheduling.io.stats)).leader
-            raise TimeoutError(f"this replica stands by; {leader} leads: ask there" if leader else "")
+            stats = await asyncio.to_thread(self._scheduling.io.stats)
+            if stats.leading:
+                raise TimeoutError("no answer yet: this replica has just become the leader")
+            raise TimeoutError(f"this replica stands by; {stats.leader} leads: ask there" if stats.leader else "")
         if question in SHOWN:
             return await self._show(question, args)
         if question not in TRIED:

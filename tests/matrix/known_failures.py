@@ -21,28 +21,11 @@ NOT_RESERVED = (
 
 KNOWN_FAILURES: dict[str, list[str]] = {
     # -- eviction
-    "a victim's replacement takes the named claim that is still allocated, and is evicted in turn": [
-        *cells("preempt", "dra-named", PREEMPT, "replaced-at-once"),
-    ],
     "the victim search finds no victims for pods that share a claim": [
         *cells("preempt", "dra-shared", PREEMPT, COURSES),
         *cells("preempt-for-one-claim", "dra-shared", PREEMPT),
         *cells("reclaim", "dra-shared", RECLAIM, SHARES),
         *cells("plan", "dra-shared"),
-    ],
-    "the share of a card that a nominated pod waits for is given to a victim's replacement": [
-        *cells("preempt", "vgpu vgpu-percent rack+vgpu hypernode+vgpu", PREEMPT, "replaced-at-once"),
-    ],
-    "a vGPU gang with a hard topology evicts in a second rack while its first victims terminate": [
-        *cells("preempt", "rack+vgpu hypernode+vgpu", PREEMPT, "plain"),
-    ],
-    "evicting for a gang of vGPU pods raises an AssertionError in the scheduler": [
-        *cells("preempt", "vgpu-whole-card", PREEMPT, COURSES),
-        *cells("preempt-among-cards", "vgpu", PREEMPT, "two-pods"),
-        *cells("plan", "vgpu-whole-card"),
-    ],
-    "gangpreempt evicts the jobs of all cards where one victim suffices": [
-        *cells("preempt-among-cards", "vgpu", "gangpreempt", "one-pod"),
     ],
     # -- queues
     "a queue is not charged for devices that are requested by firstAvailable or All": [

@@ -34,10 +34,14 @@ class Installation:
         self._scheduler_kubeconfig = scheduler_kubeconfig
         self._controllers_kubeconfig = controllers_kubeconfig
         self._controllers: Controllers | None = None
+        self._has_scheduler = False
         self._running = ExitStack()
 
     def start(self, *flags: str, ready: str = "/readyz", kubeconfig: Path | None = None, **options) -> Daemon:
-        """Start a replica of the scheduler with further flags, and wait until it answers the path `ready`."""
+        """Start a replica of the scheduler with further flags, and wait until it answers the path `ready`.
+
+        A standby is ready too, so the first replica is also given the time to become the leader.
+        """
         if self._controllers is None and self._controllers_kubeconfig is not None:
             self._start_controllers()
         scheduler = self._running.enter_context(
@@ -45,6 +49,10 @@ class Installation:
         )
         self._running.callback(_print_log, f"scheduler {scheduler.pid}", scheduler)
         scheduler.wait_until(ready)
+        if ready == "/readyz" and not self._has_scheduler:
+            scheduler.wait_until("/jobs")  # only the leader answers questions
+            scheduler.wait_until(ready)
+        self._has_scheduler = True
         return scheduler
 
     def close(self) -> None:
@@ -64,9 +72,9 @@ class Installation:
 
 
 @contextmanager
-def as_installed(kubeconfig: Path, *flags: str, **options) -> Iterator[Daemon]:
+def as_installed(kubeconfig: Path, *flags: str, has_controllers: bool = True, **options) -> Iterator[Daemon]:
     """Run the controllers and one scheduler against the embedded API server; yields the scheduler."""
-    with closing(Installation(kubeconfig, kubeconfig)) as installation:
+    with closing(Installation(kubeconfig, kubeconfig if has_controllers else None)) as installation:
         yield installation.start(*flags, **options)
 
 

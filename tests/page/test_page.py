@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import json
-import shutil
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,7 +15,9 @@ from playwright.sync_api import Page, Route, expect, sync_playwright
 
 from tests.controlplane.launch import ports_of, reserve_ports
 from tests.e2e.controllers.process import wait
-from tests.e2e.daemon import CONFIGURATION, Daemon
+from tests.e2e.daemon import CONFIGURATION
+from tests.e2e.installation import as_installed
+from tests.programs import program
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
 
@@ -61,11 +62,9 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     (port,) = ports_of(reserved)
     with ApiServer(world().objects()) as server:
         config = server.write_kubeconfig(tmp_path_factory.mktemp("page") / "kubeconfig")
-        daemon = Daemon(config, f"--page-address=127.0.0.1:{port}", configuration=WITH_TOPOLOGY)
-        daemon.wait_until("/readyz")
-        wait(lambda: told(f"http://127.0.0.1:{port}", "jobs?state=runs")["count"] == 2)
-        yield f"http://127.0.0.1:{port}"
-        daemon.close()
+        with as_installed(config, f"--page-address=127.0.0.1:{port}", configuration=WITH_TOPOLOGY):
+            wait(lambda: told(f"http://127.0.0.1:{port}", "jobs?state=runs")["count"] == 2)
+            yield f"http://127.0.0.1:{port}"
     for one in reserved:
         one.close()
 
@@ -75,7 +74,7 @@ def page(address: str) -> Iterator[Page]:
     """A tab in which any error fails the test."""
     errors: list[str] = []
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--no-sandbox"])
+        browser = playwright.chromium.launch(executable_path=program("chromium"), args=["--no-sandbox"])
         tab = browser.new_page()
         tab.on("pageerror", lambda error: errors.append(str(error)))
         tab.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)

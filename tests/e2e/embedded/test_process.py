@@ -57,7 +57,7 @@ def test_an_idle_scheduler_writes_nothing(server: ApiServer, cluster: Cluster, d
 
     def is_quiet() -> bool:
         before = writes(server)
-        run_sessions(cluster, scheduler, 5)
+        run_sessions(cluster, scheduler, 15)  # the controllers gather the counts of a queue for a second
         return writes(server) == before
 
     cluster.wait(is_quiet)  # what was decided before has been written

@@ -113,6 +113,7 @@ def test_only_another_content_counts(watched: Watched, file: Path) -> None:
     assert watched.count_after(lambda: put(file, "two")) == 1
 
 
+@pytest.mark.slow
 def test_changes_that_come_together_are_one(watched: Watched, file: Path) -> None:
     watched.start(watch_configuration, file, quiet_s=2.0)
     for number in range(20):

@@ -68,6 +68,7 @@ def test_every_alert_has_a_runbook_entry(rules):
     assert [alert["annotations"]["runbook_url"] for alert in alerts] == [f"runbook.md#{s.lower()}" for s in sections]
 
 
+@pytest.mark.slow
 def test_every_alert_fires_on_its_fault_and_not_otherwise(rules, tmp_path):
     def case(alert, fires):
         job = "vcsched-controllers-service" if "Controllers" in alert else TARGET["job"]
@@ -103,7 +104,9 @@ def scheduler(tmp_path):
         server.fault(verb="delete", resource="pods", code=403)
         server.fault(verb="create", resource="pods/binding", code=403)
         preempting = CONFIGURATION.replace("allocate,", "allocate, preempt,")
-        with as_installed(server.write_kubeconfig(tmp_path / "kubeconfig"), configuration=preempting) as daemon:
+        kubeconfig = server.write_kubeconfig(tmp_path / "kubeconfig")
+        # The controllers rely on the API server to refuse a pod like `unreadable`, which the embedded one does not.
+        with as_installed(kubeconfig, configuration=preempting, has_controllers=False) as daemon:
             yield daemon
 
 
@@ -138,6 +141,7 @@ def query(scheduler, rules, tmp_path):
     reserved[0].close()
 
 
+@pytest.mark.slow
 def test_a_real_scrape_has_what_alerts_and_dashboards_ask_for(scheduler, rules, query):
     alerts = [alert["expr"] for alert in rules["groups"][0]["rules"] if "controllers" not in alert["expr"]]
     panels = list(dashboard_queries())

@@ -151,5 +151,13 @@ class Cluster(World):
         if any(self.of("DeviceClass")) or any(self.of("ResourceSlice")):
             for kind in DEVICES:
                 self.api.remove({**made, "kind": kind} for made in self.api.list(kind))
-        # A process that was killed still holds its lease, and the next one would wait for it to run out.
+
+    def forget_installation(self) -> None:
+        """Remove what the scheduler and the controllers leave behind when they are killed.
+
+        The next ones would wait for the leases to run out, and would take the status of a queue for a sign of
+        controllers that are gone.
+        """
         self.api.delete_all("Lease", SYSTEM)
+        for queue in KEPT_QUEUES:
+            self.api.delete("Queue", queue)

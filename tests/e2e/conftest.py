@@ -103,5 +103,8 @@ def daemon(installed: ControlPlane, cluster: Cluster, has_controllers: bool) -> 
         return installation.start(*flags, **options)
 
     controllers = kubeconfig(process.ACCOUNT) if has_controllers else None
-    with closing(Installation(kubeconfig(OUR_ACCOUNT), controllers)) as installation:
-        yield start
+    try:
+        with closing(Installation(kubeconfig(OUR_ACCOUNT), controllers)) as installation:
+            yield start
+    finally:
+        cluster.forget_installation()

@@ -129,6 +129,7 @@ def test_what_the_picture_keeps_over_sessions_changes_no_decision_in_thousands(f
     tell_stories(family, many(), f"fuzz-series-{family.name}")
 
 
+@pytest.mark.slow
 @by_name(FAMILIES)
 def test_the_oracle_never_fills_a_node_beyond_what_it_has(family: Family) -> None:
     """Of what a bound pod asks, no more is given out than was free."""

@@ -143,6 +143,7 @@ def test_pods_are_bound_and_told_although_everything_fails_now_and_then(make: Ma
         assert io.stats().objects["pods"] == 60
 
 
+@pytest.mark.slow
 @both
 def test_two_replicas_take_turns_and_the_first_leaves_nothing_behind_its_fence(make: Make) -> None:
     lost = threading.Event()

@@ -82,6 +82,7 @@ def capped(monkeypatch: pytest.MonkeyPatch) -> Callable[[Callable[[], Any]], Any
     return lambda work: Branch(work).answer(300.0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", PODS)
 def test_a_pod_is_placed_at_a_limit_and_refused_beyond_it(world: SessionWorld, field: str, capped: Any) -> None:
     limit, spec = PODS[field]

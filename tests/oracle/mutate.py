@@ -4,8 +4,8 @@
     python -m tests.oracle.mutate '05 §7' gang    mutations with this in their name, files with this in theirs
 
 `NONE` means that no case would notice the rule's loss. A mutation is a paragraph of `mutations/*.txt`: the rule, the
-file, lines to take out (`- `, they occur once) and lines to put there (`+ `). It is not part of `make test-all`; that each
-still applies is.
+file, lines to take out (`- `, they occur once) and lines to put there (`+ `). It is not part of `make test-all`; that
+each still applies is.
 """
 
 from __future__ import annotations

@@ -121,6 +121,7 @@ OPERATIONS = st.lists(
 )
 
 
+@pytest.mark.slow
 @examples(24)
 @given(histories, OPERATIONS, st.booleans(), st.booleans(), st.booleans())
 def test_kept_columns_stay_right_after_every_placement_and_its_undoing(

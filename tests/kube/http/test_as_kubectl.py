@@ -98,6 +98,7 @@ async def by_us(paths: str, stack: Any) -> Any:
         return None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CASES)
 async def test_both_stacks_connect_as_kubectl_does(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for file, content in {"token": "from-file\n", "ca": ROOT.pem, "crt": ALICE.pem, "key": ALICE.key_pem}.items():

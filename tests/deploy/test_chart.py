@@ -199,6 +199,16 @@ def test_wrong_values_are_refused_by_name(custom, complaint):
         chart(custom=custom)
 
 
+@pytest.mark.parametrize(("names", "lease"), [(None, "volcano"), ("batch", "batch"), (["a", "b"], "volcano")])
+def test_the_role_allows_the_lease_that_the_scheduler_takes(names, lease):
+    objects = chart(custom={"scheduler_name": names})
+
+    options, _ = parse_options(container(objects[SCHEDULER])["args"])
+
+    assert options.leader_elect_resource_name == lease
+    assert ("coordination.k8s.io", "leases", "update", lease) in rights(objects["Role/vcsched-scheduler-lease"])
+
+
 def test_without_a_lease_the_old_pod_ends_before_the_new_one_starts():
     objects = chart(custom={"leader_elect_enable": False, "scheduler_replicas": 1, "controller_replicas": 1})
 

@@ -173,6 +173,12 @@ subjects: {{ toJson $subjects }}
 {{- toJson (list (merge (dict "verbs" (list "create")) $leases) $own) }}
 {{- end }}
 
+{{/* A scheduler of one name has the lease of that name, so that it can be active beside a scheduler of another. */}}
+{{- define "vcsched.schedulerLease" -}}
+{{- $names := include "vcsched.schedulerNames" . | fromJsonArray }}
+{{- eq (len $names) 1 | ternary (first $names) "volcano" }}
+{{- end }}
+
 {{/* Service, ServiceMonitor, PodDisruptionBudget and NetworkPolicy. `port`: of the metrics; `ingress`: more rules. */}}
 {{- define "vcsched.surroundings" -}}
 {{- $values := .root.Values }}

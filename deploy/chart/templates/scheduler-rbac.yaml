@@ -28,10 +28,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- $names := include "vcsched.schedulerNames" . | fromJsonArray }}
 {{- $local := list }}
 {{- if .Values.custom.leader_elect_enable }}
-{{- $local = include "vcsched.leaseRules" (eq (len $names) 1 | ternary (first $names) "volcano") | fromJsonArray }}
+{{- $local = include "vcsched.leaseRules" (include "vcsched.schedulerLease" .) | fromJsonArray }}
 {{- end }}
 {{- range $conf.tiers }}{{ range .plugins }}
 {{- $arguments := .arguments | default dict }}

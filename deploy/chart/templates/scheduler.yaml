@@ -43,6 +43,9 @@ data:
             - --page-address=127.0.0.1:8090
             - --leader-elect={{ $custom.leader_elect_enable }}
             - --leader-elect-resource-namespace={{ .Release.Namespace }}
+            {{- if ne (include "vcsched.schedulerLease" .) "volcano" }}
+            - {{ print "--leader-elect-resource-name=" (include "vcsched.schedulerLease" .) | quote }}
+            {{- end }}
             - --kube-api-qps={{ int $custom.scheduler_kube_api_qps }}
             - --kube-api-burst={{ int $custom.scheduler_kube_api_burst }}
             - {{ print "--schedule-period=" $custom.scheduler_schedule_period | quote }}

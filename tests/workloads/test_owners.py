@@ -251,6 +251,22 @@ def test_a_generated_podgroup_does_not_dissolve_the_gang(world):
     assert [each.min_available for each in world.cache.cluster_state.jobs.values()] == [3]
 
 
+@pytest.mark.parametrize("is_group_first", [True, False])
+def test_a_podgroup_that_is_generated_after_the_gang_was_derived_is_no_pending_job(world, is_group_first):
+    world.nodes(1, cpu=2)
+    obj, *pods = everything(job(indexed(3)))
+    world.create(obj, *pods)
+    name = f"podgroup-{obj['metadata']['uid']}"
+    group = made(keys.SCHEDULING_API, "PodGroup", name, {"minMember": 1})
+    for each in pods:
+        each["metadata"]["annotations"][keys.GROUP_NAME] = name
+
+    for objects in ([group], pods) if is_group_first else (pods, [group]):
+        assert world.create(*objects) == 0
+
+    assert [each.min_available for each in world.cache.cluster_state.pending_jobs().values()] == [3]
+
+
 def test_plain_pods_of_kueue_are_a_gang(world):
     world.nodes(1, cpu=2)
     given = template() | {"metadata": {"annotations": {keys.KUEUE_GROUP_SIZE: "3"}}}

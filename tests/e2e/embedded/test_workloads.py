@@ -64,7 +64,9 @@ def test_one_object_of_each_kind_is_a_gang_in_its_queue(server, cluster, daemon,
 
     def minima():
         waiting = ask(scheduler.healthz, "", "/explain", {"kind": "waiting"})["first"]
-        return sorted((each["name"].removeprefix("default/").partition("-")[0], each["needs"]) for each in waiting)
+        # Until a pod names it, a PodGroup that the controllers have generated is listed too, without a name.
+        named = [(each.get("name", "").removeprefix("default/"), each["needs"]) for each in waiting]
+        return sorted((name.partition("-")[0], needs) for name, needs in named)
 
     # The driver of Spark is alone until it runs.
     expected = {kind.lower(): minimum for kind, (_, minimum) in samples().items()} | {"sparkapplication": 1}

@@ -68,18 +68,19 @@ class DerivedGangs:
             return
         if job.derived is None:
             job.derived = Derived()
-        self._stale[job] = None
-        if (generated := podflags.job_key(task.pod)) and generated not in self.unused:
-            self._set_aside(generated)
+        self.changed(job, task.pod)
 
     def left(self, job: Job) -> None:
         """Note that a derived gang has lost a pod."""
         if job.derived is not None and (job.derived.is_staged or job.derived.obstacle):
             self._stale[job] = None
 
-    def changed(self, job: Job) -> None:
-        """Note that the annotations of a derived gang's pod may have changed."""
+    def changed(self, job: Job, pod: Pod) -> None:
+        """Note a new or changed pod of a derived gang. A controller names its generated PodGroup on the pod some time
+        after the pod was created."""
         self._stale[job] = None
+        if (generated := podflags.job_key(pod)) and generated not in self.unused:
+            self._set_aside(generated)
 
     def _track(self, job: Job) -> None:
         for name in self.workloads.looked_up:

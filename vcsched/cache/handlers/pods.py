@@ -98,7 +98,7 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
             _read_anew(cache, task, fresh, status, unconfirmed=unconfirmed)
             return
         if task.job is not None and task.job.derived is not None:
-            cache.derived.changed(task.job)
+            cache.derived.changed(task.job, pod)
         task.match_version = -1  # its owner determines against which pods it is spread
         if status == PENDING and task.job is not None:
             cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept

@@ -55,11 +55,10 @@ native: $(READY) ## Build the compiled wheel as the image does, and install it i
 	ln -s ../../benchmarks ../../docs ../../spec ../../deploy ../../examples ../../pyproject.toml build/compiled
 	cp -r tests build/compiled # a link would lead back to the source
 
-compiled: native ## Run the session tests on that wheel, without the longest random ones
+compiled: native ## Run the session tests on that wheel
 	cd build/compiled && ../../$(BIN)/python -c 'import vcsched.framework.session as m; assert m.__file__.endswith(".so")'
-	cd build/compiled && PYTHONPATH=. ../../$(BIN)/pytest -n 2 -m "not controlplane and not fuzz and not browser and not inside" \
-		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework model plugins scheduling search topology) \
-		$(addprefix --ignore=tests/,eviction/test_caches.py eviction/test_cheapest_node.py plugins/test_reservations_remembered.py) \
+	cd build/compiled && PYTHONPATH=. ../../$(PYTEST) -m "$(NO_CLUSTER) and not inside" \
+		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go

@@ -113,7 +113,7 @@ def _nothing_else(monkeypatch, tmp_path, request):
 
 
 @pytest.mark.slow
-def test_a_job_from_its_submission_to_its_end(stage):
+def test_a_job_from_its_submission_to_its_end(stage, has_controllers):
     assert stage.run("queue create research --capability nvidia.com/gpu=12").output == "queue/research created\n"
     submit = "--context team submit --image torch --gpus 4 -q research --time 2h"
     assert (
@@ -148,8 +148,9 @@ def test_a_job_from_its_submission_to_its_end(stage):
     stage.until("jobs -n team", "job/second research Running")
     stage.run("resume job first -n team")
     stage.until("jobs -n team", "job/first research Pending")
-    assert stage.run("queue close research").output == "queue/research is Closed\n"
-    stage.until("explain job/first -n team", "queue research is Closed")
+    closed = "Closing" if has_controllers else "Closed"  # the controllers wait for its jobs to end
+    assert stage.run("queue close research").output == f"queue/research is {closed}\n"
+    stage.until("explain job/first -n team", f"queue research is {closed}")
     assert stage.run("queue open queue/research").output == "queue/research is Open\n"
     assert stage.run("cancel first -n team --dry-run").output == "job/first cancelled (dry run)\n"
     assert stage.names("Job", "batch/v1") == ["first", "second"]

@@ -79,7 +79,7 @@ def test_two_daemons_in_soft_mode_fill_a_cluster_and_overfill_no_node(cluster, d
     configuration = conf(["gang"], ["predicates", "nodeorder"])
     for name in ("one", "two"):
         flags = f"--scheduler-name={name}", f"--scheduler-sharding-name={name}", "--scheduler-sharding-mode=soft"
-        daemon(*flags, f"--leader-elect-resource-name={name}", configuration=configuration)
+        daemon(*flags, "--leader-elect=false", configuration=configuration)  # the role allows only one lease
     for number in range(30):
         cluster.gang(f"job-{number}", pods=2, cpu=1, scheduler=("one", "two")[number % 2], min_resources=None)
     cluster.submit()

@@ -16,6 +16,7 @@ import yaml
 from click.testing import CliRunner
 
 from tests.controlplane.beside import controllers
+from tests.e2e.daemon import CONFIGURATION
 from vcsched.cli.plan import plan
 
 pytestmark = pytest.mark.controlplane
@@ -23,6 +24,7 @@ pytestmark = pytest.mark.controlplane
 EXAMPLES = Path(__file__).parents[2] / "examples"
 GPU, RACK, MINIMUM = "nvidia.com/gpu", "example.com/rack", "scheduling.volcano.sh/group-min-member"
 OWNERS = "jobs.batch,jobs.batch.volcano.sh,deployments,replicasets,statefulsets,podgroups.scheduling.volcano.sh"
+RELOADED = "a new configuration is in force"
 ROUNDS, MANIFESTS = int(os.environ.get("ROUNDS", "12")), 5
 
 
@@ -49,15 +51,30 @@ class Law:
         created += sum(job["pods"] for job in planned)
         bound += sum(pods for job in planned for _, pods in job["nodes"])
 
-        self.kubectl("apply", "-n", namespace, "-f", str(file))
+        if len(planned) == 1:
+            self.kubectl("apply", "-n", namespace, "-f", str(file))
+        else:
+            self.apply_together(file, namespace, created)
 
         if "batch.volcano.sh" in file.read_text() and not planned[0]["starts"]:  # it gets pods only if it is admitted
             self.cluster.wait(lambda: self.vcjob_waits(planned[0]) and self.has_settled(namespace), 60)
             assert self.counts(namespace)[1] == bound
         else:
-            self.cluster.wait(lambda: self.counts(namespace)[0] >= created and self.has_settled(namespace), 60)
+            self.cluster.wait(lambda: self.reaches(namespace, created, bound) and self.has_settled(namespace), 60)
             assert self.counts(namespace) == (created, bound)
         return planned
+
+    def apply_together(self, file, namespace, created):
+        """`plan` lets the jobs of a file arrive together, so nothing is placed until all have their pods."""
+        self.reconfigure(CONFIGURATION.replace("enqueue, allocate, backfill", "enqueue"))
+        self.kubectl("apply", "-n", namespace, "-f", str(file))
+        self.cluster.wait(lambda: self.seen(namespace) >= created, 60)
+        self.reconfigure(CONFIGURATION)
+
+    def reconfigure(self, text):
+        reloads = self.scheduler.log.count(RELOADED)
+        self.scheduler.configure(text)
+        self.cluster.wait(lambda: self.scheduler.log.count(RELOADED) > reloads)
 
     def vcjob_waits(self, job):
         """Whether the scheduler has refused to admit a vcjob, or has seen all its pods."""
@@ -80,12 +97,24 @@ class Law:
         pods = [pod for (home, _), pod in list(self.cluster.kubelet.pods.items()) if home == namespace]
         return len(pods), sum("nodeName" in pod["spec"] for pod in pods)
 
-    def has_settled(self, namespace):
-        """Whether the scheduler has seen every pod, and has a lasting reason for each that has no node."""
+    def reaches(self, namespace, created, bound):
+        has_created, has_bound = self.counts(namespace)
+        return has_created >= created and has_bound >= bound
+
+    def groups(self, namespace):
+        """What the scheduler says of each job; None for one whose pods have joined another group since."""
         with urllib.request.urlopen(f"{self.scheduler.healthz}/jobs?namespace={namespace}") as reply:
             names = [job["podGroup"] for job in json.load(reply)["jobs"]]
-        groups = [self.explained("podgroup", name) for name in names]
-        if None in groups:  # its pods have joined another group since
+        return [self.explained("podgroup", name) for name in names]
+
+    def seen(self, namespace):
+        """How many pods the scheduler has seen."""
+        return sum(group["gang"]["created"] for group in self.groups(namespace) if group is not None)
+
+    def has_settled(self, namespace):
+        """Whether the scheduler has seen every pod, and has a lasting reason for each that has no node."""
+        groups = self.groups(namespace)
+        if None in groups:
             return False
         seen = tuple(sum(group["gang"][key] for group in groups) for key in ("created", "placed"))
         waiting = [group for group in groups if group["gang"]["placed"] < group["gang"]["created"]]

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import json
+import shlex
+import shutil
 import signal
+import sys
 import tempfile
 import time
 from collections.abc import Sequence
@@ -141,8 +144,11 @@ def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Cons
     )
     if not ok:
         console.print("[red]Some results differ from what was expected.[/]")
-    console.print("Next, run this set-up yourself; wait for `simulator ready` after the first line:")
-    for line in NEXT:
+    console.print("Next, run this set-up yourself. Wait for `simulator ready`, and later for `all initial lists`:")
+    on_path = (
+        [] if shutil.which("vcsched") else [f'export PATH={shlex.quote(str(Path(sys.executable).parent))}:"$PATH"']
+    )
+    for line in (*on_path, *NEXT):
         console.print(f"  {line}", highlight=False, markup=False, soft_wrap=True)
     return {
         "ok": ok,

@@ -5,6 +5,8 @@ from __future__ import annotations
 import gc
 import weakref
 
+import pytest
+
 from tests.harness import SessionWorld
 from vcsched.cache.affinity.counters import SWEEP_EVERY
 from vcsched.kube.keys import HOSTNAME
@@ -27,6 +29,7 @@ def run_job(world: SessionWorld, name: str) -> weakref.ref[Form]:
     return form
 
 
+@pytest.mark.slow
 def test_jobs_that_name_themselves_in_their_affinity_leave_nothing_behind(world: SessionWorld) -> None:
     world.nodes(2, cpu=4)
     gone = [run_job(world, f"job-{number}") for number in range(5)]

@@ -179,6 +179,7 @@ def apply(message, cluster):
     return node
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_two_schedulers_fill_a_cluster_and_never_overfill_a_node_however_their_watches_lag(seed):
     rng, cluster = random.Random(seed), World()

@@ -32,6 +32,11 @@ class Chunk:
         cases = read_file(self.path)[self.start : self.start + CHUNK]
         return [case for case in cases if self.containing in case.name]
 
+    @property
+    def is_slow(self) -> bool:
+        """Of each file of generated cases, only the first chunk is in `make test`."""
+        return self.start > 0 and self.path.parent.name == "generated"
+
     def __str__(self) -> str:
         return f"{self.path.parent.name}/{self.path.name.split('.')[0]}-{self.start}"
 
@@ -53,7 +58,8 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     found = files(folder)
     if "chunk" in metafunc.fixturenames:
         chunks = [Chunk(path, start, containing) for path in found for start in range(0, len(read_file(path)), CHUNK)]
-        metafunc.parametrize("chunk", [chunk for chunk in chunks if chunk.cases], ids=str)
+        marked = [pytest.param(chunk, marks=[pytest.mark.slow] * chunk.is_slow) for chunk in chunks if chunk.cases]
+        metafunc.parametrize("chunk", marked, ids=str)
     if "case_file" in metafunc.fixturenames:
         metafunc.parametrize("case_file", found, ids=lambda path: f"{path.parent.name}/{path.name.split('.')[0]}")
 

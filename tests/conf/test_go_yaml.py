@@ -81,6 +81,7 @@ def test_nodes_know_their_line_and_column() -> None:
     assert [place(value) for _, value in pairs(node)] == [(1, 4), (3, 3)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "line", "column"),
     [

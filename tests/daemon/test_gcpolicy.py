@@ -40,6 +40,7 @@ def test_the_old_generation_is_never_collected_by_itself(policy: GcPolicy) -> No
     assert len(keep) == 400_000
 
 
+@pytest.mark.slow
 def test_the_picture_is_frozen_once_complete(policy: GcPolicy) -> None:
     cluster_state = [[i] for i in range(10_000)]
     policy.synced()
@@ -55,6 +56,7 @@ def test_what_a_session_leaves_is_freed_in_the_pause(policy: GcPolicy) -> None:
     assert Cycle.freed == 1
 
 
+@pytest.mark.slow
 def test_sessions_do_not_pile_up_until_the_next_full_collection(policy: GcPolicy, world: SessionWorld) -> None:
     """Plugins keep the last one over the pause, in which what is held grows old."""
     world.nodes(2, cpu=2)
@@ -67,6 +69,7 @@ def test_sessions_do_not_pile_up_until_the_next_full_collection(policy: GcPolicy
     assert len([each for each in gc.get_objects() if isinstance(each, Session)]) <= 1
 
 
+@pytest.mark.slow
 def test_once_in_a_while_frozen_cycles_are_found_too(policy: GcPolicy, monkeypatch: pytest.MonkeyPatch) -> None:
     cycle = Cycle()
     policy.synced()
@@ -80,6 +83,7 @@ def test_once_in_a_while_frozen_cycles_are_found_too(policy: GcPolicy, monkeypat
     assert gc.get_freeze_count() > 0
 
 
+@pytest.mark.slow
 def test_stopping_gives_the_usual_way_back() -> None:
     before = gc.get_threshold()
     policy = GcPolicy()

@@ -16,6 +16,7 @@ def in_huge_pages() -> int:
     return int(found[1]) * 1024
 
 
+@pytest.mark.slow
 def test_memory_that_is_in_use_is_moved() -> None:
     numbers = [str(number) for number in range(400_000)]
     moved = use_huge_pages(least=0)

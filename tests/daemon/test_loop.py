@@ -111,6 +111,7 @@ def test_gangs_that_wait_are_counted_by_queue_and_reason(world: SessionWorld) ->
     assert "vcsched_waiting_gangs{" not in world.scheduler.metrics.exposition().decode()
 
 
+@pytest.mark.slow
 def test_a_stopped_loop_ends_its_pause(world: SessionWorld) -> None:
     world.sync()
     scheduler = world.scheduler

@@ -218,6 +218,7 @@ _other = st.tuples(
 OPERATIONS = st.lists(st.one_of(_placing, _placing, _other), min_size=1, max_size=40)
 
 
+@pytest.mark.slow
 @examples(40)
 @given(OPERATIONS)
 def test_open_statements_may_be_kept_or_taken_back_in_any_order(operations: list[Operation]) -> None:

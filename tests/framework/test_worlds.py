@@ -63,6 +63,7 @@ def _phases(story: Story) -> dict[str, str]:
     return {key: job.phase for key, job in story.cache.cluster_state.jobs.items()}
 
 
+@pytest.mark.slow
 @examples(24)
 @given(stories)
 def test_a_restart_from_lists_gives_the_world_that_events_have_kept(events: list[Event]) -> None:
@@ -100,6 +101,7 @@ def test_the_same_events_and_seed_give_the_same_writes(events: list[Event]) -> N
     assert writes[0] == writes[1]
 
 
+@pytest.mark.slow
 @examples(12)
 @given(stories)
 def test_giving_rows_back_changes_no_decision(events: list[Event]) -> None:

@@ -58,6 +58,7 @@ def test_a_trial_is_ended_at_its_memory_limit(monkeypatch: pytest.MonkeyPatch) -
         Branch(lambda: len([[number] for number in range(5_000_000)])).answer(300.0)
 
 
+@pytest.mark.slow
 def test_a_trial_is_ended_at_its_cpu_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(branch, "CPU_S", 1)
     with pytest.raises(UnusableError, match="more than 1 s of CPU time"):

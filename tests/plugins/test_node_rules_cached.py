@@ -56,6 +56,7 @@ def play(seed, *, uses_caches):
     return binds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 1, 40, *(pytest.param(seed, marks=pytest.mark.fuzz) for seed in range(41, 120))])
 def test_decisions_are_the_same_without_caches(seed):
     cached = play(seed, uses_caches=True)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import datetime
 
+import pytest
+
 from tests.harness import SessionWorld, start_pod
 from tests.plugins.asking import behind_its_limit
 from vcsched.kube.link import Bind
@@ -295,6 +297,7 @@ def test_a_queue_at_its_limit_leaves_its_gang_its_share() -> None:
     assert (world.bound("large"), world.bound("small")) == (1, 1)
 
 
+@pytest.mark.slow
 def test_without_the_plugin_it_waits_as_long_as_small_jobs_come() -> None:
     stream = Stream()
     stream.world.gang("large", pods=2, cpu=4)

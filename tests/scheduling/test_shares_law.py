@@ -69,6 +69,7 @@ def held_by_queue(conf: str, seed: int, *, is_noisy: bool) -> dict[str, int]:
     return {"first": first} | {name: running(world, name) for name in queues}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("conf", CONFS)
 @pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 20), marks=pytest.mark.fuzz)], ids=["few", "many"])
 def test_unusable_nodes_and_impossible_pods_change_no_share(conf, seeds):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -33,6 +34,7 @@ def crowd() -> SessionWorld:
     return world
 
 
+@pytest.mark.slow
 @examples(40)
 @given(MOVES)
 def test_what_is_remembered_of_like_rows_holds_for_a_row(moves: list[tuple[str, int, int]]) -> None:

@@ -31,6 +31,7 @@ def running(*words: str) -> Iterator["subprocess.Popen[str]"]:
         process.wait()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_it_serves_what_was_loaded_and_ends_cleanly(tmp_path: Path, number: signal.Signals) -> None:
     world = World()
@@ -53,6 +54,7 @@ def test_it_serves_what_was_loaded_and_ends_cleanly(tmp_path: Path, number: sign
         assert (process.returncode, rest, errors) == (0, "", "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "message"),
     [

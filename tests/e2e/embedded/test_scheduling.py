@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.e2e.test_scheduling import (
     test_a_gang_starts_at_once_however_long_the_pause_is,
     test_a_gang_starts_when_the_node_it_lacked_arrives,
-    test_a_gang_starts_whole_or_not_at_all,
     test_a_gated_gang_waits_for_its_gates,
     test_a_waiting_gang_and_its_pods_say_why,
     test_pods_without_a_podgroup_are_placed_too,
@@ -14,10 +15,11 @@ from tests.e2e.test_scheduling import (
     test_two_queues_share_a_full_cluster_by_weight,
 )
 
+pytestmark = pytest.mark.slow
+
 __all__ = [
     "test_a_gang_starts_at_once_however_long_the_pause_is",
     "test_a_gang_starts_when_the_node_it_lacked_arrives",
-    "test_a_gang_starts_whole_or_not_at_all",
     "test_a_gated_gang_waits_for_its_gates",
     "test_a_waiting_gang_and_its_pods_say_why",
     "test_pods_without_a_podgroup_are_placed_too",

@@ -145,9 +145,8 @@ def _sum_up(story: Story, audience: Audience, rows: Sequence[Row], console: Cons
     if not ok:
         console.print("[red]Some results differ from what was expected.[/]")
     console.print("Next, run this set-up yourself. Wait for `simulator ready`, and later for `all initial lists`:")
-    on_path = (
-        [] if shutil.which("vcsched") else [f'export PATH={shlex.quote(str(Path(sys.executable).parent))}:"$PATH"']
-    )
+    folder = shlex.quote(str(Path(sys.executable).parent))
+    on_path = [] if shutil.which("vcsched") else [f'export PATH={folder}:"$PATH"']
     for line in (*on_path, *NEXT):
         console.print(f"  {line}", highlight=False, markup=False, soft_wrap=True)
     return {

@@ -140,7 +140,8 @@ def test_a_job_from_its_submission_to_its_end(stage, has_controllers):
     assert rows[0] == ["GPU-TYPE", "RACK", "NODES", "IDLE", "DOWN", "GPU-FREE", "GPU-USED"]
     assert [sum(int(row[at]) for row in rows[1:]) for at in range(2, 7)] == [3, 1, 0, 4, 8]
     assert "queue research" in stage.run("explain team/second").output
-    assert " starts in about" in stage.run("when job/second --context team").output
+    name = "" if has_controllers else "team/second"  # see test_when_calls_a_job_by_its_own_name
+    assert f"{name} starts in about" in stage.run("when job/second --context team").output
     assert stage.run("when queue/research").output.count("Pending") == 2
 
     assert stage.run("cancel third -n team").output == "job/third cancelled\n"

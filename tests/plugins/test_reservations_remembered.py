@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import random
-from datetime import UTC, datetime
 from typing import Any
 
 import pytest
@@ -16,6 +15,7 @@ from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Evict
 from vcsched.simulator.gangs import Gang
 from vcsched.simulator.minting import owner_reference
+from vcsched.simulator.storage.registry import stamp_of
 
 CONF = """
 actions: "%s"
@@ -33,10 +33,6 @@ CONFS = {
 }
 QUEUES = "abcdefghij"
 ESTIMATE = "volcano.sh/running-estimate"
-
-
-def stamp(world: SessionWorld) -> str:
-    return datetime.fromtimestamp(world.now, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 class Unforeseeable(Plugin):
@@ -221,7 +217,7 @@ def test_a_node_that_was_asked_about_for_another_job_is_asked_about_anew() -> No
 def made_now(world: SessionWorld, gang: Gang) -> Gang:
     """It has not waited long enough for nodes of its own."""
     for each in (gang.group, *gang.pods):
-        each["metadata"]["creationTimestamp"] = stamp(world)
+        each["metadata"]["creationTimestamp"] = stamp_of(world.now)
     return gang
 
 

@@ -1,9 +1,6 @@
 """The scheduler and the controllers run on the simulator with the flags and the configuration of the chart."""
 
-import os
 import re
-import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -11,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.simulator.conftest import Obj, eventually
-from vcsched.cli import shipped
+from vcsched.cli.demo.stage import Program, controllers_arguments, scheduler_arguments
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
@@ -19,7 +16,6 @@ from vcsched.simulator.world import World
 pytestmark = pytest.mark.slow
 
 BATCH, FLOW = "batch.volcano.sh/v1alpha1", "flow.volcano.sh/v1alpha1"
-ANY_PORT = "127.0.0.1:0"
 
 
 @pytest.fixture(scope="module")
@@ -31,25 +27,18 @@ def cluster() -> Iterator[ApiServer]:
     # Not pytest's folder: the path of the log-level socket may have 107 characters at most.
     with ApiServer(world.objects(), settings) as server, tempfile.TemporaryDirectory() as folder:
         kubeconfig = server.write_kubeconfig(Path(folder, "kubeconfig"))
-        local = [f"--kubeconfig={kubeconfig}", f"--healthz-address={ANY_PORT}", f"--listen-address={ANY_PORT}"]
-        scheduler = [f"--scheduler-conf={shipped.CONFIGURATION}", "--page-address=", "--schedule-period=100ms"]
-        commands = {"run": [*shipped.scheduler_flags(), *scheduler], "controllers": shipped.controllers_flags()}
-        processes = []
-        for name, flags in commands.items():
-            with Path(folder, name).open("wb") as log:
-                command = [sys.executable, "-m", "vcsched", name, *flags, *local]
-                environment = {**os.environ, "DEBUG_SOCKET_DIR": folder}
-                processes.append(subprocess.Popen(command, stdout=log, stderr=log, env=environment))
-        try:
-            eventually(lambda: "controllers started" in Path(folder, "controllers").read_text())
-            eventually(lambda: bool(server.objects("Queue", "scheduling.volcano.sh/v1beta1")))
-            yield server
-        finally:
-            for process in processes:
-                process.terminate()
-            statuses = [process.wait(60) for process in processes]
-            logs = "".join(Path(folder, name).read_text() for name in commands)
-            print(logs)
+        with (
+            Program("scheduler", scheduler_arguments(kubeconfig, fast=True), Path(folder)) as scheduler,
+            Program("controllers", controllers_arguments(kubeconfig), Path(folder)) as controllers,
+        ):
+            try:
+                eventually(lambda: "controllers started" in controllers.log)
+                eventually(lambda: bool(server.objects("Queue", "scheduling.volcano.sh/v1beta1")))
+                yield server
+            finally:
+                statuses = [scheduler.stop(), controllers.stop()]
+                logs = scheduler.log + controllers.log
+                print(logs)
     assert statuses == [0, 0]
     assert re.findall(r"(?m)^(?:[WEF]\d{4} |Traceback).*", logs) == []
 

@@ -49,7 +49,7 @@ tiers:
 def world() -> World:
     """384 GPUs, for which four teams ask half as much again; jobs came all morning and say how long they may run.
 
-    Those that fit are placed here and fill the cluster, so that the picture does not depend on the timing of sessions.
+    Those that fit are placed here and fill the cluster, so that the image does not depend on the timing of sessions.
     """
     chance = random.Random(4)
     made = World(start=datetime.now(UTC) - timedelta(hours=5))

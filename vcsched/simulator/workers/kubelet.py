@@ -5,7 +5,8 @@ and `…/exit-code` whether it then has Succeeded (0) or Failed. A pod waits unt
 containers, and does not check whether the node has room: the scheduler under test must do that.
 
 A deleted pod first becomes Failed, with terminated containers, and disappears a moment later. Its other conditions
-stay. The kubelet does not add `DisruptionTarget`: whoever evicts sets it, and a plain deletion has none.
+stay. The kubelet does not add `DisruptionTarget`: the scheduler or the Eviction API sets it, and a plain deletion
+has none.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""An HTTP server on a free local port that answers POST requests with a function of the test."""
+"""An HTTP server on a free local port that answers GET and POST requests with a function of the test."""
 
 import json
 import threading
@@ -16,7 +16,7 @@ def serving(answer):
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self):
-            given = answer(self.path, self.rfile.read(int(self.headers["Content-Length"])), self.headers)
+            given = answer(self.path, self.rfile.read(int(self.headers.get("Content-Length", 0))), self.headers)
             status, body = given if isinstance(given, tuple) else (200, given)
             body = body if isinstance(body, bytes) else json.dumps(body).encode()
             with suppress(OSError):  # the client has given up
@@ -24,6 +24,9 @@ def serving(answer):
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
+
+        def do_GET(self):
+            self.do_POST()
 
         def log_message(self, *_):
             pass

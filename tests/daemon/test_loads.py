@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from tests.harness import SessionWorld
 from tests.plugins.configuring import conf, warnings_in
 from tests.programs import program
 from tests.stub_server import serving
@@ -17,7 +18,7 @@ from vcsched.daemon.loads.poller import LoadPoller
 from vcsched.daemon.loads.sources import read_loads
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.plain import AnswerError
-from vcsched.kube.link import Link
+from vcsched.kube.link import Link, Measured
 from vcsched.model.load import NodeLoad
 
 
@@ -94,6 +95,41 @@ def test_the_adapter_gives_the_time_of_its_samples():
 def test_a_bad_answer_is_an_error_and_never_a_load_of_zero(kind, answer):
     with serving(lambda *_: answer) as url, pytest.raises(AnswerError):
         read_loads({"type": kind, "address": url}, None, 0.0)
+
+
+def samples(**percent):
+    """Prometheus' answer for nodes whose cpu has these loads."""
+    result = [
+        {"metric": {"instance": node, "resource": resource}, "value": [1, str(value)]}
+        for node, cpu in percent.items()
+        for resource, value in (("cpu", cpu), ("memory", 10))
+    ]
+    return {"data": {"result": result}}
+
+
+@pytest.mark.parametrize("status", [403, 405, 501])
+def test_prometheus_behind_a_gateway_that_refuses_post_is_asked_with_get(status):
+    def answer(path, body, _):
+        return samples(a=50) if not body and path.startswith("/api/v1/query?query=") else (status, {})
+
+    with serving(answer) as url:
+        assert read_loads({"type": "prometheus", "address": url}, None, 7.0) == {"a": NodeLoad(50, 10, 7.0)}
+
+
+@pytest.mark.parametrize("impossible", [-50, "NaN", "+Inf"])
+def test_an_overloaded_node_gets_no_pods_when_its_next_load_is_impossible(impossible):
+    world = SessionWorld(conf(["gang", "usage"]))
+    world.node("busy", cpu=4)
+    world.node("calm", cpu=4)
+    world.sync()
+    for busy in (95, impossible):
+        with serving(lambda *_, busy=busy: samples(busy=busy, calm=20)) as url:
+            world.cache.link.put(Measured(read_loads({"type": "prometheus", "address": url}, None, world.now)))
+    world.gang("job", cpu=1)
+
+    world.session()
+
+    assert world.binds() == {"default/job-0": "calm"}
 
 
 def test_a_source_that_answers_with_html_is_reported_once_and_asked_until_it_recovers(caplog):

@@ -1,6 +1,7 @@
 """Reads the load of all nodes from Prometheus, its adapter or Elasticsearch (spec 02 §18, 06 §6.7).
 
-A node is in the result only if the source has both its cpu and its memory. Missing data never counts as 0.
+A node is in the result only if the source has both its cpu and its memory. Missing data never counts as 0, and
+a figure that is negative or not finite counts as missing.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ import msgspec
 
 from vcsched.conf.load_source import ADAPTOR, PROMETHEUS
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.http.plain import AnswerError, PlainClient, TransportError, unreadable
+from vcsched.kube.http.plain import AnswerError, PlainClient, StatusError, TransportError, unreadable
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.load import NodeLoad
 
@@ -26,6 +27,7 @@ Read = Callable[[str, float], bytes]
 TIMEOUT_S = 60.0
 _MOST_BYTES = 64 << 20
 _MOST_HOSTS = 60_000  # below Elasticsearch's default limit of buckets
+_POST_REFUSED = (403, 405, 501)  # statuses after which Prometheus' own client tries GET
 
 _CPU = 'clamp_min(100 - (avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m])) * 100), 0)'
 _MEMORY = "100 * (1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes)"
@@ -44,7 +46,7 @@ def read_loads(section: Mapping[str, str], read: Read, now: float) -> dict[str, 
         verifies = section.get("tls.insecureSkipVerify") != "true"
         ask = _from_prometheus if section["type"] == PROMETHEUS else _from_elasticsearch
         loads = ask(section, verifies, now)
-    return {name: load for name, load in loads.items() if math.isfinite(load.cpu) and math.isfinite(load.memory)}
+    return {name: load for name, load in loads.items() if 0 <= load.cpu < math.inf and 0 <= load.memory < math.inf}
 
 
 def _decoded(answer: bytes, shape: type[T]) -> T:
@@ -72,8 +74,14 @@ class _QueryAnswer(msgspec.Struct):
 
 def _from_prometheus(section: Mapping[str, str], verifies: bool, now: float) -> dict[str, NodeLoad]:
     """The label `instance` is the node's name, with or without a port."""
-    url, body = f"{section['address'].rstrip('/')}/api/v1/query", urlencode({"query": _QUERY}).encode()
-    answer = PlainClient(TIMEOUT_S, _MOST_BYTES, verifies=verifies).post(url, body, "application/x-www-form-urlencoded")
+    url, form = f"{section['address'].rstrip('/')}/api/v1/query", urlencode({"query": _QUERY})
+    client = PlainClient(TIMEOUT_S, _MOST_BYTES, verifies=verifies)
+    try:
+        answer = client.post(url, form.encode(), "application/x-www-form-urlencoded")
+    except StatusError as error:
+        if error.status not in _POST_REFUSED:
+            raise
+        answer = client.get(f"{url}?{form}")
     try:
         found = {
             (sample.metric.get("instance", "").partition(":")[0], sample.metric.get("resource")): float(sample.value[1])

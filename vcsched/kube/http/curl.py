@@ -14,11 +14,11 @@ over HTTP/1.1 an API server took a tenth more writes a second here than over HTT
 from __future__ import annotations
 
 import asyncio
-import ssl
 from typing import NamedTuple
 
 import pycurl
 
+from vcsched.kube.http.curl_options import set_proxy, set_trust
 from vcsched.kube.http.errors import ApiError, FencedError
 from vcsched.kube.http.fence import Fence
 from vcsched.kube.http.login import Login
@@ -111,10 +111,9 @@ class Curl:
         handle.setopt(pycurl.HTTP_VERSION, pycurl.CURL_HTTP_VERSION_1_1)
         # asked when the connection stands and the request is about to leave, however long connecting took
         handle.setopt(pycurl.PREREQFUNCTION, self._may_leave)
-        handle.setopt(pycurl.PROXY, login.proxy or "")  # with these two set, libcurl ignores the environment
-        handle.setopt(pycurl.NOPROXY, "")
+        set_proxy(handle, login.proxy)
         if login.tls is not None:
-            _set_trust(handle, login)
+            set_trust(handle, login.verify, login.authority)
         if login.credential.certificate:
             handle.setopt(pycurl.SSLCERT_BLOB, login.credential.certificate)
             handle.setopt(pycurl.SSLKEY_BLOB, login.credential.key)
@@ -191,23 +190,3 @@ class Curl:
         end = self._ends.pop(handle, None)
         if end is not None and not end.done():
             end.set_result(error)
-
-
-def _set_trust(handle: pycurl.Curl, login: Login) -> None:
-    """Trust what `login.tls` trusts and nothing else, for the server and for an https proxy."""
-    system = ssl.get_default_verify_paths()
-    for prefix in ("", "PROXY_"):
-        blob, file, folder, peer, host = (
-            getattr(pycurl, prefix + name)
-            for name in ("CAINFO_BLOB", "CAINFO", "CAPATH", "SSL_VERIFYPEER", "SSL_VERIFYHOST")
-        )
-        if not login.verify:
-            handle.setopt(peer, 0)
-            handle.setopt(host, 0)
-        elif login.authority:
-            handle.setopt(blob, login.authority)
-            handle.unsetopt(folder)
-        else:
-            for option, path in ((file, system.cafile), (folder, system.capath)):
-                if path:
-                    handle.setopt(option, path)

@@ -1,12 +1,15 @@
 """Blocking HTTP requests to servers other than the API server: sources of metrics, and extenders.
 
 libcurl limits the time of a whole request, however slowly the answer arrives, and releases the interpreter meanwhile.
-Redirects are not followed.
+Proxies and the system's authorities are chosen as for the API server. Redirects are not followed.
 """
 
 from __future__ import annotations
 
 import pycurl
+
+from vcsched.kube.http.curl_options import set_proxy, set_trust
+from vcsched.kube.proxy import proxy_for
 
 
 class TransportError(Exception):
@@ -15,6 +18,14 @@ class TransportError(Exception):
 
 class AnswerError(Exception):
     """The server answered, but not with what was asked for."""
+
+
+class StatusError(AnswerError):
+    """The status of the answer is not 200."""
+
+    def __init__(self, status: int, route: str) -> None:
+        super().__init__(f"status {status}{route}")
+        self.status = status
 
 
 class PlainClient:
@@ -27,36 +38,48 @@ class PlainClient:
         curl.setopt(pycurl.PROTOCOLS, pycurl.PROTO_HTTP | pycurl.PROTO_HTTPS)
         curl.setopt(pycurl.TIMEOUT_MS, max(1, int(min(timeout_s, 86400) * 1000)) if timeout_s else 0)
         curl.setopt(pycurl.USERAGENT, "vcsched")
-        if not verifies:
-            curl.setopt(pycurl.SSL_VERIFYPEER, 0)
-            curl.setopt(pycurl.SSL_VERIFYHOST, 0)
+        set_trust(curl, verifies)
         if user:
             curl.setopt(pycurl.USERNAME, user.encode())
             curl.setopt(pycurl.PASSWORD, password.encode())
 
     def post(self, url: str, body: bytes, content_type: str = "application/json") -> bytes:
         """Return the body of an answer with status 200. Raises `TransportError` or `AnswerError`."""
-        curl, answer = self._curl, bytearray()
+        self._curl.setopt(pycurl.POSTFIELDS, body)
+        return self._send(url, [f"Content-Type: {content_type}", "Expect:"])
+
+    def get(self, url: str) -> bytes:
+        """Return the body of the answer to a GET request. Raises as `post` does."""
+        self._curl.setopt(pycurl.HTTPGET, 1)
+        return self._send(url, ["Accept: application/json"])
+
+    def _send(self, url: str, headers: list[str]) -> bytes:
+        curl, answer, proxy = self._curl, bytearray(), None
 
         def take(data: bytes) -> int:
             answer.extend(data)
             return len(data) if len(answer) <= self._most_bytes else 0
 
         try:
+            proxy = proxy_for(url)
+            set_proxy(curl, proxy)
             curl.setopt(pycurl.URL, url.encode())
-            curl.setopt(pycurl.POSTFIELDS, body)
-            curl.setopt(pycurl.HTTPHEADER, [f"Content-Type: {content_type}", "Expect:"])
+            curl.setopt(pycurl.HTTPHEADER, headers)
             curl.setopt(pycurl.WRITEFUNCTION, take)
             curl.perform()
         except (pycurl.error, ValueError) as error:
             if len(answer) > self._most_bytes:
                 raise AnswerError(f"the answer is longer than {self._most_bytes >> 20} MiB") from None
-            raise TransportError(str(error.args[-1])) from None
+            raise TransportError(f"{error.args[-1]}{_through(proxy)}") from None
         finally:
             curl.unsetopt(pycurl.WRITEFUNCTION)
         if (status := curl.getinfo(pycurl.RESPONSE_CODE)) != 200:
-            raise AnswerError(f"status {status}")
+            raise StatusError(status, _through(proxy))
         return bytes(answer)
+
+
+def _through(proxy: str | None) -> str:
+    return " (through a proxy; NO_PROXY lists the hosts to reach directly)" if proxy else ""
 
 
 def unreadable(answer: bytes, error: Exception) -> AnswerError:

@@ -5,11 +5,13 @@ import threading
 import time
 from contextlib import contextmanager
 
+import msgspec
 import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.configuring import conf, entry, warnings_in
 from tests.stub_server import serving
+from vcsched.plugins.extender.protocol import Priorities, Victim, Vote, decode
 from vcsched.simulator.world import role
 
 
@@ -107,6 +109,13 @@ def test_it_is_asked_about_no_more_nodes_than_needed():
         ("jobReady", {"status": False}, {"status": True}, "says that it is not ready"),
         ("allocateFunc", {"errorMessage": "no licence"}, {}, "no licence"),
         ("predicate", {"status": "no licence"}, {}, "no licence"),
+        # As Go's decoder reads them.
+        ("predicate", {"Status": "no licence", "Code": 2}, {"Status": None, "Code": None}, "no licence"),
+        ("predicate", b'{"status": "", "STATUS": "no licence \xff"}', None, "no licence"),
+        ("jobEnqueueable", {"Status": -1}, {"Status": 1}, "does not admit it"),
+        ("queueOverused", {"Overused": True}, {"Overused": None}, "calls queue default overused"),
+        ("jobReady", {}, {"Status": True}, "says that it is not ready"),
+        ("allocateFunc", {"ErrorMessage": "no licence"}, {"errorMessage": None}, "no licence"),
     ],
 )
 def test_a_refused_job_says_why_and_starts_when_the_extender_changes_its_mind(verb, no, yes, reason):
@@ -224,3 +233,14 @@ def test_its_refusals_hold_when_a_gang_of_unequal_pods_is_rearranged():
         world.gang("job", roles={"small": role(1, cpu=1), "large": role(1, cpu=2)})
         world.session(2)
     assert world.binds() == {}
+
+
+def test_keys_of_victims_match_in_any_case_and_names_of_nodes_keep_theirs():
+    assert decode(b'{"Status": 1, "Victims": [{"uid": "u"}]}', Vote) == Vote(1, [Victim("u")])
+    assert decode(b'{"NodeScore": {"A": 1, "a": null}}', Priorities) == Priorities({"A": 1, "a": 0})
+
+
+@pytest.mark.parametrize("answer", [b"[]", b'{"Status": "1"}', b'{"Victims": [1]}', b"[" * 100_000], ids=range(4))
+def test_an_answer_of_another_form_is_an_error_and_no_consent(answer):
+    with pytest.raises(msgspec.DecodeError):
+        decode(answer, Vote)

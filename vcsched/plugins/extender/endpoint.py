@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from vcsched.kube.http.plain import unreadable, without_login
+from vcsched.plugins.extender.protocol import decode
 from vcsched.plugins.extender.workers import Call, Workers
 
 log = logging.getLogger(__name__)
@@ -168,7 +169,7 @@ class Endpoint:
         error = call.error
         if not error:
             try:
-                answer = None if shape is None else msgspec.json.decode(call.answer, type=shape)
+                answer = None if shape is None else decode(call.answer, shape)
             except msgspec.DecodeError as flaw:
                 error = str(unreadable(call.answer, flaw))
             else:

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from typing import Any, TypeVar
+
 import msgspec
+
+T = TypeVar("T", bound=msgspec.Struct)
 
 VERBS = {
     "onSessionOpen": "is sent the whole cluster when a session has something to do",
@@ -31,7 +35,7 @@ class Priorities(msgspec.Struct, rename="camel"):
 
 
 class Victim(msgspec.Struct):
-    uid: str = msgspec.field(name="UID")
+    uid: str = msgspec.field(name="UID", default="")
 
 
 class Vote(msgspec.Struct):
@@ -49,3 +53,26 @@ class Ready(msgspec.Struct):
 
 class Handled(msgspec.Struct, rename="camel"):
     error_message: str = ""
+
+
+def decode(answer: bytes, shape: type[T]) -> T:
+    """Read an answer as Go's decoder does: keys match in any case, the last of them wins, null is the zero value, and
+    bytes that are not UTF-8 are replaced. Raises `msgspec.DecodeError`."""
+    try:
+        value = msgspec.json.decode(answer.decode(errors="replace"))
+    except RecursionError:
+        raise msgspec.DecodeError("it is nested too deeply") from None
+    return msgspec.convert(_fields(value, shape), shape)
+
+
+def _fields(value: Any, shape: type[msgspec.Struct]) -> Any:
+    """Return an object with the keys that `shape` has. A value of another type is left for `convert` to refuse."""
+    if not isinstance(value, dict):
+        return {} if value is None else value
+    names = {name.casefold(): name for name in shape.__struct_encode_fields__}
+    found = {names[key.casefold()]: each for key, each in value.items() if key.casefold() in names and each is not None}
+    if isinstance(victims := found.get("victims"), list):
+        found["victims"] = [_fields(victim, Victim) for victim in victims]
+    if isinstance(scores := found.get("nodeScore"), dict):
+        found["nodeScore"] = {node: 0 if score is None else score for node, score in scores.items()}
+    return found

@@ -1,11 +1,14 @@
 """Bodies nobody should send: each gets one clear answer, and the server goes on."""
 
+import logging
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from aiohttp import web
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from urllib3.exceptions import ProtocolError
 
 from tests.simulator.conftest import Http
 from vcsched.simulator.cluster import ApiServer
@@ -74,3 +77,19 @@ def test_a_pod_with_two_megabytes_of_labels_is_taken(http: Http) -> None:
 def test_protobuf_that_is_not_understood_is_refused(sent: bytes) -> None:
     with pytest.raises(ApiError):
         decode(sent)
+
+
+def test_a_client_that_leaves_just_before_its_watch_begins_is_no_error(
+    http: Http, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    async def close_instead_of_reading(request: web.BaseRequest) -> bytes:
+        monkeypatch.undo()
+        request.transport.close()
+        return b""
+
+    monkeypatch.setattr(web.BaseRequest, "read", close_instead_of_reading)
+    with pytest.raises(ProtocolError):
+        http("GET", f"{PODS}?watch=true")
+
+    assert http.get(PODS)["items"] == []
+    assert [record.getMessage() for record in caplog.records if record.levelno >= logging.ERROR] == []

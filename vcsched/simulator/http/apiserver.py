@@ -56,6 +56,8 @@ class Api:
         except ApiError as error:
             headers = {"Retry-After": str(error.retry_after_s)} if error.retry_after_s else None
             return _json(error.status(), error.code, headers)
+        except ConnectionError:
+            return web.Response(status=499)  # the client left while its request was read or its watch was written
         except (AttributeError, LookupError, TypeError, ValueError) as error:
             logger.exception("%s %s", request.method, request.raw_path)
             return _json(ApiError(500, f"the simulator could not handle this: {error}").status(), 500)

@@ -58,8 +58,6 @@ class Stream:
             await self._send(request, response)
         except CompactedError:
             await response.write(self._error(expired()))
-        except ConnectionError:
-            pass  # the client left
         return response
 
     async def _send(self, request: web.BaseRequest, response: web.StreamResponse) -> None:

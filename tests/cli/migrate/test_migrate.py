@@ -8,6 +8,7 @@ import yaml
 from click.testing import CliRunner
 
 from tests.actions.playing import LiveWorld
+from tests.e2e.embedded.test_workloads import install
 from tests.harness import SessionWorld
 from vcsched.cli.check_conf import check
 from vcsched.cli.migrate import migrate
@@ -155,6 +156,48 @@ def test_the_scheduler_keeps_the_old_limits(system, queue, ask, bound):
     world.session(2)
 
     assert world.bound("greedy") == bound
+
+
+@pytest.mark.parametrize("limit", [{"limit": 0}, {}], ids=["0", "unset"])
+@pytest.mark.parametrize(("key", "name"), [("cpu", "cpu"), ("memory", "memory"), ("gpu", "nvidia.com/gpu")])
+@pytest.mark.parametrize("quota", [0, 4000, -1])
+def test_a_queue_of_kai_with_a_limit_of_0_gets_none_of_that_resource(key, name, quota, limit):
+    resources = {each: {"limit": -1} for each in ("cpu", "memory", "gpu")} | {key: {"quota": quota, **limit}}
+    answer = migrated("-f", "-", given=KAI_QUEUE % ("team", json.dumps({"resources": resources})))
+    world = SessionWorld(answer["configuration"])
+    world.node("large", cpu=100, memory="1Ti", resources={"nvidia.com/gpu": 100})
+    add_queues(world, answer)
+    world.gang("capped", queue="team", requests={name: "1Mi" if key == "memory" else 1})
+    world.gang("other", queue="team", requests={"memory": "1Mi"} if key == "cpu" else {"cpu": 1})
+
+    world.session(2)
+
+    assert (world.bound("capped"), world.bound("other")) == (0, 1)
+
+
+def test_the_workloads_of_a_kueue_cluster_are_counted_once_whatever_their_kind(tmp_path):
+    def workload(name, *owners):
+        references = [dict(zip(("apiVersion", "kind", "name"), each.split(), strict=True), uid=each) for each in owners]
+        metadata = {"name": name, "namespace": "default", "ownerReferences": references}
+        return {"apiVersion": "kueue.x-k8s.io/v1beta2", "kind": "Workload", "metadata": metadata}
+
+    labelled = {"name": "plain", "namespace": "default", "labels": {"kueue.x-k8s.io/queue-name": "team"}}
+    serving = "leaderworkerset.x-k8s.io/v1 LeaderWorkerSet serve"
+    workloads = [
+        workload("a", "batch/v1 Job plain"),
+        workload("b", "ray.io/v1 RayJob tune"),
+        workload("c", serving, "v1 Pod serve-0"),
+        workload("d", serving, "v1 Pod serve-1"),
+        workload("e", "v1 Pod driver", "v1 Pod worker"),
+    ]
+    with ApiServer() as server:
+        install(server, workloads)
+        server.load([{"apiVersion": "batch/v1", "kind": "Job", "metadata": labelled, "spec": {"suspend": True}}])
+        server.load(workloads)
+
+        answer = migrated("--kubeconfig", server.write_kubeconfig(tmp_path / "kubeconfig"), "--from", "kueue")
+
+    assert "1 Job, 1 LeaderWorkerSet, 2 Pods, 1 RayJob: remove the label" in answer["said"]
 
 
 def test_a_queue_reclaims_its_quota_from_a_whole_gang_that_borrowed_it():

@@ -16,14 +16,14 @@ from vcsched.kube.http.login import Login
 from vcsched.kube.keys import SHARD_GROUP
 
 MOST_WORKLOADS = 5_000
-"""Pods and Jobs are only counted, so no more than this many of a kind are read."""
+"""Pods, Jobs and Kueue's Workloads are only counted, so no more than this many of a kind are read."""
 
 _CUSTOM: dict[str, dict[str, tuple[str, ...]]] = {
     "volcano": {volcano.GROUP: ("Queue",), SHARD_GROUP: ("NodeShard",)},
     "kueue": {
         kueue.GROUP: (
             "ClusterQueue", "Cohort", "LocalQueue", "ResourceFlavor", "WorkloadPriorityClass", "AdmissionCheck",
-            "MultiKueueCluster", "Topology",
+            "MultiKueueCluster", "Topology", "Workload",
         )
     },
     "kai": {kai.GROUP: ("Queue",)},
@@ -92,7 +92,7 @@ class _Reader:
             params["continue"] = page["metadata"].get("continue")
             if not params["continue"]:
                 break
-            if kind in ("Pod", "Job") and len(found) >= MOST_WORKLOADS:
+            if kind in ("Pod", "Job", "Workload") and len(found) >= MOST_WORKLOADS:
                 self._gaps.append(Difference(plural, f"only the first {len(found):,} were read"))
                 break
         self._sources += found

@@ -75,6 +75,16 @@ class _Priority(msgspec.Struct):
     description: str = ""
 
 
+class _Owner(msgspec.Struct, rename="camel"):
+    api_version: str
+    kind: str
+    name: str
+
+
+class _Metadata(msgspec.Struct, rename="camel"):
+    owner_references: tuple[_Owner, ...] = ()
+
+
 def is_present(sources: Sequence[Source]) -> bool:
     """Return whether there is an object of Kueue."""
     return any(source.group == GROUP for source in sources)
@@ -177,12 +187,25 @@ def _note_the_rest(sources: Sequence[Source], migration: Migration) -> None:
     for source in sources:
         if source.group == GROUP and source.kind not in _READ_KINDS:
             migration.note(source, _OTHER_KINDS.get(source.kind, "is of a kind that is not translated"))
-    migration.note_workloads(
-        sources,
-        lambda source: source.at("metadata", "labels", QUEUE_LABEL),
-        f"remove the label {QUEUE_LABEL} and spec.suspend; in the pod template set schedulerName: volcano and the "
-        f"annotations {QUEUE_NAME} and {GROUP_MIN_MEMBER}",
+    migration.note_kinds(
+        _managed_kinds(sources),
+        f"remove the label {QUEUE_LABEL} and any suspend field; in each pod template set schedulerName: volcano and "
+        f"the annotations {QUEUE_NAME} and {GROUP_MIN_MEMBER}",
     )
     migration.note("all jobs", "a waiting batch/v1 Job has Pending pods instead of being suspended, and a preempted "
                    "one needs a podFailurePolicy that ignores DisruptionTarget")  # fmt: skip
     migration.note("all queues", "a resource without a quota is unlimited, where Kueue would not admit the job")
+
+
+def _managed_kinds(sources: Sequence[Source]) -> list[str]:
+    """Return the kind of each object that Kueue manages: those with its label, and the owners of its Workloads.
+
+    Every integration makes Workloads, so no list of kinds is needed. The pods of a StatefulSet or LeaderWorkerSet own
+    its Workload with it, and are not counted.
+    """
+    managed = {source[:4] for source in sources if source.at("metadata", "labels", QUEUE_LABEL)}
+    for workload in of_kind(sources, GROUP, "Workload"):
+        owners = workload.read(_Metadata, "metadata").owner_references
+        for owner in [each for each in owners if each.kind != "Pod"] or owners:
+            managed.add((owner.api_version.rpartition("/")[0], owner.kind, workload.namespace, owner.name))
+    return [kind for group, kind, _, _ in managed if group != GROUP]

@@ -81,9 +81,12 @@ class Migration:
 
     def note_workloads(self, sources: Iterable[Source], matches: Callable[[Source], object], text: str) -> None:
         """Record one difference for all workloads that match, with their number by kind."""
-        kinds = Counter(source.kind for source in sources if matches(source))
-        if kinds:
-            self.note(", ".join(f"{n:,} {kind}{'s' * (n > 1)}" for kind, n in sorted(kinds.items())), text)
+        self.note_kinds((source.kind for source in sources if matches(source)), text)
+
+    def note_kinds(self, kinds: Iterable[str], text: str) -> None:
+        """Record one difference for the workloads that have these kinds, if there are any."""
+        if counts := Counter(kinds):
+            self.note(", ".join(f"{n:,} {kind}{'s' * (n > 1)}" for kind, n in sorted(counts.items())), text)
 
 
 def convert(value: Any, shape: type[T], where: str) -> T:

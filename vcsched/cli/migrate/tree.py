@@ -19,6 +19,8 @@ from vcsched.kube.keys import SCHEDULING_API
 
 DEEPEST = 5
 """The levels below root that admission allows by default."""
+_LEAST_LIMIT = {"cpu": Fraction(1, 1000), "memory": Fraction(1)}
+"""Stands for a limit of 0 of these resources, for which a capability of 0 means no limit."""
 
 
 @dataclass(slots=True, eq=False)
@@ -94,10 +96,10 @@ def spell(resource: str, value: Fraction) -> str:
 
 def _fit(node: Node, above: Amounts, migration: Migration) -> Amounts:
     """Lower a node's and its children's amounts to the limits that hold for it; returns those limits."""
-    for name in ("cpu", "memory"):
+    for name, least in _LEAST_LIMIT.items():
         if node.capability.get(name) == 0:
-            del node.capability[name]
-            migration.note(node.origin, f"a {name} limit of 0 would mean no limit; close the queue to stop its jobs")
+            migration.note(node.origin, f"pods that request {name} cannot start in it: its limit of 0 is written as "
+                           f"{spell(name, least)}, since a capability of 0 means no limit")  # fmt: skip
     node.capability = {name: min(value, above.get(name, value)) for name, value in node.capability.items()}
     limits = above | node.capability
     node.deserved = {name: min(value, limits.get(name, value)) for name, value in node.deserved.items()}
@@ -138,11 +140,12 @@ def _queue(node: Node) -> Obj:
     def spelled(amounts: Amounts) -> Obj:
         return {name: spell(name, value) for name, value in sorted(amounts.items())}
 
+    capability = {name: value or _LEAST_LIMIT.get(name, value) for name, value in node.capability.items()}
     spec: Obj = {
         "parent": node.parent.name if node.parent is not None else "root",
         "deserved": spelled(node.deserved),
         "guarantee": {"resource": spelled(node.guarantee)} if node.guarantee else None,
-        "capability": spelled(node.capability),
+        "capability": spelled(capability),
     }
     spec = {key: value for key, value in spec.items() if value} | node.more
     return {"apiVersion": SCHEDULING_API, "kind": "Queue", "metadata": {"name": node.name}, "spec": spec}

@@ -50,7 +50,7 @@ spec:
                   format: int64
                   minimum: 0
                 concurrencyPolicy:
-                  description: Whether a run starts beside an active one (Allow), is skipped (Forbid) or replaces it (Replace).
+                  description: Whether a run starts beside an active one (Allow), waits for it (Forbid) or replaces it (Replace).
                   type: string
                   enum: [Allow, Forbid, Replace]
                   default: Allow

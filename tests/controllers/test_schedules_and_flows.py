@@ -15,8 +15,11 @@ def stored(made, created_s=START, phase=None):
     return made | {"metadata": meta} | ({"status": {"state": {"phase": phase}}} if phase else {})
 
 
-def test_c12_forbid_skips_every_second_minute_for_a_job_of_90_seconds():
-    one, jobs = stored(cron(concurrencyPolicy="Forbid")), {}
+@pytest.mark.parametrize(
+    ("deadline", "starts"), [(None, {60: 60, 150: 120, 240: 240, 330: 300}), (10, {60: 60, 180: 180, 300: 300})]
+)
+def test_c12_with_forbid_the_latest_missed_run_starts_when_a_job_of_90_seconds_ends(deadline, starts):
+    one, jobs = stored(cron(concurrencyPolicy="Forbid", startingDeadlineSeconds=deadline)), {}
     for now in range(int(START), int(START) + 400, 5):
         current = [stored(made, at, "Running" if now < at + 90 else "Completed") for at, made in jobs.items()]
         step = cronjob.plan(one, current, now)
@@ -24,7 +27,7 @@ def test_c12_forbid_skips_every_second_minute_for_a_job_of_90_seconds():
         jobs |= {now: step.create} if step.create else {}
 
     assert [(at - START, name_of(made)) for at, made in jobs.items()] == [
-        (at, f"c-{int(START + at) // 60}") for at in (60, 180, 300)
+        (at, f"c-{int(START + due) // 60}") for at, due in starts.items()
     ]
 
 
@@ -65,6 +68,17 @@ def test_the_oldest_jobs_beyond_the_history_limits_are_deleted():
     [
         ("0 12 29 * ?", "Europe/Berlin", "2026-03-29T10:00:00Z"),  # summer time begins that night
         ("0 0 1 * MON", None, "2026-03-30T00:00:00Z"),  # either day field
+        ("0 9-9 * * *", None, "2026-03-28T09:00:00Z"),
+        ("0 0 * * MON-mon", None, "2026-03-30T00:00:00Z"),
+        ("0 0 */1 * 1", None, "2026-03-30T00:00:00Z"),  # */1 is a wildcard, so the weekday alone decides
+        ("0 0 */2 * 1", None, "2026-03-29T00:00:00Z"),  # */2 and 1-31 are not
+        ("0 0 1-31 * 1", None, "2026-03-29T00:00:00Z"),
+        ("0 0 2 * 1,*", None, "2026-04-02T00:00:00Z"),
+        ("0 0 * * 2/5", None, "2026-03-31T00:00:00Z"),  # the week ends with 6
+        ("30, 5/9 * * *", None, "2026-03-28T05:30:00Z"),
+        ("0 0 29 feb *", None, "2028-02-29T00:00:00Z"),
+        ("0 0 * * 7", None, "2026-03-29T00:00:00Z"),
+        ("0 21-4/2 * * *", None, "2026-03-28T01:00:00Z"),
         ("@weekly", None, "2026-03-29T00:00:00Z"),
         ("@midnight", None, "2026-03-29T00:00:00Z"),
         ("@every 90m", None, "2026-03-28T01:30:00Z"),
@@ -77,11 +91,31 @@ def test_the_next_point_of_a_schedule(text, zone, expected):
 
 
 @pytest.mark.parametrize(
+    ("text", "day", "expected"),
+    [
+        ("15 1-3 * * *", "2027-03-28", ["01:15+01:00", "03:15+02:00"]),
+        ("30 2 * * *", "2027-03-28", []),
+        ("30 2 * * *", "2027-10-31", ["02:30+02:00", "02:30+01:00"]),
+    ],
+)
+def test_a_time_that_the_clocks_skip_does_not_run_and_one_that_they_repeat_runs_twice(text, day, expected):
+    schedule, began = Schedule(text, "Europe/Berlin"), seconds(f"{day}T00:00+02:00")
+    points = [seconds(f"{day}T{at}") for at in expected]
+
+    assert schedule.missed(began + 86_400, began, 0) == points[::-1]
+    assert [schedule.next_after(now, 0) for now in [began, *points][:-1]] == points
+
+
+@pytest.mark.parametrize(
     ("text", "zone", "reason"),
     [
         *(
             (text, None, "InvalidSchedule")
             for text in ("", "* * * * * *", "0 0 30 2 *", "R * * * *", "*/0 * * * *", "@every 1s")
+        ),
+        *(
+            (f"0 0 * * {weekday}", None, "InvalidSchedule")
+            for weekday in ("8", ",", "1-", "1-2-3", "1/2/3", "jan", "\N{SUPERSCRIPT TWO}", "1," * 500)
         ),
         ("CRON_TZ=UTC * * * * *", None, "UnsupportedSchedule"),
         *(("@daily", zone, "InvalidTimeZone") for zone in ("Local", "", "Europe", "../x", "Mars/Olympus")),

@@ -79,12 +79,13 @@ def plan(cron: Obj, jobs: list[Obj], now: float) -> Plan:
         return step
     if len(missed) > MOST_MISSED:
         step.notes.append(Note("TooManyMissedTimes", "too many missed start times; set startingDeadlineSeconds"))
-    step.status["lastScheduleTime"] = timestamp(missed[0])  # also if it is skipped, so that it is not run late
     job = _job(cron, datetime.fromtimestamp(missed[0], schedule.zone))
-    if name_of(job) in map(name_of, jobs):
-        return step
-    if active and spec.get("concurrencyPolicy") == "Forbid":
-        step.notes.append(Note("ForbidConcurrent", f"skipped {name_of(job)}, because {name_of(active[0])} is active"))
+    exists = name_of(job) in map(name_of, jobs)
+    if active and not exists and spec.get("concurrencyPolicy") == "Forbid":
+        step.notes.append(Note("ForbidConcurrent", f"{name_of(job)} waits, because {name_of(active[0])} is active"))
+        return step  # the point stays due, and the end of the active job wakes the CronJob
+    step.status["lastScheduleTime"] = timestamp(missed[0])
+    if exists:
         return step
     if spec.get("concurrencyPolicy") == "Replace":
         step.delete += active

@@ -2,18 +2,27 @@
 
 from __future__ import annotations
 
-import re
-from datetime import UTC, datetime, tzinfo
+import math
+from collections.abc import Iterator
+from datetime import UTC, tzinfo
+from itertools import count, islice, takewhile
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from croniter import CroniterError, croniter
-
 from vcsched.conf.duration import parse_duration
+from vcsched.controllers.crontab import Crontab
 
 MOST_MISSED = 100
+LONGEST = 1_000  # characters; all values of all fields take about 400
 
-_WORDS = ("@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly")
-_FIELD = re.compile(r"([0-9*?/,-]|[a-zA-Z]{3})+")  # leaves out croniter's own additions, such as random values
+_WORDS = {
+    "@yearly": "0 0 1 1 *",
+    "@annually": "0 0 1 1 *",
+    "@monthly": "0 0 1 * *",
+    "@weekly": "0 0 * * 0",
+    "@daily": "0 0 * * *",
+    "@midnight": "0 0 * * *",
+    "@hourly": "0 * * * *",
+}
 
 
 class InvalidSchedule(ValueError):
@@ -29,46 +38,43 @@ class Schedule:
 
     def __init__(self, text: str, time_zone: str | None = None) -> None:
         self.zone = _zone(time_zone)
-        self._text = text.strip()
+        self._crontab: Crontab | None = None
         self._every_s = 0
+        if len(text) > LONGEST:
+            raise InvalidSchedule(
+                "InvalidSchedule", f"spec.schedule has {len(text)} characters; the limit is {LONGEST}"
+            )
         if "TZ=" in text:
             raise InvalidSchedule("UnsupportedSchedule", f"spec.schedule is {text!r}; put the zone in spec.timeZone")
         try:
-            self._check()
-        except (CroniterError, ValueError) as error:
+            self._parse(_WORDS.get(text.strip(), text).split())
+        except ValueError as error:
             raise InvalidSchedule("InvalidSchedule", f"spec.schedule is {text!r}: {error}") from None
 
     def next_after(self, now: float, last: float) -> float:
         """Return the first point after `now`. `@every` counts from `last`, the previous point."""
-        if self._every_s:
+        if self._crontab is None:
             return last + (max(now - last, 0) // self._every_s + 1) * self._every_s
-        return float(self._from(now).get_next(float))
+        return next(self._crontab.after(now), math.inf)
 
     def missed(self, now: float, last: float, earliest: float) -> list[float]:
         """Return the points after `last`, from `earliest` up to `now`, latest first; at most `MOST_MISSED + 1`."""
-        points: list[float] = []
-        if self._every_s:
-            point = self.next_after(now, last)
+        points: Iterator[float]
+        if self._crontab is None:
+            points = count(self.next_after(now, last) - self._every_s, -self._every_s)
         else:
-            walk = self._from(int(now) + 1)
-        while len(points) <= MOST_MISSED:
-            point = point - self._every_s if self._every_s else walk.get_prev(float)
-            if point <= last or point < earliest:
-                break
-            points.append(point)
-        return points
+            points = self._crontab.until(now)
+        return list(islice(takewhile(lambda point: point > last and point >= earliest, points), MOST_MISSED + 1))
 
-    def _from(self, unix_s: float) -> croniter:
-        return croniter(self._text.replace("?", "*"), datetime.fromtimestamp(unix_s, self.zone))
-
-    def _check(self) -> None:
-        fields = self._text.split()
+    def _parse(self, fields: list[str]) -> None:
         if len(fields) == 2 and fields[0] == "@every":
             self._every_s = int(parse_duration(fields[1]))
             if self._every_s < 60:
                 raise ValueError("jobs are named by the minute, so the interval must be 1m or more")
-        elif self._text in _WORDS or (len(fields) == 5 and all(map(_FIELD.fullmatch, fields))):
-            self._from(0).get_next(float)  # fails for a date that never comes
+        elif len(fields) == 5:
+            self._crontab = Crontab(fields, self.zone)
+            if next(self._crontab.after(0), None) is None:
+                raise ValueError("none of its months has such a day")
         else:
             raise ValueError("write five fields such as '*/5 * * * *', a word such as @daily, or '@every 90m'")
 

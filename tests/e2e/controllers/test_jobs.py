@@ -215,11 +215,17 @@ def test_c12_a_due_cron_job_meets_an_active_one(user, policy):
     user.patch(kinds.CRON_JOB, "c", {"status": {"lastScheduleTime": timestamp(due - 3600)}}, "status")
     user.patch(kinds.CRON_JOB, "c", {"spec": {"suspend": False}})
 
+    if policy == "Forbid":
+        assert user.event("ForbidConcurrent")
+        assert list(user.all(kinds.JOB)) == ["c-1"]
+        user.command("CompleteJob", name="c-1")
+
     wait(lambda: user.field(kinds.CRON_JOB, "c", "status", "lastScheduleTime"), timestamp(due))
-    expected = {"Allow": ["c-1", f"c-{due // 60}"], "Forbid": ["c-1"], "Replace": [f"c-{due // 60}"]}[policy]
-    assert sorted(user.all(kinds.JOB)) == expected
-    assert sorted(one["name"] for one in user.field(kinds.CRON_JOB, "c", "status", "active")) == expected
-    assert user.event("ForbidConcurrent" if policy == "Forbid" else "SuccessfulCreate")
+    new = [f"c-{due // 60}"]
+    assert sorted(user.all(kinds.JOB)) == (new if policy == "Replace" else ["c-1", *new])
+    active = sorted(one["name"] for one in user.field(kinds.CRON_JOB, "c", "status", "active"))
+    assert active == (["c-1", *new] if policy == "Allow" else new)
+    assert user.event("SuccessfulCreate")
 
 
 def test_c13_a_flow_stops_at_a_failed_step(user):

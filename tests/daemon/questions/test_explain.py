@@ -212,3 +212,13 @@ def test_a_gang_whose_pods_are_bound_but_do_not_start_is_sent_to_the_kubelet(wor
 
     assert "scheduled, but 1 pod not started by the kubelet yet" in of_gang
     assert "not started by the kubelet yet" in of_pod
+
+
+def test_resources_that_only_system_pods_use_are_not_blamed_on_a_scheduler(world: SessionWorld) -> None:
+    world.node("small", cpu=2)
+    world.pod("dns", node="small", cpu=2, scheduler="default-scheduler")
+    world.gang("job", cpu=1)
+
+    world.session()
+
+    assert "pods outside the queues, such as system pods, use 2 of 2" in world.why("job")

@@ -172,7 +172,7 @@ def _users(holdings: Holdings, job: Job, name: str, total: float) -> str:
         return f"{named(held.largest, job)} uses {human(name, held.most)} of {human(name, total)}"
     if held.jobs:
         return f"{held.jobs:,} jobs use {human(name, held.used)} of {human(name, total)}"
-    return f"pods of other schedulers use {human(name, held.used)} of {human(name, total)}"
+    return f"pods outside the queues, such as system pods, use {human(name, held.used)} of {human(name, total)}"
 
 
 def named(holder: Job, job: Job) -> str:

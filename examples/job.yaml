@@ -20,4 +20,4 @@ spec:
         - name: work
           image: registry.k8s.io/pause:3.10
           resources:
-            requests: { cpu: "1" }
+            requests: { cpu: 100m }

@@ -11,7 +11,7 @@ class _Server(ThreadingHTTPServer):
 
 
 @contextmanager
-def serving(answer):
+def serving(answer, tls=None):
     """Yield the URL. `answer(path, body, headers)` returns JSON values, bytes, or a status and one of these."""
 
     class Handler(BaseHTTPRequestHandler):
@@ -32,8 +32,10 @@ def serving(answer):
             pass
 
     with _Server(("127.0.0.1", 0), Handler) as server:
+        if tls is not None:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         try:
-            yield f"http://127.0.0.1:{server.server_port}"
+            yield f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()

@@ -23,8 +23,8 @@ custom:
   # this to false if Volcano's CRDs are to stay.
   crds_enable: true
 
-  # Requests and limits: small, medium or large (docs/tasks/install.md#sizes). *_resources replace them.
-  cluster_size: medium
+  # Requests and limits: burstable, small, medium or large (docs/tasks/install.md#sizes). *_resources replace them.
+  cluster_size: burstable
   scheduler_resources: ~
   controller_resources: ~
 
@@ -34,7 +34,7 @@ custom:
   priority_class_name: system-cluster-critical
 
   scheduler_name: ~ # a name or a list of names; default: volcano
-  scheduler_config_override: ~ # the text of scheduler.conf; default: deploy/volcano-scheduler.conf
+  scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
   scheduler_schedule_period: 1s
   # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]
@@ -53,7 +53,7 @@ custom:
 
   controller_enabled_controllers: "*" # such as "*,-podgroup" or "job,queue"; the role follows
   controller_disabled_job_plugins: [] # without ssh the role has no access to Secrets
-  controller_config_override: ~ # HyperNode discovery
+  controller_config_override: ~ # HyperNode discovery, as text or a map
   controller_kube_api_qps: ~
   controller_kube_api_burst: ~
   controller_worker_threads: ~
@@ -71,7 +71,7 @@ custom:
   default_ns: ~ # nodeSelector
   scheduler_ns: ~
   controller_ns: ~
-  default_sc: # the pod's securityContext
+  default_sc: # the pod's securityContext; on OpenShift without user and group
     runAsNonRoot: true
     runAsUser: 1000
     runAsGroup: 1000

@@ -8,11 +8,15 @@ import pytest
 import yaml
 
 from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, rights
+from tests.harness import SessionWorld
 from tests.programs import program
 from vcsched.cli import shipped
 from vcsched.cli.controllers import controllers
 from vcsched.controllers.settings import CONTROLLERS, JOB_PLUGINS, enabled_controllers
 from vcsched.daemon.options.flags import parse_options
+from vcsched.daemon.options.settings import gates_of, kinds_of
+from vcsched.kube.objects import KINDS
+from vcsched.kube.workloads.kinds import SOURCES
 
 SCHEDULER, THE_CONTROLLERS = "Deployment/vcsched-scheduler", "Deployment/vcsched-controllers"
 CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
@@ -60,6 +64,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
     rendered = chart(custom=custom, network_policy={"enable": False})
     plugins = "  - name: numa-aware\n  - {name: fairshare, arguments: {fairshare.persistState: 'true'}}\n"
     plugins += "  - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}\n"
+    plugins += "  - name: network-topology-aware\n"
     everything = {
         "scheduler_config_override": CONFIGURATION + plugins + "metrics: {type: prometheus_adaptor}\n",
         "scheduler_feature_gates": "SchedulingGatesQueueAdmission=true",
@@ -267,3 +272,79 @@ def test_the_scheduler_may_patch_pods_and_nodes_only_for_the_features_that_need_
     plain = patched()
     assert patched(scheduler_feature_gates="SchedulingGatesQueueAdmission=true") - plain == {"pods"}
     assert patched(scheduler_extra_args=["--scheduler-sharding-mode=hard"]) - plain == {"nodes"}
+
+
+@pytest.mark.parametrize(
+    "custom",
+    [
+        {},
+        {"scheduler_gangs_from": ["groups"], "scheduler_extra_args": ["--csi-storage=false", "--priority-class=false"]},
+        {"scheduler_gangs_from": [], "scheduler_extra_args": ["--gangs-from", "owners"]},
+        {
+            "scheduler_gangs_from": [],
+            "scheduler_feature_gates": "DynamicResourceAllocation=false,PodDisruptionBudgetsSupport=false,"
+            "PriorityClass=false,WorkLoadSupport=false",
+        },
+    ],
+)
+def test_the_scheduler_may_watch_exactly_what_it_watches(custom):
+    objects = chart(custom=custom)
+    options, _ = parse_options(container(objects[SCHEDULER])["args"])
+    watched = [KINDS[kind] for kind in kinds_of(options, gates_of(options, "v1.36.0"))]
+    watched += [source for source in SOURCES if source.family in options.gangs_from]
+
+    allowed = {right[:2] for right in rights(objects["ClusterRole/vcsched-scheduler"]) if right[2] == "watch"}
+
+    assert allowed == {(each.group, each.plural) for each in watched} | {("batch.volcano.sh", "jobs")}  # reservation
+
+
+def test_a_configuration_may_be_a_map():
+    discovery = {"networkTopologyDiscovery": [{"source": "label", "enabled": True}]}
+    scheduling = yaml.safe_load(CONFIGURATION)
+
+    objects = chart(custom={"controller_config_override": discovery, "scheduler_config_override": scheduling})
+
+    for component, given in (("controllers", discovery), ("scheduler", scheduling)):
+        (text,) = objects[f"ConfigMap/vcsched-{component}-configmap"]["data"].values()
+        assert yaml.safe_load(text) == given
+
+
+@pytest.mark.parametrize("release", ["r" * 53, "1.with.dots"])
+def test_any_release_name_gives_valid_services_that_alerts_and_webhooks_find(release):
+    objects = chart(MONITORING, release=release, custom={"webhook_enable": True})
+    services = {name.removeprefix("Service/") for name in objects if name.startswith("Service/")}
+    webhooks = objects[f"ValidatingWebhookConfiguration/{release}"]["webhooks"]
+    rules = json.dumps(objects[f"PrometheusRule/{release}-alerts"])
+    (volume,) = objects[f"Deployment/{release}-controllers"]["spec"]["template"]["spec"]["volumes"]
+
+    assert all(re.fullmatch("[a-z][-a-z0-9]{0,62}", name) for name in services)
+    assert services == {webhooks[0]["clientConfig"]["service"]["name"], *re.findall(r'job=\\"([^\\]+)', rules)}
+    assert f"Secret/{volume['secret']['secretName']}" in objects
+
+
+def test_on_openshift_the_pods_leave_user_and_group_to_the_cluster():
+    custom = {"scheduler_config_override": CONFIGURATION}
+    objects = chart("--api-versions=security.openshift.io/v1", "--is-upgrade", custom=custom)
+    pods = [objects[name]["spec"]["template"] for name in (SCHEDULER, THE_CONTROLLERS)]
+
+    for pod in (*pods, objects["Pod/vcsched-check-conf"]):
+        assert pod["spec"]["securityContext"] == {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}
+
+
+def test_the_readme_s_job_starts_beside_the_default_installation_on_kind_with_two_cpus():
+    world = SessionWorld(CONFIGURATION)
+    world.node("kind", cpu=2, memory="2Gi")
+    world.pod("kube-system", node="kind", cpu="950m", memory="290Mi", scheduler="default-scheduler")
+    for name in (SCHEDULER, THE_CONTROLLERS):
+        deployment = chart()[name]
+        for replica in range(deployment["spec"]["replicas"]):
+            requests = container(deployment)["resources"]["requests"]
+            world.pod(
+                f"{container(deployment)['name']}-{replica}", node="kind", scheduler="default-scheduler", **requests
+            )
+    job = yaml.safe_load((DEPLOY.parent / "examples" / "job.yaml").read_text())
+    world.gang("train", pods=job["spec"]["parallelism"], **container(job)["resources"]["requests"])
+
+    world.session()
+
+    assert world.bound("train") == 3

@@ -35,7 +35,7 @@ RUN_ELSEWHERE = {
 """Commands that change the host or need real pods, with the file that does the same and a text from it."""
 
 NOT_HERE = ("tools", "kubelets")
-NOT_RUN = "docker push "  # it needs a registry
+NOT_RUN = ("docker push ", "kind load ")  # they need a registry, and Docker
 
 
 def pages_with(wanted):

@@ -1,5 +1,8 @@
 # Requests and limits by cluster size; docs/tasks/install.md has the measurements behind them.
 # There is no CPU limit: the whole cluster waits while a scheduler is throttled.
+burstable: # the requests of small, so that it fits a laptop's cluster, and the limits of medium
+  scheduler: { requests: { cpu: 250m, memory: 256Mi }, limits: { memory: 2Gi } }
+  controller: { requests: { cpu: 100m, memory: 128Mi }, limits: { memory: 1Gi } }
 small:
   scheduler: { requests: { cpu: 250m, memory: 256Mi }, limits: { memory: 1Gi } }
   controller: { requests: { cpu: 100m, memory: 128Mi }, limits: { memory: 512Mi } }

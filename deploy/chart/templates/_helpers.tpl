@@ -19,15 +19,26 @@ app.kubernetes.io/component: {{ . }}
 {{- toYaml $labels }}
 {{- end }}
 
-{{/* The metadata of the object RELEASE-COMPONENT, followed by `suffix`. `cluster`: it has no namespace. */}}
+{{/* The metadata of the object RELEASE-COMPONENT, followed by `suffix`, or of `name`. `cluster`: it has no namespace. */}}
 {{- define "vcsched.metadata" -}}
 metadata:
-  name: {{ printf "%s-%s%s" .root.Release.Name .component (.suffix | default "") | quote }}
+  name: {{ .name | default (printf "%s-%s%s" .root.Release.Name .component (.suffix | default "")) | quote }}
   {{- if not .cluster }}
   namespace: {{ .root.Release.Namespace | quote }}
   {{- end }}
   labels:
     {{- include "vcsched.labels" . | nindent 4 }}
+{{- end }}
+
+{{/* RELEASE-`ending` for a Service, whose name must be a DNS label. Where that is none, a hash stands for the release. */}}
+{{- define "vcsched.serviceName" -}}
+{{- $name := printf "%s-%s" .root.Release.Name .ending }}
+{{- regexMatch "^[a-z][-a-z0-9]{0,62}$" $name | ternary $name (printf "vcsched-%.8s-%s" (sha256sum .root.Release.Name) .ending) }}
+{{- end }}
+
+{{/* The text of a configuration that is given as text or as a map. */}}
+{{- define "vcsched.text" -}}
+{{- kindIs "string" . | ternary . (toYaml .) }}
 {{- end }}
 
 {{- define "vcsched.schedulerNames" -}}
@@ -36,7 +47,7 @@ metadata:
 {{- end }}
 
 {{- define "vcsched.schedulerConf" -}}
-{{- .Values.custom.scheduler_config_override | default (.Files.Get "files/volcano-scheduler.conf") }}
+{{- include "vcsched.text" (.Values.custom.scheduler_config_override | default (.Files.Get "files/volcano-scheduler.conf")) }}
 {{- end }}
 
 {{/* "true" or "": `value`, or `otherwise` if that is null. */}}
@@ -81,18 +92,7 @@ spec:
         {{- include "vcsched.labels" (merge (dict "extra" $podLabels) .) | nindent 8 }}
     spec:
       serviceAccountName: {{ printf "%s-%s" .root.Release.Name .component | quote }}
-      {{- with $custom.priority_class_name }}
-      priorityClassName: {{ quote . }}
-      {{- end }}
-      {{- with .root.Values.basic.image_pull_secret }}
-      imagePullSecrets: [{ name: {{ quote . }} }]
-      {{- end }}
-      {{- range $field, $key := dict "securityContext" "sc" "nodeSelector" "ns" "tolerations" "tolerations" }}
-      {{- with index $custom (print $.prefix "_" $key) | default (index $custom (print "default_" $key)) }}
-      {{ $field }}:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- end }}
+      {{- include "vcsched.pod" . | trim | nindent 6 }}
       affinity:
         {{- with index $custom (print .prefix "_affinity") | default $custom.default_affinity }}
         {{- toYaml . | nindent 8 }}
@@ -108,17 +108,71 @@ spec:
         {{- end }}
 {{- end }}
 
-{{/* The container's fields that all components share. */}}
-{{- define "vcsched.container" -}}
+{{/* The pod's fields that Deployments and hooks share. OpenShift assigns user and group, and refuses any other user. */}}
+{{- define "vcsched.pod" -}}
+{{- $custom := .root.Values.custom }}
+{{- if .root.Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- $custom = set (deepCopy $custom) "default_sc" (omit ($custom.default_sc | default dict) "runAsUser" "runAsGroup") }}
+{{- end }}
+{{- with $custom.priority_class_name }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with .root.Values.basic.image_pull_secret }}
+imagePullSecrets: [{ name: {{ quote . }} }]
+{{- end }}
+{{- range $field, $key := dict "securityContext" "sc" "nodeSelector" "ns" "tolerations" "tolerations" }}
+{{- with index $custom (print $.prefix "_" $key) | default (index $custom (print "default_" $key)) }}
+{{ $field }}:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The container's fields that Deployments and hooks share. */}}
+{{- define "vcsched.program" -}}
 {{- $basic := .root.Values.basic }}
 {{- $custom := .root.Values.custom }}
 {{- $name := index $basic (print .prefix "_image_name") | default $basic.scheduler_image_name }}
-{{- $repository := list (trimSuffix "/" $basic.image_registry) $name | compact | join "/" }}
-{{- $size := index (.root.Files.Get "files/sizes.yaml" | fromYaml) $custom.cluster_size .prefix -}}
+{{- $repository := list (trimSuffix "/" $basic.image_registry) $name | compact | join "/" -}}
 name: {{ .component }}
 image: {{ print $repository ":" ($basic.image_tag_version | default .root.Chart.AppVersion) | quote }}
 imagePullPolicy: {{ $basic.image_pull_policy }}
 terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  {{- index $custom (print .prefix "_main_csc") | default $custom.default_csc | toYaml | nindent 2 }}
+{{- end }}
+
+{{/* A hook's pod for these `events`, down to its container's command. It has the image and the nodes of `prefix`.
+If it fails, it stays, and Helm prints its log. */}}
+{{- define "vcsched.hook" -}}
+{{- $custom := .root.Values.custom -}}
+apiVersion: v1
+kind: Pod
+{{ include "vcsched.metadata" (merge (dict "extra" (index $custom (print .prefix "_podLabels"))) .) }}
+  annotations:
+    helm.sh/hook: {{ .events }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- with .annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  restartPolicy: Never
+  automountServiceAccountToken: false
+  {{- include "vcsched.pod" . | trim | nindent 2 }}
+  {{- with index $custom (print .prefix "_affinity") | default $custom.default_affinity }}
+  affinity: {{ pick . "nodeAffinity" | toJson }}
+  {{- end }}
+  containers:
+    - {{ include "vcsched.program" . | indent 6 | trim }}
+      resources: { requests: { cpu: 10m, memory: 128Mi }, limits: { memory: 1Gi } }
+{{- end }}
+
+{{/* The container's fields that all Deployments share. */}}
+{{- define "vcsched.container" -}}
+{{- $custom := .root.Values.custom }}
+{{- $size := index (.root.Files.Get "files/sizes.yaml" | fromYaml) $custom.cluster_size .prefix -}}
+{{ include "vcsched.program" . }}
 startupProbe: # on a busy node the start alone can take a minute
   httpGet: { path: /healthz, port: healthz }
   periodSeconds: 2
@@ -135,8 +189,6 @@ readinessProbe:
   timeoutSeconds: 5
 resources:
   {{- index $custom (print .prefix "_resources") | default $size | toYaml | nindent 2 }}
-securityContext:
-  {{- index $custom (print .prefix "_main_csc") | default $custom.default_csc | toYaml | nindent 2 }}
 {{- end }}
 
 {{/* ServiceAccount, ClusterRole with `rules`, Role (named with `roleSuffix`) with `localRules`, and their bindings. */}}
@@ -188,7 +240,7 @@ subjects: {{ toJson $subjects }}
 ---
 apiVersion: v1
 kind: Service
-{{ include "vcsched.metadata" (merge (dict "suffix" "-service" "extra" $app) .) }}
+{{ include "vcsched.metadata" (merge (dict "name" (include "vcsched.serviceName" (dict "root" .root "ending" (print .component "-service"))) "extra" $app) .) }}
   annotations:
     prometheus.io/scrape: "true"
     prometheus.io/path: /metrics
@@ -255,4 +307,12 @@ spec:
 {{- /* The value of the scheduler's --feature-gates. */}}
 {{- define "vcsched.featureGates" -}}
 {{- join "," (compact (list .Values.custom.scheduler_feature_gates (ternary "NamespaceQueue=true" "" .Values.custom.namespace_queue_enable))) }}
+{{- end }}
+
+{{/* The scheduler's flags that turn features on or off, as one text to search. */}}
+{{- define "vcsched.schedulerFlags" -}}
+{{- $custom := .Values.custom }}
+{{- with $custom.scheduler_gangs_from }} --gangs-from={{ join "," . }}{{ end }}
+{{- with $custom.scheduler_plugins_dir }} --plugins-dir={{ . }}{{ end }}
+{{- print " --feature-gates=" (include "vcsched.featureGates" .) " " (join " " $custom.scheduler_extra_args) }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- /* Each alert has a section in docs/reference/runbook.md. `job` is the Service's name, as the Prometheus operator sets it. */}}
 {{- define "vcsched.alerts" -}}
-{{- $scheduler := printf "namespace=%q,job=\"%s-scheduler-service\"" .Release.Namespace .Release.Name }}
-{{- $controllers := printf "namespace=%q,job=\"%s-controllers-service\"" .Release.Namespace .Release.Name }}
+{{- $scheduler := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "scheduler-service")) }}
+{{- $controllers := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "controllers-service")) }}
 {{- if and .Values.custom.scheduler_enable .Values.custom.scheduler_metrics_enable }}
 - alert: VcschedSchedulerDown
   expr: absent(up{ {{- $scheduler -}} } == 1)

@@ -6,7 +6,7 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "vcsched.metadata" (merge (dict "suffix" "-configmap") $this) }}
 data:
-  {{- dict "volcano-controller.conf" . | toYaml | nindent 2 }}
+  {{- dict "volcano-controller.conf" (include "vcsched.text" .) | toYaml | nindent 2 }}
 ---
 {{- end }}
 {{ include "vcsched.deployment" $this }}
@@ -54,7 +54,7 @@ data:
           volumeMounts:
             - { name: tls, mountPath: /tls }
       volumes:
-        - { name: tls, secret: { secretName: {{ print .Release.Name "-webhook" | quote }} } }
+        - { name: tls, secret: { secretName: {{ include "vcsched.serviceName" (dict "root" . "ending" "webhook") | quote }} } }
 {{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
 {{- end }}

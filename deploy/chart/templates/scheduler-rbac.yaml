@@ -6,25 +6,46 @@
 {{- end }}
 {{- $plugins := list }}
 {{- range $conf.tiers }}{{ range .plugins }}{{ $plugins = append $plugins .name }}{{ end }}{{ end }}
-{{- $plugins = append $plugins (dig "metrics" "type" "" $conf) }}
-{{- $pluginOfGroup := dict "custom.metrics.k8s.io" "prometheus_adaptor" "batch.volcano.sh" "reservation" "nodeinfo.volcano.sh" "numa-aware" }}
-{{- $flags := join " " (concat .Values.custom.scheduler_extra_args (list (include "vcsched.featureGates" .))) }}
-{{- $isSharded := regexMatch "sharding-mode[= ](hard|soft)" $flags }}
-{{- $hasGates := regexMatch "SchedulingGatesQueueAdmission=(t|T|1)" $flags }}
-{{- $hasQueues := regexMatch "NamespaceQueue=(t|T|1)" $flags }}
 {{- $sharing := dict }}
 {{- range $conf.tiers }}{{ range .plugins }}{{ if eq .name "deviceshare" }}{{ $sharing = .arguments | default dict }}{{ end }}{{ end }}{{ end }}
 {{- $on := dict }}
 {{- range $key, $value := $sharing }}{{ $_ := set $on (trimPrefix "deviceshare." $key) (regexMatch "^(t|T|1)" (toString $value)) }}{{ end }}
-{{- $isNeeded := dict "pods patch" $hasGates "namespacequeues watch" $hasQueues "namespacequeues/status update" $hasQueues "nodeshards watch" $isSharded "nodeshards/status update" $isSharded "nodes patch" (or $isSharded (dig "NodeLockEnable" false $on)) "configmaps get" (or (dig "VGPUEnable" false $on) (dig "AscendHAMiVNPUEnable" false $on)) }}
+{{- $flags := include "vcsched.schedulerFlags" . }}
+{{- $isSharded := regexMatch "sharding-mode[= ](hard|soft)" $flags }}
+{{- $gangsFrom := regexFindAll "--gangs-from[= ]\\S+" $flags -1 | join " " }}
+
+{{- /* A right is left out if "GROUP/RESOURCE VERBS" matches a pattern whose value is false. */}}
+{{- $isNeeded := dict
+  "^custom.metrics.k8s.io/" (eq (dig "metrics" "type" "" $conf) "prometheus_adaptor")
+  "^batch.volcano.sh/" (has "reservation" $plugins)
+  "^nodeinfo.volcano.sh/" (and (has "numa-aware" $plugins) (not (regexMatch "ResourceTopology=[fF0]" $flags)))
+  "^topology.volcano.sh/" (or (has "network-topology-aware" $plugins) (has "group-topology-affinity" $plugins) (contains "--plugins-dir" $flags))
+  "^/configmaps get" (or $on.VGPUEnable $on.AscendHAMiVNPUEnable)
+  "^/nodes get patch" (or $isSharded $on.NodeLockEnable)
+  "^shard.volcano.sh/" $isSharded
+  "^/pods patch" (regexMatch "SchedulingGatesQueueAdmission=[tT1]" $flags)
+  "/namespacequeues" (regexMatch "NamespaceQueue=[tT1]" $flags)
+  "^resource.k8s.io/" (not (regexMatch "DynamicResourceAllocation=[fF0]" $flags))
+  "^policy/" (not (regexMatch "PodDisruptionBudgetsSupport=[fF0]" $flags))
+  "/priorityclasses " (not (regexMatch "(PriorityClass|--priority-class)=[fF0]" $flags))
+  "^apps/|^/replicationcontrollers " (not (regexMatch "WorkLoadSupport=[fF0]" $flags))
+  "/(csidrivers|csistoragecapacities) " (not (regexMatch "--csi-storage=[fF0]" $flags))
+  "^scheduling.(x-)?k8s.io/(podgroups|compositepodgroups|workloads)" (contains "groups" $gangsFrom)
+  "^batch/.* watch|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" (contains "owners" $gangsFrom)
+}}
 {{- $rules := .Values.custom.scheduler_extra_rules }}
 {{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- if eq $object.kind "ClusterRole" }}
-{{- range $object.rules }}
+{{- range $rule := $object.rules }}
 {{- if and (eq (first .resources) "configmaps") (get $sharing "deviceshare.KnownGeometriesCMName") }}{{ $_ := set . "resourceNames" (list (get $sharing "deviceshare.KnownGeometriesCMName")) }}{{ end }}
-{{- $plugin := get $pluginOfGroup (first .apiGroups) }}
-{{- if and (or (not $plugin) (has $plugin $plugins)) (dig (print (first .resources) " " (last .verbs)) true $isNeeded) }}{{ $rules = append $rules . }}{{ end }}
+{{- range $resource := .resources }}
+{{- $right := printf "%s/%s %s" (first $rule.apiGroups) $resource (join " " $rule.verbs) }}
+{{- range $pattern, $needed := $isNeeded }}
+{{- if and (not $needed) (regexMatch $pattern $right) }}{{ $_ := set $rule "resources" (without $rule.resources $resource) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if .resources }}{{ $rules = append $rules . }}{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,13 +1,17 @@
 {{- /*
 The optional webhook, served by the controllers. Its self-signed certificate is made at the first install and kept on
 upgrades; with custom.webhook_cert_manager, cert-manager issues it.
+
+A configuration that is not yet in force is applied with `failurePolicy: Ignore`, since no pod serves the webhook. A hook
+waits until one does, and a later hook replaces the configuration by the final one. That stays part of the release, so
+`helm uninstall` deletes it. Where the cluster cannot be seen, as in `helm template`, only the final one is rendered.
 */}}
 {{- if .Values.custom.webhook_enable }}
 {{- if not .Values.custom.controller_enable }}
 {{- fail "custom.webhook_enable needs custom.controller_enable: the controllers serve the webhook" }}
 {{- end }}
-{{- $this := dict "root" . "component" "webhook" }}
-{{- $name := print .Release.Name "-webhook" }}
+{{- $name := include "vcsched.serviceName" (dict "root" . "ending" "webhook") }}
+{{- $this := dict "root" . "component" "webhook" "name" $name }}
 {{- $host := printf "%s.%s.svc" $name .Release.Namespace }}
 {{- $caBundle := "" }}
 {{- if .Values.custom.webhook_cert_manager }}
@@ -46,6 +50,9 @@ spec:
     {{- include "vcsched.selector" (dict "root" . "component" "controllers") | nindent 4 }}
   ports:
     - { name: webhook, port: 443, targetPort: webhook }
+{{- $events := "post-install,post-upgrade,post-rollback" }}
+{{- $seesCluster := lookup "v1" "Namespace" "" "kube-system" }}
+{{- $isStaged := false }}
 {{- range .Files.Get "files/admission/webhook/configurations.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- $metadata := dict "name" $.Release.Name "labels" (include "vcsched.labels" $this | fromYaml) }}
@@ -56,7 +63,35 @@ spec:
 {{- $_ := mergeOverwrite .clientConfig.service (dict "namespace" $.Release.Namespace "name" $name) }}
 {{- if $caBundle }}{{ $_ := set .clientConfig "caBundle" $caBundle }}{{ end }}
 {{- end }}
+{{- $_ := set $object "metadata" $metadata }}
+{{- $live := (lookup $object.apiVersion $object.kind "" $.Release.Name).webhooks | default list }}
+{{- if and $seesCluster (not (contains `"failurePolicy":"Fail"` (toJson $live))) }}
+{{- $isStaged = true }}
+{{- $hook := dict "helm.sh/hook" $events "helm.sh/hook-weight" "1" "meta.helm.sh/release-name" $.Release.Name "meta.helm.sh/release-namespace" $.Release.Namespace }}
 ---
-{{ set $object "metadata" $metadata | toYaml }}
+{{ merge (dict "metadata" (dict "annotations" $hook)) (deepCopy $object) | toYaml }}
+{{- range $object.webhooks }}{{ $_ := set . "failurePolicy" "Ignore" }}{{ end }}
+{{- end }}
+---
+{{ toYaml $object }}
+{{- end }}
+{{- if $isStaged }}
+---
+{{ include "vcsched.hook" (dict "root" . "component" "await-webhook" "prefix" "controller" "events" $events) }}
+      command: [python, -c]
+      args:
+        - |
+          import socket, sys, time
+          for _ in range(900):
+              try:
+                  socket.create_connection((sys.argv[1], int(sys.argv[2])), 2).close()
+                  break
+              except OSError as error:
+                  print(f"waiting for a Ready pod of the controllers behind {sys.argv[1]}: {error}")
+                  time.sleep(2)
+          else:
+              sys.exit(1)
+        - {{ quote $host }}
+        - "443"
 {{- end }}
 {{- end }}

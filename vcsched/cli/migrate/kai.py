@@ -87,9 +87,7 @@ def _take_quotas(source: Source, spec: _Spec, node: tree.Node, migration: Migrat
             for field, value in (("quota", given.quota), ("limit", given.limit))
         )
         if limit == 0 and quota != 0:
-            migration.note(
-                source, f"its {key} limit is 0 or unset, so its quota is dropped; -1 means no limit"
-            )
+            migration.note(source, f"its {key} limit is 0 or unset, so its quota is dropped; -1 means no limit")
             quota = limit
         if quota is None:
             quota = limit

@@ -13,6 +13,7 @@ from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import CONTROLLERS, enabled_controllers
 from vcsched.controllers.store import Index, Store
+from vcsched.controllers.watches import StoreWatch
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube.http.errors import ApiError
 
@@ -51,6 +52,15 @@ def test_a_404_of_a_starting_api_server_is_no_deletion(message, kept):
         asyncio.run(cluster.get(kinds.JOB, "n/x"))
 
     assert bool(store.objects) == kept
+
+
+def test_an_object_that_we_created_during_a_list_outlives_that_list():
+    cluster = Cluster(None)
+    store = cluster.stores[kinds.JOB] = Store()
+    store.put(version(1))
+    StoreWatch(cluster, kinds.JOB).only([])
+
+    assert store.get("n/x") == version(1)
 
 
 def raw_pod(number, **status):

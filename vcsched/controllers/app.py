@@ -16,6 +16,7 @@ from aiohttp import web
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
 from vcsched.controllers import kinds, metrics, volcano
+from vcsched.controllers.admission.server import Server
 from vcsched.controllers.admission.webhook import Webhook
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.cronjob import CronJobController
@@ -27,9 +28,9 @@ from vcsched.controllers.jobtemplate import JobTemplateController
 from vcsched.controllers.podgroup import PodGroupController
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
-from vcsched.controllers.settings import Settings
+from vcsched.controllers.settings import Settings, WebhookSettings
 from vcsched.controllers.store import Store
-from vcsched.controllers.watches import Reflection, Watches
+from vcsched.controllers.watches import Reflection, StoreWatch
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError, FencedError, LoginError
 from vcsched.kube.http.login import Login
@@ -116,21 +117,24 @@ class App:
             await self._refuse_volcano()
         for resource in cluster.stores:
             await self._patiently(resource, self._client.get, resource.path(), {"limit": 1})
-        watches = Watches(cluster)
+            self._spawn(StoreWatch(cluster, resource).run(), self._writers)
         if settings.webhook is not None:
-            await self._patiently(kinds.QUEUE, cluster.refresh, kinds.QUEUE)
-            try:
-                Webhook(cluster, settings, settings.webhook).register(watches.registry, watches.settings)
-            except ValueError as error:
-                raise Fatal(str(error)) from None
-        self._spawn(watches.run(), self._others)
-        await watches.started.wait()
-        self._handle_signals()  # kopf has installed its own
-        self._spawn(watches.reconcile_stores(), self._writers)
+            await self._start_webhook(settings.webhook)
         self._ready = True
         if settings.controllers:
             await self._lead()
         await self._ended.wait()
+
+    async def _start_webhook(self, files: WebhookSettings) -> None:
+        await self._patiently(kinds.QUEUE, self._cluster.refresh, kinds.QUEUE)
+        server = Server(self._client.login)
+        try:
+            Webhook(self._cluster, self._settings, files).register(server.registry, server.settings)
+        except ValueError as error:
+            raise Fatal(str(error)) from None
+        self._spawn(server.run(), self._others)
+        await server.started.wait()
+        self._handle_signals()  # kopf has installed its own
 
     async def _lead(self) -> None:
         settings, cluster = self._settings, self._cluster

@@ -1,4 +1,4 @@
-"""The pod watch. It uses the reflector of `kube` instead of kopf, and keeps only a summary of each pod of a vcjob."""
+"""The pod watch. It keeps only a summary of each pod of a vcjob."""
 
 from __future__ import annotations
 

@@ -30,7 +30,7 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Inbound, Synced, Unwatched
 from vcsched.kube.objects import KINDS, Object
-from vcsched.kube.objects.kinds import OPTIONAL
+from vcsched.kube.objects.kinds import OPTIONAL, Resource
 from vcsched.kube.settings import Pace
 from vcsched.kube.watch.known import Known, version_of
 from vcsched.kube.watch.unreadable import meta_of
@@ -80,7 +80,7 @@ class Reflector(Generic[O]):
 
     `vital` kinds without the right to list them never count as synced, since no decision without them
     could be right; other kinds are then taken as empty. `lag` says why the cluster state of the kind is not complete. A
-    long list waits for `room` after each page.
+    long list waits for `room` after each page. `resource` is for objects that have no entry in `KINDS`.
     """
 
     def __init__(
@@ -93,6 +93,7 @@ class Reflector(Generic[O]):
         vital: bool = False,
         pace: Pace | None = None,
         room: Callable[[], Awaitable[None]] | None = None,
+        resource: Resource | None = None,
     ) -> None:
         self.kind = kind
         self.known: Known[O] = Known(kind, put, keep)
@@ -103,7 +104,7 @@ class Reflector(Generic[O]):
         self._room = room
         self._vital = vital
         self._pace = pace or Pace()
-        self._resource = KINDS[kind]
+        self._resource = resource or KINDS[kind]
         self._path = self._resource.path()
         self._version = ""  # where the watch goes on
         self._listed = False  # whether the server has ever given a whole list, and may still have the kind
@@ -226,7 +227,7 @@ class Reflector(Generic[O]):
         """One connection, to its end."""
         lasts = max(1, int(self._pace.watch_s * (1.0 + random.random() / 2.0)))
         params: dict[str, str | int] = {
-            "watch": "1",
+            "watch": "true",
             "resourceVersion": self._version,
             "allowWatchBookmarks": "true",
             "timeoutSeconds": lasts,

@@ -1,0 +1,62 @@
+"""The kopf operator that serves the webhook. It watches nothing, and logs in only to discover the API's resources."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import aiohttp
+import kopf
+from yarl import URL
+
+from vcsched.kube.http.login import Login
+
+_IDENTITY: Any = "vcsched"  # kopf's default needs a user name, which the image's user does not have
+
+
+class Server:
+    """Serves the handlers of `registry`."""
+
+    def __init__(self, login: Login) -> None:
+        self.registry = kopf.OperatorRegistry()
+        self.settings = kopf.OperatorSettings()
+        self.started = asyncio.Event()
+        self._login = login
+        self._logged_in = False
+        self.settings.posting.enabled = False
+        self.settings.scanning.disabled = True  # needs no access to CRDs and namespaces
+        self.settings.networking.error_backoffs = [0.5, 1, 2, *[5] * 720]
+        kopf.on.login(registry=self.registry)(self._log_in)
+
+    async def run(self) -> None:
+        """Run kopf until cancelled. It installs its signal handlers before it sets `started`."""
+        await kopf.operator(
+            registry=self.registry,
+            settings=self.settings,
+            clusterwide=True,
+            standalone=True,
+            ready_flag=self.started,
+            identity=_IDENTITY,
+        )
+
+    async def _log_in(self, **_: Any) -> kopf.AiohttpSession:
+        login = self._login
+        if self._logged_in:  # kopf asks again after a 401
+            await asyncio.sleep(1)
+            await login.renew(login.credential)
+        self._logged_in = True
+        return kopf.AiohttpSession(server=login.server, aiohttp_session=_session(login))
+
+
+def _session(login: Login) -> aiohttp.ClientSession:
+    """Return a session whose requests carry the login's current identity, proxy and TLS server name."""
+
+    class Request(aiohttp.ClientRequest):
+        def __init__(self, *args: Any, **options: Any) -> None:
+            options |= {"server_hostname": login.server_name, "proxy": URL(login.proxy) if login.proxy else None}
+            options["ssl"] = login.tls or True  # replaced when a client certificate is renewed
+            super().__init__(*args, **options)
+            self.headers.extend(login.headers)
+
+    connector = aiohttp.TCPConnector(limit=0)
+    return aiohttp.ClientSession(connector=connector, request_class=Request, headers={"User-Agent": "vcsched"})

@@ -117,9 +117,6 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get]
-  - apiGroups: [""]
-    resources: [pods/finalizers]
-    verbs: [update]
   # podgroup, webhook: the default queue of a namespace
   - apiGroups: [""]
     resources: [namespaces]

@@ -72,8 +72,9 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in given else keys.JDB_MAX_UNAVAILABLE
     annotations |= picked(given, (*_LABELS, keys.REVOCABLE_ZONE, budget))
     meta = owned_meta(kinds.POD, pod, group_name(pod))
-    if controller_of(pod):
-        meta["ownerReferences"] = pod["metadata"]["ownerReferences"]
+    # Without blockOwnerDeletion, which can need a right on the finalizers of each kind of owner.
+    owners = (pod["metadata"] if controller_of(pod) else meta)["ownerReferences"]
+    meta["ownerReferences"] = [picked(one, ("apiVersion", "kind", "name", "uid", "controller")) for one in owners]
     meta |= without_empty({"annotations": annotations, "labels": picked(labels_of(pod), _LABELS)})
     least = min_member(owner, pod)
     least = _clamped(1 if least is None else least, owner)

@@ -29,7 +29,8 @@ resourceGroups:
 
 @pytest.fixture(scope="package")
 def plane(tmp_path_factory):
-    with ControlPlane(tmp_path_factory.mktemp("controllers")) as started:
+    as_openshift = ("--enable-admission-plugins=OwnerReferencesPermissionEnforcement",)
+    with ControlPlane(tmp_path_factory.mktemp("controllers"), flags=as_openshift) as started:
         yield started
 
 

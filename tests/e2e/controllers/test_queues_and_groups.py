@@ -87,6 +87,10 @@ def group_of(user, pod):
     )
 
 
+def not_blocking(meta):
+    return [{key: one[key] for key in one.keys() - {"blockOwnerDeletion"}} for one in meta["ownerReferences"]]
+
+
 def test_p2_p4_p9_a_bare_pod_of_ours_gets_a_group_and_others_do_not(user):
     plain_pod(user, "other-scheduler", scheduler="default-scheduler")
     plain_pod(user, "annotated", annotations={keys.GROUP_NAME: "mine"})
@@ -94,7 +98,7 @@ def test_p2_p4_p9_a_bare_pod_of_ours_gets_a_group_and_others_do_not(user):
 
     group = group_of(user, "p")
     assert list(user.all(kinds.POD_GROUP)) == [f"podgroup-{pod['metadata']['uid']}"]
-    assert group["metadata"]["ownerReferences"] == owned_meta(kinds.POD, pod, "")["ownerReferences"]
+    assert group["metadata"]["ownerReferences"] == not_blocking(owned_meta(kinds.POD, pod, ""))
     assert group["spec"]["networkTopology"] == {"mode": "hard", "highestTierAllowed": 2}
     assert (group["spec"]["minMember"], group["status"]["phase"]) == (1, "Pending")
 
@@ -107,7 +111,7 @@ def test_p1_p3_p5_p6_p10_the_pods_of_a_workload_share_one_group_that_follows_it(
     [name] = {group_of(user, f"p{i}")["metadata"]["name"] for i in range(5)}
     group = user.get(kinds.POD_GROUP, name)
     assert name == f"podgroup-{owner['metadata']['uid']}"
-    assert group["metadata"]["ownerReferences"] == pods[0]["metadata"]["ownerReferences"]
+    assert group["metadata"]["ownerReferences"] == not_blocking(pods[0]["metadata"])
     assert group["metadata"]["annotations"] == {"volcano.sh/x": "y", keys.JDB_MIN_AVAILABLE: "1"}
     assert (group["spec"]["minMember"], group["spec"]["minResources"]["cpu"]) == (3, "3")
     user.patch(resource, "owner", {"metadata": {"annotations": {keys.GROUP_MIN_MEMBER: "2"}}})

@@ -200,6 +200,22 @@ def test_a_task_may_wait_for_any_or_all_of_the_others(iteration, created):
     assert len(step(one, pod(task="a", ready=True), pod(task="b")).create) == created
 
 
+def test_the_pods_of_the_gang_are_created_before_the_surplus():
+    one = read(job(task("a", 3, minAvailable=1), task("b", 2, minAvailable=1), minAvailable=3), "Pending")
+
+    def created(*pods):
+        return [f"{made.name}{index}" for made, index in step(one, *pods).create]
+
+    assert created() == ["a0", "a1", "b0"]
+    assert created(pod(0, task="a"), pod(1, task="a"), pod(0, task="b")) == ["a2", "b1"]
+
+
+@pytest.mark.parametrize(("present", "enough"), [("ab", True), ("aa", False), ("b", False)])
+def test_a_job_can_do_without_refused_pods_if_it_has_its_minimum_and_every_task(present, enough):
+    one = read(job(task("a", 3), task("b"), minAvailable=2))
+    assert lifecycle.has_minimum(one, [pod(index, task=name) for index, name in enumerate(present)]) == enough
+
+
 def test_an_invalid_update_touches_no_pod_and_its_message_goes_with_it():
     result = step(read(job(task(replicas=2))), pod(0), pod(5), valid=False)
     assert (result.create, result.delete, result.status["running"]) == ([], [], 2)

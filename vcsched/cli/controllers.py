@@ -95,7 +95,7 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
     "--max-requeue-num",
     type=click.IntRange(-1),
     default=15,
-    help="A job is terminated after the API server refused its pods so many times; -1 for never.",
+    help="A job is terminated after so many refusals of pods that it needs, other than by a quota; -1 for never.",
 )
 @_switch("--inherit-owner-annotations", True, "PodGroups of plain pods inherit annotations of the pods' owner.")
 @click.option("--healthz-address", default=":11251", callback=_address, help="/healthz and /readyz; '' for none.")

@@ -14,7 +14,7 @@ from tests.controlplane.kubectl import DEPLOY, kubectl
 from tests.controlplane.launch import ControlPlane, ports_of, reserve_ports
 from tests.e2e.api import Api
 from tests.e2e.controllers.process import ACCOUNT, Controllers, install, wait
-from tests.e2e.controllers.user import User
+from tests.e2e.controllers.user import QUOTA, User
 
 _numbers = itertools.count()
 
@@ -80,8 +80,11 @@ def controllers(plane, account, admin, webhook_port):
     finally:
         process.close()
     assert "Traceback" not in (plane.folder / "controllers.log").read_text()
-    forbidden = {(one.verb, one.resource) for one in plane.asked() if one.code == 403 and ACCOUNT in one.user}
-    assert not forbidden
+    refused = [one for one in plane.asked() if one.code == 403 and ACCOUNT in one.user]
+    over_quota = {
+        ("create", "pods", one["metadata"]["namespace"]) for one in plane.request("GET", QUOTA.path())["items"]
+    }
+    assert {(one.verb, one.resource, one.namespace) for one in refused} <= over_quota
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import pytest
 
 from tests.controllers.objects import PARTS, cron, flow, job, obj, on, pod_spec, queue, task
 from tests.e2e.controllers.process import wait
+from tests.e2e.controllers.user import QUOTA
 from vcsched.controllers import kinds
 from vcsched.controllers.objects import at, owned_meta, seconds, timestamp
 
@@ -321,6 +322,33 @@ def test_a_job_whose_pods_are_always_refused_is_terminated(user):
 
     assert "spec.restartPolicy" in user.until("Terminated")["state"]["message"]
     assert "Error creating pods" in user.event("FailedCreate")
+
+
+def test_over_a_quota_a_job_runs_with_its_minimum_or_waits(user, plane):
+    def allow(pods, **status):
+        user.patch(QUOTA, "q", {"status": {"hard": {"pods": pods}, **status}}, "status")  # as its controller would
+
+    def refusals(name):
+        return sum(one.code == 403 and (one.namespace, one.name) == (user.namespace, name) for one in plane.asked())
+
+    user.create(obj(QUOTA, "q", {"hard": {"pods": "3"}}))
+    allow("0", used={"pods": "0"})
+    wait(lambda: "exceeded quota" in user.refusal(obj(kinds.POD, "p", pod_spec())))  # the quota is in force
+    allow("3")
+    user.create(job(task("a", 6, minAvailable=1), task("b")))
+    user.admit()
+    for name in ("j-a-0", "j-b-0"):
+        user.set_pod(name, "Running")
+    wait(lambda: len(user.pods()), 3)
+    user.create(job(name="late"))
+    user.admit("late")
+
+    wait(lambda: refusals("late-w-0") > 7)  # more than --max-requeue-num
+    wait(lambda: "exceeded quota" in user.until("Running")["state"].get("message", ""))
+    assert "exceeded quota" in user.until("Pending", "late")["state"]["message"]
+    allow("8")
+    wait(lambda: len(user.pods()), 8)
+    wait(lambda: "reason" not in user.status()["state"])
 
 
 def test_useless_commands_are_consumed(user):

@@ -10,7 +10,8 @@ from vcsched.controllers.objects import at
 from vcsched.kube.objects.kinds import Resource
 
 EVENT = Resource("", "v1", "events", True, "Event")
-_BY_KIND = {(one.api_version, one.kind): one for one in vars(kinds).values() if isinstance(one, Resource)}
+QUOTA = Resource("", "v1", "resourcequotas", True, "ResourceQuota")
+_BY_KIND = {(one.api_version, one.kind): one for one in (QUOTA, *vars(kinds).values()) if isinstance(one, Resource)}
 
 
 class User:

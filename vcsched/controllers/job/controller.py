@@ -48,9 +48,9 @@ T = TypeVar("T")
 
 _POD_REQUESTS = 48  # in flight, for all jobs together
 _BATCH = 32  # pods of one job in flight; a refusal stops the batches that follow
-_PODS_PER_TURN = 512  # then a large job looks at its commands again
 _GATHER_S = 0.05  # pod changes within this time share one status write
 _POLL_S = 3.0  # for a claim or an object of an earlier job, which are not watched
+_QUOTA_WORDS = ("exceeded quota", "status unknown for quota")  # "failed quota" is a fault of the template
 
 
 @dataclass(slots=True)
@@ -65,6 +65,7 @@ class _Memory:
     departed: dict[str, JobPod] = field(default_factory=dict)  # pods that others deleted, until they are replaced
     noticed: dict[tuple[str, str], float] = field(default_factory=dict)
     refusal: Note | None = None  # why the API server refuses to create something for the job
+    tolerated: bool = False  # the refusal never ends the job: it is a quota's, or the job has its minimum
     refusals: int = 0
     retry_at_s: float = 0.0
     group_message: str = ""  # this and `announced`: the texts of events that need not be repeated
@@ -109,6 +110,7 @@ class JobController:
         memory = self._memories.get(key)
         if departed is not None and memory is not None and departed.job_uid == memory.job.uid:
             memory.departed[departed.name] = departed
+            memory.retry_at_s = 0.0  # its replacement does not wait behind surplus pods that a quota refuses
         self._work.add(key, _GATHER_S)
 
     def _group_changed(self, old: Obj | None, new: Obj | None) -> None:
@@ -280,7 +282,7 @@ class JobController:
         for name, pod in departed.items():
             if memory.departed.get(name) is pod and (name not in timed or name in self._pods.of(key)):
                 del memory.departed[name]
-        if memory.refusal is not None and 0 <= self._settings.max_requeues < memory.refusals:
+        if memory.refusal is not None and not memory.tolerated and 0 <= self._settings.max_requeues < memory.refusals:
             await self._give_up(job, memory.refusal)
 
     async def _provision(self, memory: _Memory, status: Obj) -> Note | None:
@@ -330,13 +332,17 @@ class JobController:
                 if trigger.cause.pod and trigger.cause.pod.departed_s
             }
             create = partial(self._create_pod, memory, name_of(group), step.status, inherited)
-            if error := await self._in_batches(free[:_PODS_PER_TURN], create):
+            if error := await self._in_batches(free, create):
                 self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
         """Count a refused request and plan the retry. An outage of the API server does not count against the job."""
         if error.worth_a_retry or error.status == 404:
             raise error
+        over_quota = error.status == 403 and any(words in error.message for words in _QUOTA_WORDS)
+        tolerated = over_quota or lifecycle.has_minimum(memory.job, self._pods_of(memory.job))
+        if tolerated != memory.tolerated:
+            memory.tolerated, memory.refusal, memory.refusals = tolerated, None, 0
         wait_s = delay_s(memory.refusals, 0.005, 60.0)
         if memory.refusal is None or memory.refusal.reason != note.reason:
             memory.refusal = note  # the first text stays; later ones differ only in the name of the pod

@@ -11,6 +11,7 @@ import copy
 from collections import Counter
 from collections.abc import Collection
 from dataclasses import dataclass, field
+from itertools import islice
 
 from vcsched.conf.duration import format_duration
 from vcsched.controllers.job import policies
@@ -23,6 +24,7 @@ COMPLETING, COMPLETED, TERMINATING, TERMINATED = "Completing", "Completed", "Ter
 ACTIVE = ("", PENDING, RUNNING)
 FINISHED = (COMPLETED, FAILED, TERMINATED)
 
+_PODS_PER_STEP = 512  # then a large job looks at its commands again
 _STOPS = {policies.ABORT: ABORTING, policies.COMPLETE: COMPLETING, policies.TERMINATE: TERMINATING}
 _STOPPED = {ABORTING: ABORTED, COMPLETING: COMPLETED, TERMINATING: TERMINATED}
 
@@ -125,6 +127,13 @@ def needs_mark(pod: JobPod, status: Obj) -> bool:
     return not pod.marked and pod.job_version >= status.get("version", 0)
 
 
+def has_minimum(job: Job, pods: Collection[JobPod]) -> bool:
+    """Whether a job can do without its missing pods: it has `minAvailable`, and no task that it needs has none."""
+    present = Counter(pod.task for pod in pods if not pod.deleting)
+    needed = (task.name for task in job.spec.tasks if task.min_available)
+    return present.total() >= max(job.spec.min_available, 1) and all(name in present for name in needed)
+
+
 def set_obstacle(status: Obj, obstacle: Note | None) -> None:
     """Show in the state and in its condition what holds up an active job, or that nothing does any more."""
     state = status["state"]
@@ -192,6 +201,7 @@ def _judge_running(job: Job, status: Obj, now: float) -> None:
 
 
 def _missing(job: Job, pods: Collection[JobPod]) -> list[tuple[Task, int]]:
+    """Return the pods to create next. Those of the gang come first, so that no others use up a quota that it needs."""
     taken = {(pod.task, pod.index) for pod in pods}
     ready = Counter(
         pod.task
@@ -205,8 +215,14 @@ def _missing(job: Job, pods: Collection[JobPod]) -> list[tuple[Task, int]]:
         met = (ready[name] >= job.tasks[name].min_available for name in task.depends_on.name)
         return any(met) if task.depends_on.iteration == "any" else all(met)
 
-    tasks = filter(may_start, job.spec.tasks)
-    return [(task, index) for task in tasks for index in range(task.replicas) if (task.name, index) not in taken]
+    def first_of(sizes: list[int]) -> list[tuple[Task, int]]:
+        startable = ((task, size) for task, size in zip(job.spec.tasks, sizes, strict=True) if may_start(task))
+        places = ((task, index) for task, size in startable for index in range(size))
+        return list(
+            islice(((task, index) for task, index in places if (task.name, index) not in taken), _PODS_PER_STEP)
+        )
+
+    return first_of(job.gang_sizes(job.spec.tasks)) or first_of([task.replicas for task in job.spec.tasks])
 
 
 def _count(job: Job, status: Obj, pods: Collection[JobPod], leaving: Collection[str]) -> None:

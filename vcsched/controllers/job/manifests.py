@@ -87,10 +87,7 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
 
 def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:
     tasks = sorted(job.spec.tasks, key=lambda task: -priority_of(at(task.pod_spec, "priorityClassName") or ""))
-    covers_tasks = job.spec.min_available >= sum(task.min_available for task in tasks)
-    counts = [task.min_available if covers_tasks else 0 for task in tasks]
-    for position, task in enumerate(tasks):
-        counts[position] += min(task.replicas - counts[position], job.spec.min_available - sum(counts))
+    counts = job.gang_sizes(tasks)
     return quota.total((count, quota.pod_usage(task.pod_spec)) for count, task in zip(counts, tasks, strict=True))
 
 

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Annotated, Any, TypedDict
 
@@ -115,6 +116,18 @@ class Job:
     def expects(self, task: str, index: int) -> bool:
         """Whether the spec has a pod of this task and index."""
         return task in self.tasks and 0 <= index < self.tasks[task].replicas
+
+    def gang_sizes(self, tasks: Sequence[Task]) -> list[int]:
+        """Return how many pods of each task make up `minAvailable`. Earlier tasks supply what no task's own minimum
+        asks for."""
+        covers_tasks = self.spec.min_available >= sum(task.min_available for task in tasks)
+        sizes = [task.min_available if covers_tasks else 0 for task in tasks]
+        lacking = self.spec.min_available - sum(sizes)
+        for position, task in enumerate(tasks):
+            more = min(task.replicas - sizes[position], lacking)
+            sizes[position] += more
+            lacking -= more
+        return sizes
 
     def suffix(self, position: int) -> str:
         """Return 12 characters for the name of a volume. They follow from the UID, so a retry finds the same claim."""

@@ -255,6 +255,13 @@ def test_a_grant_opens_the_questions_and_no_port_forward():
     assert {"ports": [{"port": 11251}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
 
 
+def test_without_the_admission_policies_a_grant_allows_no_commands():
+    grants = [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]
+    objects = chart(user_access={"grants": grants}, custom={"admission_enable": False})
+
+    assert "commands" not in {resource for _, resource, *_ in rights(objects["ClusterRole/vcsched-user"])}
+
+
 def test_derived_gangs_can_be_turned_off():
     args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
 

@@ -40,6 +40,10 @@ rules:
   # submit, cancel, suspend and resume. Rights for the kinds of operators come with those.
   - { apiGroups: [batch, batch.volcano.sh], resources: [jobs], verbs: [get, list, watch, create, patch, delete] }
   - { apiGroups: [""], resources: [services], verbs: [create] }
+  {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
+  # suspend and resume of a vcjob. Without the admission policy for Commands, this right would close any queue.
+  - { apiGroups: [bus.volcano.sh], resources: [commands], verbs: [create] }
+  {{- end }}
   - { apiGroups: [""], resources: [pods, pods/log, events], verbs: [get, list, watch] }
 {{- range .Values.user_access.grants }}
 ---

@@ -1,0 +1,59 @@
+"""What the chart's user of one namespace can do with Commands."""
+
+from contextlib import closing
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.controllers.objects import job, obj
+from tests.controlplane.kubectl import kubectl
+from tests.deploy.rendering import chart
+from tests.e2e.api import Api
+from tests.e2e.controllers.process import wait
+from vcsched.cli.main import main
+from vcsched.controllers import kinds
+
+pytestmark = pytest.mark.controlplane
+
+
+def command(action, resource, name):
+    target = {"apiVersion": resource.api_version, "kind": resource.kind, "name": name}
+    return obj(kinds.COMMAND, "c") | {"action": action, "target": target}
+
+
+def test_a_command_acts_only_on_what_its_author_may_change(user, plane, tmp_path):
+    home = user.namespace
+    subjects = [{"kind": "ServiceAccount", "name": "ann", "namespace": home}]
+    objects = chart(user_access={"grants": [{"namespace": home, "subjects": subjects}]})
+    granted = [objects[f"{kind}/vcsched-user"] for kind in ("ClusterRole", "RoleBinding")]
+    (tmp_path / "grant.yaml").write_text(yaml.safe_dump_all(granted))
+    kubectl(plane.admin, "create", "serviceaccount", "ann", "-n", home)
+    kubectl(plane.admin, "apply", "-f", str(tmp_path / "grant.yaml"))
+    kubeconfig = plane.service_account_kubeconfig(home, "ann")
+    user.start(job())
+
+    def allow(name, *rule):
+        """Give a role for the whole cluster to ann."""
+        kubectl(plane.admin, "create", "clusterrole", name, *rule)
+        kubectl(
+            plane.admin, "create", "clusterrolebinding", name, f"--clusterrole={name}", f"--serviceaccount={home}:ann"
+        )
+
+    def refusal(made, namespace=home, method="POST", name=""):
+        request = ann.request(method, kinds.COMMAND.path(namespace, name)[1:], made, query={"dryRun": "All"})
+        return user.failure(lambda: ann.call(request))
+
+    with closing(Api(kubeconfig)) as ann:
+        wait(lambda: "right to patch or update that queue" in refusal(command("CloseQueue", kinds.QUEUE, "default")))
+        assert CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", "suspend", "vcjob/j", "-n", home]).exit_code == 0
+        user.until("Aborted")
+
+        allow("commands", "--verb=create,patch", "--resource=commands.bus.volcano.sh")
+        wait(lambda: "right to patch or update that vcjob" in refusal(command("AbortJob", kinds.JOB, "j"), "default"))
+        user.create(command("CloseQueue", kinds.POD, "default"))  # no controller takes this one
+        assert "that queue" in refusal(command("CloseQueue", kinds.QUEUE, "default"), method="PATCH", name="c")
+
+        allow("one-queue", "--verb=update", "--resource=queues.scheduling.volcano.sh", "--resource-name=mine")
+        wait(lambda: refusal(command("CloseQueue", kinds.QUEUE, "mine"), "default"), "")
+        assert "that queue" in refusal(command("OpenQueue", kinds.QUEUE, "default"), "default")

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -13,15 +14,16 @@ from vcsched.controllers.store import Store
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Reference
+from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects.kinds import Resource
 from vcsched.kube.write.events import Recorder
 
 COMPONENT = "vc-controller-manager"
 _PAGE = 500
-_LONGEST_MESSAGE = 1000
+LONGEST_MESSAGE = 1000
 
 encode = msgspec.json.Encoder().encode
-decode = msgspec.json.Decoder(dict[str, Any]).decode
+decode: Callable[[bytes | msgspec.Raw], Obj] = partial(read_nested, msgspec.json.Decoder(dict[str, Any]).decode)
 
 
 class Cluster:
@@ -140,7 +142,7 @@ class Cluster:
     def record(self, resource: Resource, obj: Obj, note: Note) -> None:
         """Queue an event about an object."""
         about = Reference(resource.kind, namespace_of(obj), name_of(obj), uid_of(obj), resource.api_version)
-        self._recorder.record(Event(about, note.type, note.reason, note.message[:_LONGEST_MESSAGE]))
+        self._recorder.record(Event(about, note.type, note.reason, note.message[:LONGEST_MESSAGE]))
         self._recorded.set()
 
     async def send_events(self) -> None:

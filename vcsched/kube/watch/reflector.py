@@ -29,6 +29,7 @@ from vcsched.kube.http.backoff import Backoff
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Inbound, Synced, Unwatched
+from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects import KINDS, Object
 from vcsched.kube.objects.kinds import OPTIONAL, Resource
 from vcsched.kube.settings import Pace
@@ -165,14 +166,14 @@ class Reflector(Generic[O]):
         while True:
             raw = await self._page(params)
             try:
-                page = _PAGE.decode(raw)
+                page = read_nested(_PAGE.decode, raw)
             except msgspec.DecodeError as error:
                 raise ApiError(0, "Unreadable", f"list {self._path}: {error}") from error
             if first and 0 < version_of(page.metadata.resource_version) < version_of(self._version):
                 self.known.versions_restart()
             first = False
             upsert = self.known.upsert
-            keys.update([upsert(item)[0] for item in page.items or ()])
+            keys.update([read_nested(upsert, item)[0] for item in page.items or ()])
             if self._room is not None:
                 await self._room()
             if not page.metadata.continue_:
@@ -240,10 +241,10 @@ class Reflector(Generic[O]):
                     self._say("")
                 for line in lines:
                     if line:
-                        self._take(line)
+                        read_nested(self._take, line)
                         self._told = True
 
-    def _take(self, line: bytes) -> None:
+    def _take(self, line: bytes | msgspec.Raw) -> None:
         try:
             event = _EVENT.decode(line)
         except msgspec.DecodeError as error:

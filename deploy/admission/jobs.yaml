@@ -1,10 +1,10 @@
-# The spec of a vcjob. The controller also finds longer dependsOn cycles and checks the flags of plugins.
+# The spec of a vcjob. The controller checks it again, and also finds longer dependsOn cycles and wrong flags of plugins.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: vcsched-jobs
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore # a rule that exceeds the cost limit of CEL is left to the controller
   matchConstraints:
     resourceRules:
       - apiGroups: [batch.volcano.sh]
@@ -17,6 +17,8 @@ spec:
   variables:
     - name: tasks
       expression: object.?spec.tasks.orValue([])
+    - name: isLarge # comparing all pairs of tasks would take the API server seconds
+      expression: size(variables.tasks) > 100
     - name: names
       expression: variables.tasks.map(t, t.?name.orValue('')).filter(n, n != '')
     - name: policyLists
@@ -29,7 +31,9 @@ spec:
   validations:
     - expression: size(variables.tasks) > 0
       message: "No task specified in job spec: spec.tasks needs at least one task"
-    - expression: variables.names.all(n, variables.names.exists_one(m, m == n))
+    - expression: size(variables.tasks) <= 1024
+      message: a job can have 1024 tasks at most
+    - expression: variables.isLarge || variables.names.all(n, variables.names.exists_one(m, m == n))
       messageExpression: >-
         'duplicated task name ' + variables.names.filter(n, !variables.names.exists_one(m, m == n))[0]
     - expression: variables.names.all(n, n.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'))
@@ -72,10 +76,12 @@ spec:
           name in ['env', 'svc', 'ssh', 'pytorch', 'tensorflow', 'mpi', 'ray', 'hcclrank'])
       message: "unable to find job plugin: the names are env, svc, ssh, pytorch, tensorflow, mpi, ray, hcclrank"
     - expression: >-
-        variables.tasks.all(t, t.?dependsOn.name.orValue([]).all(n, n in variables.names || n.startsWith('default')))
+        variables.isLarge
+        || variables.tasks.all(t, t.?dependsOn.name.orValue([]).all(n, n in variables.names || n.startsWith('default')))
       message: dependsOn names a task that does not exist
     - expression: >-
-        variables.tasks.all(t, !variables.tasks.exists(u, u.?name.orValue('') in t.?dependsOn.name.orValue([])
+        variables.isLarge
+        || variables.tasks.all(t, !variables.tasks.exists(u, u.?name.orValue('') in t.?dependsOn.name.orValue([])
           && t.?name.orValue('') in u.?dependsOn.name.orValue([])))
       message: job has dependencies between tasks, but doesn't form a directed acyclic graph(DAG)
     - expression: >-
@@ -104,6 +110,52 @@ metadata:
   name: vcsched-jobs
 spec:
   policyName: vcsched-jobs
+  validationActions: [Deny]
+---
+# The pod templates of a vcjob, also where a CronJob or a JobTemplate holds its spec.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-job-templates
+spec:
+  failurePolicy: Ignore # templates have no schema; the controller names a field of the wrong type
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [batch.volcano.sh, flow.volcano.sh]
+        apiVersions: [v1alpha1]
+        resources: [jobs, cronjobs, jobtemplates]
+        operations: [CREATE, UPDATE]
+  matchConditions:
+    - name: spec-changes
+      expression: oldObject == null || object.?spec.orValue({}) != oldObject.?spec.orValue({})
+  variables:
+    - name: pods
+      expression: >-
+        object.?spec.jobTemplate.spec.tasks.or(object.?spec.tasks).orValue([]).map(t, t.?template.spec.orValue({}))
+    - name: resources # for each task, those of the pod and of its containers
+      expression: >-
+        variables.pods.map(p, [dyn([p]), dyn(p.?containers.orValue([])), dyn(p.?initContainers.orValue([]))]
+          .map(l, type(l) == list, l.map(c, c.?resources.orValue({}))))
+  validations:
+    - expression: >-
+        variables.pods.all(p, [p.?hostname.orValue(''), p.?subdomain.orValue('')].all(name,
+          name == '' || name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')))
+      message: hostname and subdomain of a template must consist of up to 63 lower case alphanumeric characters or '-'
+    - expression: >-
+        variables.resources.all(pod, pod.all(l, l.all(r, [r.?requests.orValue({}), r.?limits.orValue({})].all(side,
+          side.all(name, !quantity(string(side[name])).isLessThan(quantity('0')))))))
+      message: requests and limits in a template must be greater than or equal to 0
+    - expression: >-
+        variables.resources.all(pod, pod.all(l, l.all(r, r.?requests.orValue({}).all(name, !r.?limits[?name].hasValue()
+          || !quantity(string(r.limits[name])).isLessThan(quantity(string(r.requests[name])))))))
+      message: a request in a template must be less than or equal to its limit
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-job-templates
+spec:
+  policyName: vcsched-job-templates
   validationActions: [Deny]
 ---
 # What an update may not change. Defaults and a Go client's spelling of a template are no change, so of
@@ -240,7 +292,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: vcsched-jobflows
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore # a rule that exceeds the cost limit of CEL is left to the controller
   matchConstraints:
     resourceRules:
       - apiGroups: [flow.volcano.sh]
@@ -253,13 +305,20 @@ spec:
   variables:
     - name: flows
       expression: object.?spec.flows.orValue([])
+    - name: isLarge # comparing all pairs of steps would take the API server seconds
+      expression: size(variables.flows) > 100
   validations:
-    - expression: variables.flows.all(f, variables.flows.exists_one(g, g.name == f.name))
+    - expression: size(variables.flows) <= 1024
+      message: a flow can have 1024 steps at most
+    - expression: variables.isLarge || variables.flows.all(f, variables.flows.exists_one(g, g.name == f.name))
       message: two steps of spec.flows have the same name
-    - expression: variables.flows.all(f, f.?dependsOn.targets.orValue([]).all(t, variables.flows.exists(g, g.name == t)))
+    - expression: >-
+        variables.isLarge
+        || variables.flows.all(f, f.?dependsOn.targets.orValue([]).all(t, variables.flows.exists(g, g.name == t)))
       message: dependsOn.targets names a step that does not exist
     - expression: >-
-        variables.flows.all(f, !variables.flows.exists(g, g.name in f.?dependsOn.targets.orValue([])
+        variables.isLarge
+        || variables.flows.all(f, !variables.flows.exists(g, g.name in f.?dependsOn.targets.orValue([])
           && f.name in g.?dependsOn.targets.orValue([])))
       message: the steps of spec.flows do not form a directed acyclic graph
     - expression: variables.flows.all(f, size(f.?dependsOn.probe.orValue({})) == 0)

@@ -69,7 +69,10 @@ spec:
                             type: object
                             required: [name]
                             properties:
-                              name: { type: string, minLength: 1 }
+                              name:
+                                type: string
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           regexMatch:
                             type: object
                             required: [pattern]

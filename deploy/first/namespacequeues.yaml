@@ -69,9 +69,10 @@ spec:
                       type: object
                       additionalProperties: *quantity
                 reclaimable:
-                  description: Whether other queues may take back what this one uses beyond its share; unset means yes.
+                  description: Whether other queues may take back what this one uses beyond its share.
                   type: boolean
                   nullable: true
+                  default: true
                 priority:
                   description: Queues of higher priority are served first and reclaimed from last.
                   type: integer

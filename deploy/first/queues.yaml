@@ -65,9 +65,10 @@ spec:
                       type: object
                       additionalProperties: *quantity
                 reclaimable:
-                  description: Whether other queues may take back what this one uses beyond its share; unset means yes.
+                  description: Whether other queues may take back what this one uses beyond its share.
                   type: boolean
                   nullable: true
+                  default: true
                 parent:
                   description: Name of the queue above this one; unset means root.
                   type: string

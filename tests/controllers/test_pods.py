@@ -3,6 +3,7 @@
 import base64
 import json
 
+import pytest
 from cryptography.hazmat.primitives import serialization
 
 from tests.controllers.objects import PARTS, job, pod_spec, task
@@ -106,3 +107,12 @@ def test_a_wrong_flag_is_a_warning_that_does_not_show_its_value():
     assert (validation.flaws(one), len(validation.warnings(one))) == ([], 2)
     assert "secret" not in str(validation.warnings(one))
     assert env(build(one, "master"))["MASTER_PORT"] == "23456"
+
+
+@pytest.mark.parametrize("port", ["-1", "0", "65536", "22\n  User other"])
+def test_only_a_port_is_written_into_the_ssh_configuration_as_one(port):
+    one = read(plugins={"ssh": [f"--ssh-port={port}"]})
+    [secret] = plugins_of(one)[0].companions()
+
+    assert base64.b64decode(secret.data["config"]).endswith(b"  Port 22\n")
+    assert "invalid value" in validation.warnings(one)[0]

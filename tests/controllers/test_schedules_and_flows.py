@@ -150,6 +150,11 @@ def test_a_terminated_job_fails_the_flow_and_a_cycle_starts_nothing():
     assert advance(stored(flow(a=[], b=["c"], c=["b"]))) == ("Pending", [])
 
 
+def test_a_flow_of_too_many_steps_starts_nothing():
+    one = stored(flow(**{f"s{number}": [] for number in range(jobflow.MOST_STEPS + 1)}))
+    assert (advance(one), "1025 steps" in jobflow.flaw(one)) == (("Pending", []), True)
+
+
 def test_the_patch_of_a_step_is_merged_by_task_name():
     patch = {"queue": "q", "tasks": [{"name": "b", "replicas": 5, "template": {"spec": {"containers": None}}}]}
     made = jobflow.job_of(

@@ -35,6 +35,7 @@ from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 
 SUCCEED = "Succeed"
+MOST_STEPS = 1_024
 _LISTS = {
     PENDING: "pendingJobs",
     RUNNING: "runningJobs",
@@ -48,6 +49,8 @@ _LONGEST_HISTORY = 50
 def flaw(flow: Obj) -> str:
     """Return why a JobFlow cannot run, or ""."""
     steps = _steps(flow)
+    if len(steps) > MOST_STEPS:
+        return f"spec.flows has {len(steps)} steps; a flow can have {MOST_STEPS} at most"
     graph = {step["name"]: _targets(step) for step in steps}
     if len(graph) != len(steps):
         return "spec.flows: two steps have the same name"

@@ -117,6 +117,15 @@ def without_nulls(value: Any) -> Any:
     return value
 
 
+def depth_of(value: Any) -> int:
+    """Return how many maps and lists lie within each other. It does not recurse."""
+    depth, level = 0, [value]
+    while level := [one for one in level if isinstance(one, dict | list)]:
+        level = [item for one in level for item in (one.values() if isinstance(one, dict) else one)]
+        depth += 1
+    return depth
+
+
 def merge_patch(old: Obj, new: Obj) -> Obj:
     """Return the JSON merge patch that turns `old` into `new`."""
     patch: Obj = dict.fromkeys(old.keys() - new.keys())

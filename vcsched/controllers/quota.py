@@ -8,7 +8,7 @@ from fractions import Fraction
 
 from vcsched.controllers.objects import Obj, at
 from vcsched.kube import keys
-from vcsched.model.amounts.quantity import exact
+from vcsched.model.amounts.quantity import MAX_INT, exact
 
 Amounts = dict[str, Fraction]
 
@@ -51,7 +51,8 @@ def quantities(usage: Amounts) -> dict[str, str]:
 
 
 def quantity(name: str, amount: Fraction) -> str:
-    """Write one amount in the unit that is usual for its resource."""
+    """Write one amount in the unit that is usual for its resource. As in Kubernetes, it saturates at 64 bits."""
+    amount = min(amount, Fraction(MAX_INT))
     if amount.denominator != 1:
         return f"{math.ceil(amount * 1000)}m"
     if amount and (name.endswith((keys.MEMORY, keys.EPHEMERAL_STORAGE)) or keys.HUGEPAGES_PREFIX in name):
@@ -65,9 +66,9 @@ def _pod_total(spec: Obj, side: str) -> Amounts:
     sidecars: Amounts = {}
     peaks = []
     for container in spec.get("initContainers") or ():
-        peaks.append(total([(1, sidecars), (1, container_amounts(container, side))]))
+        peaks.append({name: sidecars.get(name, 0) + n for name, n in container_amounts(container, side).items()})
         if container.get("restartPolicy") == "Always":
-            sidecars = peaks[-1]
+            sidecars |= peaks[-1]
     result = total([(1, sidecars), *((1, container_amounts(one, side)) for one in spec.get("containers") or ())])
     for peak in peaks:
         result |= {name: amount for name, amount in peak.items() if amount > result.get(name, 0)}

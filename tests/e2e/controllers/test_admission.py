@@ -20,8 +20,9 @@ from tests.controllers.objects import (
 )
 from tests.controlplane.kubectl import DEPLOY
 from tests.e2e.controllers.process import wait
-from vcsched.controllers import kinds
+from vcsched.controllers import jobflow, kinds
 from vcsched.kube import keys
+from vcsched.model.limits import ROLES
 
 pytestmark = pytest.mark.controlplane
 
@@ -62,6 +63,7 @@ def test_the_policies_accept_the_examples(user):
 
 def test_the_policies_check_queues_groups_pods_and_the_rest(user):
     sub_groups = [{"name": "s", "networkTopology": {key: value}} for key, value in BOTH_TIERS.items()]
+    negative = pod_spec({"cpu": "-1"})
     table = [
         (queue("x", capability={"cpu": 4}, **shares(cpu="2")), ""),
         (queue("x", guarantee={"resource": {"cpu": "1"}}), "deserved[cpu] must be >= guarantee[cpu]=1"),
@@ -88,12 +90,39 @@ def test_the_policies_check_queues_groups_pods_and_the_rest(user):
         (hypernode("h", {"regexMatch": {"pattern": "("}}), "error parsing regexp"),
         (hypernode("h", {}), "Either ExactMatch"),
         (hypernode("h", {"exactMatch": {"name": "a"}, "labelMatch": {}}), "Only one of"),
+        (hypernode("h", {"exactMatch": {"name": "gpu-01.example.com"}}), ""),
+        (hypernode("h", {"exactMatch": {"name": "GPU_01"}}), "exactMatch.name"),
+        (job(task(pod=pod_spec({"cpu": 0.5}, {"cpu": "500m"}, initContainers=None, hostname=None))), ""),
+        (
+            job(task(pod=pod_spec(initContainers=None, resources={"limits": None})), task("b", pod=negative)),
+            "equal to 0",
+        ),
+        (cron(jobTemplate={"spec": job(task(pod=negative))["spec"]}), "equal to 0"),
+        (obj(kinds.JOB_TEMPLATE, "t", job(task(pod=negative))["spec"]), "equal to 0"),
     ]
 
     assert mismatches(user, table) == []
+    assert user.create(queue("x"), dryRun="All")["spec"]["reclaimable"] is True
     for name in ("root", "default"):
         assert "can not be deleted" in user.failure(lambda name=name: user.delete(kinds.QUEUE, name))
     assert "cannot be modified" in user.failure(lambda: user.patch(kinds.QUEUE, "root", {"spec": shares(cpu="1")}))
+
+
+def test_the_policies_admit_the_largest_job_and_flow_and_no_larger_one(user):
+    tasks = [task(f"t{n}", pod=pod_spec({"cpu": 1}, {"cpu": 1})) for n in range(ROLES)]
+    steps = {f"s{n}": [f"s{n - 1}"] if n else [] for n in range(jobflow.MOST_STEPS + 1)}
+    user.create(job(*tasks))
+    table = [
+        (job(*tasks, task()), f"{ROLES} tasks at most"),
+        (flow(**steps), f"{jobflow.MOST_STEPS} steps at most"),
+        (flow(**dict(list(steps.items())[:-1])), ""),
+    ]
+
+    assert mismatches(user, table) == []
+    user.until("Pending")
+    assert len(user.group()["spec"]["minTaskMember"]) == ROLES
+    assert user.field(kinds.JOB, "j", "spec", "minAvailable") == ROLES  # an update was admitted, too
+    user.delete(kinds.JOB, "j")
 
 
 def test_an_update_may_scale_a_job_and_little_else(user):
@@ -121,7 +150,7 @@ def webhook(user, plane, webhook_port):
         plane.request("POST", paths[-1], conf)
 
     def effects():
-        mutated = "reclaimable" in user.create(queue("x"), dryRun="All")["spec"]
+        mutated = "svc" in user.create(job(plugins={"pytorch": []}), dryRun="All")["spec"]["plugins"]
         return mutated, "unable to find queue" in user.refusal(group(queue="none"))
 
     wait(effects, (True, True))

@@ -1,11 +1,13 @@
 """The black-box cases of spec 09 §14, the job rows of 08 §10.4, and the job requests of vcctl (08 §7)."""
 
 import base64
+import json
 import time
 
 import pytest
 
 from tests.controllers.objects import PARTS, cron, flow, job, obj, on, pod_spec, queue, task
+from tests.controlplane.kubectl import kubectl
 from tests.e2e.controllers.process import wait
 from tests.e2e.controllers.user import QUOTA
 from vcsched.controllers import kinds
@@ -314,6 +316,17 @@ def test_an_invalid_job_gets_a_condition_and_an_event_and_runs_once_fixed(user):
     assert user.group() is None
     user.patch(kinds.JOB, "j", job())
     assert "j-w-0" in user.run()
+
+
+def test_a_deeply_nested_job_stops_no_other(user, plane):
+    made = json.dumps(job(task(pod=pod_spec(x="nested")), name="deep")).replace('"nested"', "[" * 9000 + "]" * 9000)
+    path = plane.folder / "deep.json"
+    path.write_text(made)
+    kubectl(plane.admin, "create", "--raw", kinds.JOB.path(user.namespace), "-f", str(path))
+
+    assert "nested too deeply" in user.event("InvalidSpec")
+    user.start(job())
+    kubectl(plane.admin, "delete", "--raw", kinds.JOB.path(user.namespace, "deep"))
 
 
 def test_a_job_whose_pods_are_always_refused_is_terminated(user):

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TypeVar
 
 from vcsched.controllers import kinds, metrics
-from vcsched.controllers.cluster import Cluster, decode, encode, typed
+from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
 from vcsched.controllers.commands import Commands
 from vcsched.controllers.job import lifecycle, manifests, policies, validation
 from vcsched.controllers.job.lifecycle import ACTIVE, RESTARTING, Step, phase_of
@@ -157,9 +157,10 @@ class JobController:
             memory.provisioned, memory.refusal, memory.refusals = False, None, 0
             try:
                 memory.job = read_job(obj, self._settings.scheduler_names[0])
-                memory.flaw = "; ".join(validation.flaws(memory.job, self._settings.disabled_plugins)[:5])
+                flaws = validation.flaws(memory.job, self._settings.disabled_plugins)
             except ValueError as error:
-                memory.flaw = str(error)
+                flaws = [str(error)]
+            memory.flaw = "; ".join(flaws[:5])[:LONGEST_MESSAGE]
             memory.plugins = [one for one in plugins_of(memory.job) if one.name not in self._settings.disabled_plugins]
         if first_sight and not memory.flaw and phase_of(obj) in ACTIVE and at(obj, "status", "taskStatusCount"):
             lost = policies.lost_pods(memory.job, self._pods_of(memory.job), time.time())
@@ -390,8 +391,10 @@ class JobController:
         name = name_of(pod)
         if name in inherited:
             pod["metadata"]["annotations"][keys.REPLACES] = inherited[name]
+        body = typed(kinds.POD, pod)
+        del pod  # many times the size of its JSON, and dozens of requests wait at once
         try:
-            self._pods.created(await client.create(kinds.POD.path(job.namespace), typed(kinds.POD, pod)))
+            self._pods.created(await client.create(kinds.POD.path(job.namespace), body))
         except ApiError as error:
             if error.reason != "AlreadyExists":
                 raise

@@ -6,8 +6,9 @@ restart of the controller loses neither. Every action removes its own cause: it 
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
+from itertools import islice
 from typing import NamedTuple
 
 from vcsched.conf.duration import parse_duration
@@ -71,10 +72,14 @@ def triggers(
     if not job.spec.policies and not any(task.policies for task in job.spec.tasks):
         return []
     found = []
+    matches: dict[tuple[str, str, int], Policy | None] = {}  # thousands of pods share a few cases
     earlier = dict(noticed)
     noticed.clear()
     for cause in _causes(job, pods, group_phase):
-        policy = _first_match(job, cause)
+        case = cause.pod.task if cause.pod else "", cause.event, cause.exit_code
+        if case not in matches:
+            matches[case] = _first_match(job, cause)
+        policy = matches[case]
         if policy is None or policy.action == RESUME:
             continue
         target = target_of(job, policy.action, cause.pod)
@@ -105,15 +110,15 @@ def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
 
 def lost_pods(job: Job, pods: Collection[JobPod], now: float) -> list[JobPod]:
     """Return the pods that disappeared while no controller ran: the status counts them, and they do not exist."""
-    names = {pod.name for pod in pods}
+    present = {(pod.task, pod.index) for pod in pods if job.expects(pod.task, pod.index)}
+    counts = Counter(task for task, _ in present)
     lost = []
     for task in job.spec.tasks:
         counted = sum((at(job.obj, "status", "taskStatusCount", task.name, "phase") or {}).values())
-        missing = [index for index in range(task.replicas) if job.pod_name(task.name, index) not in names]
-        count = min(counted, task.replicas) - (task.replicas - len(missing))
+        missing = (index for index in range(task.replicas) if (task.name, index) not in present)
         lost += [
             JobPod(job.pod_name(task.name, index), task.name, index, job_version=_version(job), departed_s=now)
-            for index in missing[: max(count, 0)]
+            for index in islice(missing, max(counted - counts[task.name], 0))
         ]
     return lost
 

@@ -11,11 +11,12 @@ from typing import Annotated, Any, TypedDict
 
 import msgspec
 
-from vcsched.controllers.objects import Obj, at, name_of, namespace_of, uid_of, without_nulls
+from vcsched.controllers.objects import Obj, at, depth_of, name_of, namespace_of, uid_of, without_nulls
 from vcsched.kube.objects.base import Wire
 
 DEFAULT_MAX_RETRY = 3
 MOST_PODS = 150_000  # what a Kubernetes cluster holds
+DEEPEST = 64  # less than `nesting.KEPT_LEVELS`, so that a spec that was pruned is never used or written back
 _IMPLIED_PLUGINS = {"tensorflow": ("svc",), "pytorch": ("svc",), "ray": ("svc",), "mpi": ("svc", "ssh")}
 
 Count = Annotated[int, msgspec.Meta(ge=0)]
@@ -59,6 +60,11 @@ class Task(Wire, frozen=True, kw_only=True):
     @property
     def pod_spec(self) -> Obj:
         return self.template.get("spec") or {}
+
+    @property
+    def containers(self) -> list[Obj]:
+        """The containers of the template, with its init containers."""
+        return [*self.pod_spec.get("initContainers", ()), *self.pod_spec.get("containers", ())]
 
     def partition_of(self, index: int) -> int | None:
         size = self.partition_policy.partition_size if self.partition_policy else 0
@@ -144,6 +150,8 @@ def read_job(obj: Obj, scheduler_name: str) -> Job:
 
 def with_defaults(given: Obj, scheduler_name: str) -> Obj:
     """Return a copy of a job spec with the defaults of Volcano's admission webhook. Raises `ValueError`."""
+    if depth_of(given) > DEEPEST:
+        raise ValueError(f"spec is nested too deeply; a job can have {DEEPEST} levels at most")
     spec: Obj = without_nulls(given)
     if isinstance(given.get("plugins"), dict):
         spec["plugins"] = {name: flags or [] for name, flags in given["plugins"].items()}

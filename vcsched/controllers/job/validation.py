@@ -8,9 +8,9 @@ from graphlib import CycleError, TopologicalSorter
 
 from vcsched.conf.duration import parse_duration
 from vcsched.controllers import quota
-from vcsched.controllers.job import policies
+from vcsched.controllers.job import limits, policies
 from vcsched.controllers.job.plugins import plugins_of
-from vcsched.controllers.job.spec import MOST_PODS, Job, Policy, Task
+from vcsched.controllers.job.spec import Job, Policy, Task
 from vcsched.controllers.objects import Obj, at, is_name
 from vcsched.controllers.settings import JOB_PLUGINS
 from vcsched.kube import keys
@@ -22,14 +22,14 @@ BOTH_TIERS = "must not specify 'highestTierAllowed' and 'highestTierName' in net
 
 def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
     """Return what is wrong with the spec of a job, each with its field and the way out."""
-    spec = job.spec
+    spec, plugins = job.spec, plugins_of(job)
+    if why := limits.excess(job, plugins):
+        return [why]
     found = [] if spec.tasks else ["spec.tasks is empty; a job needs at least one task"]
     names = Counter(task.name for task in spec.tasks)
     found += [f"spec.tasks: duplicated task name {name}" for name, count in names.items() if count > 1]
     if spec.min_available > job.replicas:
         found.append(f"spec.minAvailable is {spec.min_available}; it must not exceed the {job.replicas} replicas")
-    if job.replicas > MOST_PODS:
-        found.append(f"spec.tasks have {job.replicas} replicas; a job can have {MOST_PODS} at most")
     if has_both_tiers(spec.network_topology):
         found.append(f"spec: {BOTH_TIERS}")
     found += _policy_flaws("spec.policies", spec.policies)
@@ -43,7 +43,7 @@ def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
             found.append(f"spec.plugins: unable to find job plugin: {name}; the names are {', '.join(JOB_PLUGINS)}")
         elif name in disabled_plugins:
             found.append(f"spec.plugins: {name} is disabled in this cluster (--disable-job-plugins)")
-    return found + [f"spec.plugins.{plugin.name}: {why}" for plugin in plugins_of(job) if (why := plugin.flaw())]
+    return found + [f"spec.plugins.{plugin.name}: {why}" for plugin in plugins if (why := plugin.flaw())]
 
 
 def warnings(job: Job) -> list[str]:
@@ -90,8 +90,10 @@ def graph_flaw(graph: Mapping[str, Collection[str]]) -> str:
 
 
 def _task_flaws(where: str, job: Job, task: Task) -> Iterator[str]:
-    if not is_name(task.name) or "." in task.name:
-        yield f"{where}.name is {task.name!r}; use lower-case letters, digits and '-'"
+    names = {f"template.spec.{key}": name for key in ("hostname", "subdomain") if (name := task.pod_spec.get(key))}
+    for field, name in {"name": task.name, **names}.items():  # plugins write these into files and commands
+        if not is_name(name) or "." in name or len(name) > _LONGEST_NAME:
+            yield f"{where}.{field} is {name[:80]!r}; use up to {_LONGEST_NAME} lower-case letters, digits and '-'"
     last = job.pod_name(task.name, max(task.replicas - 1, 0))
     if len(last) > _LONGEST_NAME:
         yield f"{where}: the pod name {last} is longer than {_LONGEST_NAME} characters; shorten the job or task name"
@@ -108,15 +110,28 @@ def _task_flaws(where: str, job: Job, task: Task) -> Iterator[str]:
         if has_both_tiers(parts.network_topology):
             yield f"{where}.partitionPolicy: {BOTH_TIERS}"
     try:
-        if any(amount < 0 for amount in quota.pod_usage(task.pod_spec).values()):
-            yield f"{where}.template: a resource amount is negative"
+        yield from _resource_flaws(f"{where}.template", task)
     except QuantityError as error:
         yield f"{where}.template: resources: {error}"
         return
     if task.topology_policy not in ("", "none"):
-        for container in (*task.pod_spec.get("initContainers", ()), *task.pod_spec.get("containers", ())):
+        for container in task.containers:
             if quota.container_amounts(container, "requests").get(keys.CPU, 0) % 1:
                 yield f"{where}: with topologyPolicy, container {container.get('name')} must request whole CPUs"
+
+
+def _resource_flaws(where: str, task: Task) -> Iterator[str]:
+    if any(amount < 0 for amount in quota.amounts(task.pod_spec.get("overhead")).values()):
+        yield f"{where}: an amount of overhead is negative"
+    for holder in (task.pod_spec, *task.containers):
+        here = f"{where}: " + ("the pod" if holder is task.pod_spec else f"container {holder.get('name')}")
+        requests, ceilings = (quota.container_amounts(holder, side) for side in ("requests", "limits"))
+        for name, request in requests.items():
+            limit = ceilings.get(name, request)
+            if min(request, limit) < 0:
+                yield f"{here} has a negative amount of {name}; it must be 0 or more"
+            elif request > limit:
+                yield f"{here} requests more {name} than its limit of {quota.quantity(name, limit)}"
 
 
 def _policy_flaws(where: str, listed: tuple[Policy, ...]) -> Iterator[str]:

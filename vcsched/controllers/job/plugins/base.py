@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import ClassVar
 
-from vcsched.controllers.job.spec import MOST_PODS, Job, Task
+from vcsched.controllers.job.spec import Job, Task
 from vcsched.controllers.objects import Obj
 from vcsched.kube.objects.kinds import Resource
 from vcsched.model.gotext import parse_bool, parse_int
 
 Value = str | int | bool
+
+DATA_BYTES = 1 << 20  # what the API server allows in a ConfigMap or a Secret
+ENTRY_BYTES = 64  # about the JSON around the names and values of one variable or mount
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +51,8 @@ class Flags:
             else:
                 text = text if has_value else next(words, "")
                 value = parse_int(text, 32) if isinstance(default, int) else text
+                if isinstance(value, int) and name.lower().endswith("port") and not 0 < value < 2**16:
+                    value = None
             if value is None:
                 self.ignored.append(f"flag {name!r} has an invalid value; the default {default} is used")
             else:
@@ -84,6 +90,14 @@ class Plugin:
         """Add to a pod that is about to be created."""
         raise NotImplementedError
 
+    def data_bytes(self) -> int:
+        """Return the size of the host lists in `companions`, without building them."""
+        return 0
+
+    def container_bytes(self, task: Task) -> int:
+        """Return about how much `change_pod` adds to a container, without building it."""
+        return 2 * ENTRY_BYTES
+
     def role(self, flag: str) -> Task | None:
         """Return the task that a flag such as `master` names."""
         return self.job.tasks.get(self.flags.text(flag))
@@ -103,10 +117,25 @@ class Plugin:
 
     def hosts(self, task: Task | None) -> list[str]:
         """Return the DNS names of a task's pods. A task that sets `hostname` has one."""
-        if task is None or self.job.replicas > MOST_PODS:  # an invalid job is still cleaned up
+        if task is None or self.all_hosts_bytes > DATA_BYTES:  # an invalid job is still cleaned up
             return []
-        count = min(task.replicas, 1) if task.pod_spec.get("hostname") else task.replicas
-        return [self.host(task, index) for index in range(count)]
+        return [self.host(task, index) for index in range(host_count(task))]
+
+    def hosts_bytes(self, task: Task | None) -> int:
+        """Return the length of `hosts(task)` with one separator after each name, without building it."""
+        if task is None:
+            return 0
+        count = host_count(task)
+        further_digits = sum(count - 10**power for power in range(1, len(str(count))))
+        return count * (len(self.host(task, 0)) + 1) + further_digits
+
+    @cached_property
+    def all_hosts_bytes(self) -> int:
+        return sum(map(self.hosts_bytes, self.job.spec.tasks))
+
+
+def host_count(task: Task) -> int:
+    return min(task.replicas, 1) if task.pod_spec.get("hostname") else task.replicas
 
 
 def all_containers(pod: Obj) -> list[Obj]:

@@ -4,10 +4,20 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping
+from functools import cached_property
 from typing import ClassVar
 
 from vcsched.controllers import kinds
-from vcsched.controllers.job.plugins.base import Companion, Plugin, Value, add_env, add_volume, all_containers
+from vcsched.controllers.job.plugins.base import (
+    ENTRY_BYTES,
+    Companion,
+    Plugin,
+    Value,
+    add_env,
+    add_volume,
+    all_containers,
+    host_count,
+)
 from vcsched.controllers.job.spec import Task
 from vcsched.controllers.objects import Obj
 from vcsched.kube import keys
@@ -69,6 +79,17 @@ class Svc(Plugin):
                     {"name": key, "valueFrom": {"configMapKeyRef": {"name": name, "key": key}}} for key in variables
                 )
 
+    def data_bytes(self) -> int:
+        return 2 * self.all_hosts_bytes
+
+    def container_bytes(self, task: Task) -> int:
+        return super().container_bytes(task) + (self._env_bytes if self.flags.is_on("inject-hosts-env") else 0)
+
+    @cached_property
+    def _env_bytes(self) -> int:
+        variables = (key for task in self.job.spec.tasks for key in _variables(task))
+        return sum(ENTRY_BYTES + len(self.job.name) + 2 * len(key) for key in variables)
+
 
 class Ssh(Plugin):
     """Lets the pods of a job log in to each other with a key of their own."""
@@ -100,6 +121,16 @@ class Ssh(Plugin):
         items = [{"key": key, "path": f".ssh/{key}"} for key in ("id_rsa", "id_rsa.pub", "authorized_keys", "config")]
         secret = {"secretName": name, "items": items, "defaultMode": 0o600 if path == _ROOT_SSH else 0o644}
         add_volume(pod, {"name": name.replace(".", "-"), "secret": secret}, {"mountPath": path, "subPath": ".ssh"})
+
+    def data_bytes(self) -> int:
+        total, words = 0, len(f"Host\n  HostName\n  Port {self.flags.number('ssh-port')}\n")
+        for task in self.job.spec.tasks:  # each host is named three times, once without its domain
+            domain = self.host(task, 0).partition(".")[2]
+            total += 3 * self.hosts_bytes(task) + host_count(task) * (words - len(domain) - 1)
+        return total
+
+    def container_bytes(self, task: Task) -> int:
+        return super().container_bytes(task) + len(self.flags.text("ssh-key-file-path"))
 
     def _keys(self) -> dict[str, str]:
         private, public = self.flags.text("ssh-private-key"), self.flags.text("ssh-public-key")

@@ -74,6 +74,9 @@ class TensorFlow(Plugin):
             config = {"cluster": self._cluster, "task": {"type": role, "index": index}}
             add_env(pod["spec"]["containers"], {"TF_CONFIG": json.dumps(config, separators=(",", ":"))})
 
+    def container_bytes(self, task: Task) -> int:
+        return super().container_bytes(task) + sum(self.hosts_bytes(self.role(role)) for role in self._TYPES)
+
 
 class Mpi(Plugin):
     """Gives the master the hosts of the workers, for `mpiexec --host`."""
@@ -88,6 +91,10 @@ class Mpi(Plugin):
         open_port(pod["spec"]["containers"], "mpijob-port", self.flags.number("port"))
         if task is self.role("master"):
             add_env(all_containers(pod), {"MPI_HOST": ",".join(self.hosts(self.role("worker")))})
+
+    def container_bytes(self, task: Task) -> int:
+        workers = self.role("worker") if task is self.role("master") else None
+        return super().container_bytes(task) + self.hosts_bytes(workers)
 
 
 class Ray(Plugin):

@@ -55,6 +55,10 @@ JOBS = {
     "MPI_HOST": (lambda: job(wide("master"), task("worker", 10_000), plugins={"mpi": [], **NO_ENV}), "add"),
     "key path": (lambda: job(wide("w"), plugins={"ssh": ["--ssh-key-file-path=" + "x" * 500_000]}), "add"),
     "mounts": (lambda: job(wide("w"), volumes=volumes(512)), "add"),
+    "messages": (
+        lambda: job(task(pod=pod_spec({f"r{n}": -1 for n in range(5_000)}, container="c" * 10**5))),
+        "negative",
+    ),
     "volumes": (lambda: job(volumes=volumes(513)), "513 entries"),
     "policies": (lambda: job(policies=codes(513)), "spec.policies has 513"),
     "policies of a task": (lambda: job(task(policies=codes(513))), "tasks[0].policies has 513"),

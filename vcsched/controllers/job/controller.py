@@ -50,6 +50,7 @@ _POD_REQUESTS = 48  # in flight, for all jobs together
 _BATCH = 32  # pods of one job in flight; a refusal stops the batches that follow
 _GATHER_S = 0.05  # pod changes within this time share one status write
 _POLL_S = 3.0  # for a claim or an object of an earlier job, which are not watched
+_MOST_TEXTS = 5  # flaws or warnings that are reported for one job
 _QUOTA_WORDS = ("exceeded quota", "status unknown for quota")  # "failed quota" is a fault of the template
 
 
@@ -160,7 +161,7 @@ class JobController:
                 flaws = validation.flaws(memory.job, self._settings.disabled_plugins)
             except ValueError as error:
                 flaws = [str(error)]
-            memory.flaw = "; ".join(flaws[:5])[:LONGEST_MESSAGE]
+            memory.flaw = "; ".join(flaws[:_MOST_TEXTS])[:LONGEST_MESSAGE]
             memory.plugins = [one for one in plugins_of(memory.job) if one.name not in self._settings.disabled_plugins]
         if first_sight and not memory.flaw and phase_of(obj) in ACTIVE and at(obj, "status", "taskStatusCount"):
             lost = policies.lost_pods(memory.job, self._pods_of(memory.job), time.time())
@@ -270,7 +271,7 @@ class JobController:
         if obstacle is not None and at(status, "state", "message") != at(old, "state", "message"):
             self._record(job, obstacle)
         if not phase_of(job.obj) and not memory.flaw:
-            for text in validation.warnings(job):
+            for text in validation.warnings(job)[-_MOST_TEXTS:]:
                 self._record(job, Note("SpecWarning", text))
         self._report_group(memory, group)
         try:

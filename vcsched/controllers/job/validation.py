@@ -124,7 +124,7 @@ def _resource_flaws(where: str, task: Task) -> Iterator[str]:
     if any(amount < 0 for amount in quota.amounts(task.pod_spec.get("overhead")).values()):
         yield f"{where}: an amount of overhead is negative"
     for holder in (task.pod_spec, *task.containers):
-        here = f"{where}: " + ("the pod" if holder is task.pod_spec else f"container {holder.get('name')}")
+        here = f"{where}: " + ("the pod" if holder is task.pod_spec else f"container {holder.get('name', '')[:80]}")
         requests, ceilings = (quota.container_amounts(holder, side) for side in ("requests", "limits"))
         for name, request in requests.items():
             limit = ceilings.get(name, request)

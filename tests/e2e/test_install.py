@@ -100,6 +100,7 @@ def test_defaults_are_filled_in(api: Api, cluster: Cluster) -> None:
     assert share["spec"] == {
         "weight": 1,
         "dequeueStrategy": "traverse",
+        "reclaimable": True,
         "capability": {"cpu": 2, "memory": "4Gi"},
     }
 

@@ -8,8 +8,9 @@ from __future__ import annotations
 ANSWER = 1
 DUMP = 1
 REPORT = 1
-RECORDING = 2
-"""Format 2 begins with a header, and adds HyperNodes, devices and derived gangs."""
+RECORDING = 3
+"""Format 2 begins with a header, and adds HyperNodes, devices and derived gangs. Format 3 adds NUMA reports, and the
+claims that exist at the start with the devices of running pods."""
 
 
 def too_new(found: object, known: int) -> str:

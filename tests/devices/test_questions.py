@@ -31,8 +31,9 @@ def tried(world, question, **args):
 
 def test_explain_shows_the_devices_of_pods_nodes_and_queues(world):
     world.gpu_nodes(1, 2, capacity={"memory": "16Gi"})
-    world.resource_claim("common", capacity={"memory": "8Gi"})
-    world.gang("runs", pods=2, cpu=1, devices=["common"])
+    world.queue("q", capability={f"memory.deviceclass/{DRIVER}": "32Gi"})
+    world.resource_claim("common", capacity={"memory": "8Gi"})  # the device is not shareable, so it takes all 16Gi
+    world.gang("runs", pods=2, queue="q", cpu=1, devices=["common"])
     world.run()
     world.resource_claim("first", selector=f'device.attributes["{DRIVER}"].index == 0')
     world.gang("waits", cpu=1, devices=["first"])
@@ -41,7 +42,7 @@ def test_explain_shows_the_devices_of_pods_nodes_and_queues(world):
     assert f"claim  common  class {DRIVER}  {DRIVER}/n-0/gpu-0" in pod.lines(ask(world, "pod", "default/runs-0"))
     assert "1 match, 0 are not taken" in ask(world, "pod", "default/waits-0")["nodes"]["remarks"][0]
     assert f"deviceclass/{DRIVER}" in [each["resource"] for each in ask(world, "node", "n-0")["resources"]]
-    assert f"memory.deviceclass/{DRIVER} 8Gi used" in "\n".join(queue.lines(ask(world, "queue", "default")))
+    assert f"memory.deviceclass/{DRIVER} 16Gi used" in "\n".join(queue.lines(ask(world, "queue", "q")))
 
 
 def test_plan_tries_a_job_with_a_template_of_the_cluster_or_of_the_manifest(world):

@@ -67,7 +67,7 @@ def test_consumable_capacity_has_a_quota():
         world.gang(name, queue="q", cpu=1, devices=[name])
     world.run(2)
     assert (world.bound("second"), allocated(world, "q")[CORES]) == (0, "300")
-    assert f"queue q may use {CORES} 400 (300 taken); the next pod needs 200" in world.why("second")
+    assert f"queue q may use {CORES} 400 (300 taken); this pod needs 200" in world.why("second")
 
     world.end("first-0")
     world.run()

@@ -70,8 +70,9 @@ def test_a_claim_that_cannot_be_served_has_a_reason_and_holds_up_nobody(world, o
 
 
 def test_a_search_without_an_end_is_given_up(world):
-    world.gpu_nodes(6, 20)
-    requests = [{"name": f"r{n}", "exactly": {"deviceClassName": DRIVER, "count": 7}} for n in range(3)]
+    world.gpu_nodes(6, 21)
+    seven = {"deviceClassName": DRIVER, "count": 7, "selectors": [{"cel": {"expression": f"{A}.index < 20"}}]}
+    requests = [{"name": f"r{n}", "exactly": seven} for n in range(3)]
     world.resource_claim("c", requests=[{"name": r["name"], "firstAvailable": [r["exactly"]]} for r in requests])
     world.gang("g", cpu=1, devices=["c"])
     world.run()

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
 
 
 class Accounting:
@@ -66,14 +66,25 @@ class Accounting:
         task.status = status
         if node is not None and not same_room:
             self._enter(task, node)
-        if node is not old_node and (task.cpus is not None or task.form.pinned is not None):
-            self.cluster_state.numa.moved(task, old_node, node, self.tentative)
-        if task.devices is not None:
-            self.cluster_state.devices.moved(task)
-        if task.form.limits is not None and (node is not old_node or hidden != was_hidden):
-            self.cluster_state.shared.moved(task, old_node)
-        if hidden != was_hidden and old_node is not None:
-            self.cluster_state.numa.visibility_changed(old_node)
+        for kind in task.held:
+            kind.moved(task, old_node, was_hidden)
+
+    def set_request(self, task: Task, request: Request) -> None:
+        """Give a task another request, because it takes other amounts of a held resource."""
+        node, job = task.node, task.job
+        for sign in (-1.0, 1.0):
+            if node is not None:
+                deltas = self._on_node[task.hidden][status_on_node(task)]
+                add(self.cluster_state.nodes.block, node.row, deltas[task.request], sign)
+            if job is not None:
+                self._count(job, task, self._members[task.is_held][task.status], sign)
+            task.request = request
+        if node is not None:
+            self.cluster_state.room_log.rows.append(node.row)
+            if not self.tentative:
+                self.cluster_state.freed_log.rows.append(node.row)
+        if job is not None:
+            self.touch(job)
 
     def set_lingering(self, task: Task) -> None:
         """Count a terminating task as occupying its node from now on."""
@@ -93,8 +104,6 @@ class Accounting:
             cluster_state.freed_log.rows.append(row)
         if not task.hidden:
             cluster_state.counters.removed(task, row)
-            if task.volume_claims or task.disks:
-                cluster_state.storage.attachments.removed(task, node)
 
     def _enter(self, task: Task, node: Node) -> None:
         node.tasks[task.uid] = task
@@ -103,8 +112,6 @@ class Accounting:
         cluster_state.room_log.rows.append(row)
         if not task.hidden:
             cluster_state.counters.placed(task, row)
-            if task.volume_claims or task.disks:
-                cluster_state.storage.attachments.placed(task, node)
 
     def _recount(self, job: Job, task: Task, old: int, new: int) -> None:
         """A task of a job changed its status: counts, sums of job and queue, index sets."""
@@ -152,8 +159,6 @@ class Accounting:
             self.touch(job)
         if node is not None:
             self._enter(task, node)
-            if task.form.limits is not None:
-                self.cluster_state.shared.moved(task, None)
 
     def remove_task(self, task: Task) -> None:
         """Take a task out for good."""
@@ -174,9 +179,7 @@ class Accounting:
             self._job_sums(job, task, -1)
             job.fit_errors.pop(task.uid, None)
             self.touch(job)
-        node, task.node = task.node, None
-        if task.cards is not None:
-            self.cluster_state.shared.moved(task, node)
+        task.node = None
 
     def count_collected(self, job: Job, name: str, role: str, sub: SubJob | None = None) -> None:
         """Count a pod without a task as succeeded, for its job, its role and its sub-group."""

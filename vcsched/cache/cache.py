@@ -23,7 +23,9 @@ from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.devices.devices import Devices
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
-from vcsched.cache.handlers import HANDLERS, devices, loads, pods
+from vcsched.cache.handlers import HANDLERS, loads, pods
+from vcsched.cache.held.registry import HELD_KINDS
+from vcsched.cache.held.resources import HeldResources
 from vcsched.cache.holdings import Holdings
 from vcsched.cache.holds import Holds
 from vcsched.cache.lingering import LingeringPods
@@ -109,6 +111,11 @@ class SchedulerCache:
         self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
         sources = Sources(self.config_maps, steady)
         self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self._read_node_again, self.judge)
+        self.cluster_state.held = HeldResources(self, HELD_KINDS)
+        self._handlers = dict(HANDLERS)
+        for kind in self.cluster_state.held.kinds:
+            self._handlers.update(kind.handlers)
+            self.binder.volume_binds.steps += kind.pre_bind_steps()
         self.binder.node_locks.clock = clock if self.options.is_live else None
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
@@ -167,7 +174,7 @@ class SchedulerCache:
     def _upsert(self, obj: Any) -> None:
         """Take in one object. An error in it affects that object only."""
         try:
-            flaw = HANDLERS[type(obj)].upsert(self, obj) or ""
+            flaw = self._handlers[type(obj)].upsert(self, obj) or ""
         except Exception as error:
             kind, key = KINDS[type(obj)].kind, key_of(obj)
             log.exception("%s %s could not be processed", kind, key)
@@ -192,13 +199,13 @@ class SchedulerCache:
     def _delete(self, message: Deleted) -> None:
         self.refused.pop((KINDS[message.kind].kind, message.key), None)
         try:
-            HANDLERS[message.kind].delete(self, message.key, message.uid)
+            self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception:
             log.exception("deletion of %s %s could not be processed", KINDS[message.kind].kind, message.key)
 
     def _wrote(self, message: Wrote) -> bool:
         """Handle the result of a write. If the reply contains the object, it is taken in like a watch event."""
-        if message.ok and message.obj is not None and type(message.obj) in HANDLERS:
+        if message.ok and message.obj is not None and type(message.obj) in self._handlers:
             self._upsert(message.obj)
         try:
             self.outbox.ended(message)
@@ -209,15 +216,14 @@ class SchedulerCache:
     def flush(self) -> None:
         """Hand everything that is decided to the I/O side: binds as far as their volumes are there, evictions when it
         is their turn."""
-        devices.settle(self)
+        self.cluster_state.held.settle()
         if self.binder.intents is not None:
             self.binder.intents.advance()
         self.binder.volume_binds.advance()
         self.binder.node_locks.advance()
-        if self.cluster_state.shared.settings is not None:
-            self.cluster_state.shared.advance(is_live=self.options.is_live)
         self.binder.stalled.advance(self.steady())
         self.evictor.partings.advance()
+        self.cluster_state.held.recharge()  # of binds that were taken back
         self.outbox.flush()
 
     def objects(self) -> Iterator[Object]:
@@ -233,7 +239,7 @@ class SchedulerCache:
         """Cut the cache off from the API server, for a trial in a copy of the process; returns its new link."""
         self.link = Link()
         self.on_events = None
-        self.cluster_state.devices.simulate()
+        self.cluster_state.held.simulate()
         self.options = replace(self.options, is_live=False)
         self.binder.intents = None
         self.binder.node_locks.clock = None
@@ -242,7 +248,7 @@ class SchedulerCache:
 
     def come_true(self) -> None:
         """What a session decided needs nobody else: controllers of volumes and of pods answer at once."""
-        self.cluster_state.devices.simulate()
+        self.cluster_state.held.simulate()
         self.binder.volume_binds.come_true()
         self.finish()
 
@@ -267,8 +273,7 @@ class SchedulerCache:
         cluster_state.node_log.trim(LOGGED)
         cluster_state.freed_log.trim(LOGGED)
         cluster_state.counters.sweep()
-        cluster_state.storage.settle()
-        devices.begin_session(self)
+        cluster_state.held.begin_session()
         cluster_state.review()
         cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
         stale = cluster_state.stale_contributions

@@ -30,6 +30,7 @@ from vcsched.model.waiting.passed_over import PassedOver
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
     from vcsched.cache.devices.devices import Devices
+    from vcsched.cache.held.resources import HeldResources
     from vcsched.cache.sharing.ledger import SharedDevices
     from vcsched.cache.volumes.storage import Storage
     from vcsched.kube.objects import Namespace, PodDisruptionBudget, PriorityClass, ResourceQuota
@@ -71,6 +72,7 @@ class ClusterState:
     storage: Storage
     devices: Devices
     shared: SharedDevices
+    held: HeldResources
 
     def __init__(self) -> None:
         self.space = Space()
@@ -122,6 +124,7 @@ class ClusterState:
         self.job_log: ChangeLog[Job] = ChangeLog()  # jobs whose pods, phase, queue or PodGroup changed
         self.queue_log: ChangeLog[Queue] = ChangeLog()  # queues whose jobs or sums changed
         self.distinct = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
+        self.overcounted: dict[str, float] = {}  # by resource: what several nodes offer, and exists only once
         self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
         self.epoch = 0  # counts renumberings of rows
         self.changes = 0  # counts everything that came in from outside and everything committed
@@ -195,7 +198,10 @@ class ClusterState:
         if kept is None or kept[0] != seen:
             array: FloatArray = getattr(self.nodes, column)
             kept = self._totals[column] = seen, array[:, : self.nodes.n].sum(axis=1)
-        return kept[1].copy()
+        total = kept[1].copy()
+        for name, amount in self.overcounted.items() if column in ("alloc", "idle", "future") else ():
+            total[self.space.index[name]] -= amount
+        return total
 
     # -- jobs
 

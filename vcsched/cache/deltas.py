@@ -36,7 +36,8 @@ class Deltas(dict[Request, FloatArray]):
         if len(self) >= LIMIT:
             self.clear()
         amounts = {
-            name: {column: sign * amount for column, amount in request.items} for name, sign in self._signs.items()
+            name: {column: sign * amount for column, amount in counted_in(name, request).items}
+            for name, sign in self._signs.items()
         }
         numbers: dict[str, float] = {}
         if self._counts_pods:
@@ -50,6 +51,12 @@ class Deltas(dict[Request, FloatArray]):
 
     def __bool__(self) -> bool:
         return len(self) > 0
+
+
+def counted_in(column: str, request: Request) -> Request:
+    """Return the request that counts in a sum. A queue's demand is the most that its pods can take, because its share
+    is cut to its demand."""
+    return request.most if column == "requested" and request.most is not None else request
 
 
 def add(block: FloatArray, row: int, delta: FloatArray, sign: float) -> None:

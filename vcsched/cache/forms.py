@@ -6,12 +6,13 @@ and score. Names of volumes and mounts stay out, since a token volume has a rand
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from vcsched.model.form import Shape
+from vcsched.model.form import DEVICES, VOLUMES, Shape
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.amounts.charge import Charge
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
@@ -93,17 +94,38 @@ class Forms:
             )
         return found
 
-    def with_devices(self, request: Request, devices: dict[str, float]) -> Request:
-        """Return the request of a pod with resource claims, with the devices that count in it. Such a pod is never best
-        effort: its gang waits for it, and its queue's limits apply."""
-        key = (tuple(request.by_name.items()), request.nonzero_cpu, request.nonzero_memory, tuple(devices.items()))
+    def with_claims(self, request: Request) -> Request:
+        """Return the request of a pod with resource claims. Such a pod is never best effort: its gang waits for it, and
+        its queue's limits apply."""
+        return self._replaced(request, {}, None) if request.best_effort else request
+
+    def charged(self, asked: Request, charge: Charge) -> Request:
+        """Return a request in which the amounts of a charge replace those that were asked for."""
+        least = {**dict.fromkeys(charge.most, 0.0), **charge.least}
+        most = self._replaced(asked, charge.most, None) if least != charge.most else None
+        return self._replaced(asked, least, most)
+
+    def _replaced(self, asked: Request, changes: dict[str, float], most: Request | None) -> Request:
+        if most is None and not asked.best_effort and all(asked.get(name) == changes[name] for name in changes):
+            return asked
+        key = asked, frozenset(changes.items()), most
         found = self._requests.get(key)
         if found is None:
-            amounts = {**request.by_name, **devices}
-            amounts = {name: amounts[name] for name in in_order(amounts)}
-            index = self._space.index  # has every countable class
+            amounts = {**asked.by_name, **changes}
+            amounts = {name: amounts[name] for name in in_order(amounts) if amounts[name] or name not in changes}
+            index = self._space.index  # has every resource that a kind of held resource charges
             items = tuple([(index[name], amount) for name, amount in {**_ALWAYS, **amounts}.items()])
-            found = self._requests[key] = Request(items, amounts, False, request.nonzero_cpu, request.nonzero_memory)
+            found = self._requests[key] = Request(items, amounts, False, asked.nonzero_cpu, asked.nonzero_memory, most)
+        return found
+
+    def variant(self, asked: Form, request: Request) -> Form:
+        """Return a form like `asked`, with a request in which devices count."""
+        if request is asked.request:
+            return asked
+        found = self._forms.get((asked, request))
+        if found is None:
+            found = self._forms[asked, request] = Form(asked.namespace, request, asked.spec, asked.extra)
+            found.asked = asked
         return found
 
     def nothing_asked(self) -> Request:
@@ -178,12 +200,17 @@ class Shapes:
                 task.match_version = -1
         if task.match_version != counters.version:
             match = counters.match(task)
-            need = self._cluster_state.storage.need(task) if task.volume_claims or task.disks else None
-            devices = self._cluster_state.devices.needs.of(task) if task.devices is not None else None
-            key = (task.form, match, need, of_queue, devices)
+            needs = _needs_of(task) if task.held else ()
+            key = (task.form, match, needs, of_queue)
             shape = self._shapes.get(key)
             if shape is None:
-                shape = self._shapes[key] = Shape(*key)
+                by_kind = dict(needs)
+                shape = Shape(task.form, match, by_kind.get(VOLUMES), of_queue, by_kind.get(DEVICES))
+                shape.needs, self._shapes[key] = by_kind, shape
             task.shape = shape
             task.match_version = counters.version
         return task.shape
+
+
+def _needs_of(task: Task) -> tuple[tuple[str, Any], ...]:
+    return tuple([(kind.name, need) for kind in task.held if (need := kind.need(task)) is not None])

@@ -38,10 +38,10 @@ class LingeringPods:
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:
-        """Stop counting on the pods whose time is up, and on the volumes and CPUs that pods have left behind."""
+        """Stop counting on the pods whose time is up, and on what pods have left behind."""
         state = self._accounting.cluster_state
         if not self.are_awaited:
-            for name in state.storage.attachments.leftovers.expire(steady) + state.numa.leftovers.expire(steady):
+            for name in [name for kind in state.held.in_use for name in kind.expire(steady)]:
                 if (node := state.nodes_by_name.get(name)) is not None:
                     state.freed_log.rows.append(node.row)
                     state.changes += 1

@@ -22,7 +22,7 @@ from vcsched.model.rules.numa import NONE, STATIC, Cpus, Given, Layout, Place, g
 from vcsched.model.rules.pinned_cpus import Chosen, annotations_of
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Iterator, Mapping
 
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.node import Node
@@ -81,6 +81,15 @@ class NumaNodes:
             return None, None, {}
         chosen = {task: cpus for task, cpus in _chosen_on(node).items() if not self._knows(name, task)}
         return report, self._left(report, node), chosen
+
+    def has_report(self, name: str) -> bool:
+        """Return whether the agent of a node has reported."""
+        return name in self._reports
+
+    def reports(self) -> Iterator[tuple[str, Cpus, Mapping[str, int]]]:
+        """Yield the name and the report of each node, with the CPUs of the pods that it knows by uid or key."""
+        for name, report in self._reports.items():
+            yield name, report, self._pods.get(name, {})
 
     def _knows(self, name: str, task: Task) -> bool:
         """Whether the agent of a node knows a pod."""
@@ -270,6 +279,28 @@ class NumaNodes:
             return []
         keys = {task.key for task in node.tasks.values() if task.pod.spec.node_name}
         return [pod for pod in pods if pod not in node.tasks and pod not in keys]
+
+    # ------------------------------------------------------------------ simulations
+
+    def unpin(self, task: Task, node: Node) -> None:
+        """Change a node's report as its agent would once a pod is gone."""
+        self._unpin(node, (task.uid, task.key))
+
+    def unpin_departed(self) -> None:
+        """Do the same for all pods that are gone already."""
+        for name in list(self._pods):
+            if departed := self._departed(name):
+                self._unpin(self._cluster_state.nodes_by_name[name], departed)
+
+    def _unpin(self, node: Node, gone: Iterable[str]) -> None:
+        pods, freed = dict(self._pods.get(node.name, {})), 0
+        for pod in gone:
+            freed |= pods.pop(pod, 0)
+        if freed and (report := self._reports[node.name]).free is not None:
+            self._pods[node.name] = pods
+            self._reports[node.name] = report._replace(free=report.free | freed & report.layout.every)
+            self._settle(node)
+            self._cluster_state.freed_log.rows.append(node.row)
 
     # ------------------------------------------------------------------ the column
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from itertools import count
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
@@ -85,15 +86,19 @@ class Successors:
     def _look_back(self, job: Job, most: int) -> int:
         """Find what a gang has lost. What pods asked for that are gone nobody knows: the same as others, of their role
         if there are any. Makes at most `most` placeholders for those, and returns how many."""
-        alike = {task.role: task.pod for task in job.tasks.values() if not task.best_effort}
+        alike = {task.role: task for task in job.tasks.values() if not task.best_effort}
         for task in job.tasks.values():
             if task.status in (FAILED, RELEASING):
                 self.lost(task)
         until = self._cache.steady() + WITHIN_S
         roles = _gone(job, most) if alike else []
-        for number, role in enumerate(roles):
-            pod = _named(alike.get(role) or next(iter(alike.values())), number, role)
-            self._lost.setdefault(job, {})[pod.metadata.uid] = Lost(pod, role, until)
+        numbers = count()
+        for role, missing in Counter(roles).items():
+            like = alike.get(role) or next(iter(alike.values()))
+            gone = [_named(like.pod, next(numbers), role) for _ in range(missing)]
+            for kind in like.held:
+                gone = kind.for_lost_pods(like, gone)
+            self._lost.setdefault(job, {}).update({pod.metadata.uid: Lost(pod, role, until) for pod in gone})
         return len(roles)
 
     def come(self) -> None:

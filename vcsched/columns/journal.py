@@ -68,6 +68,10 @@ class Ledger:
         """Take back what `apply` did for this operation."""
         raise NotImplementedError
 
+    def count(self, task: Any, sign: float) -> None:
+        """Subtract (`sign` -1) or add (1) the request of a task that holds resources. It is called before and after the
+        request changes, as when devices are chosen. Only a ledger that sums up the amounts of devices needs it."""
+
     def decision(self, token: Any) -> Any:
         """What a plan must remember so that its replay makes the same decision; None if nothing."""
         return None

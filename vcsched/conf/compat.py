@@ -340,6 +340,14 @@ class Compatibility:
         "A queue's status is written at most every 5 seconds. With `true`, it is written in every session in which it "
         "changes.",
     )
+    charges_requests: bool = _switch(
+        "chargesRequests",
+        False,
+        True,
+        "A queue is charged for the devices and the card memory that its pods take, under every name that these have. "
+        "With `true`, only the amounts that a request names count: `firstAvailable`, `allocationMode: All` and a "
+        "percentage of a card are free, and every partition counts as one device.",
+    )
     whole_texts: bool = _switch(
         "wholeTexts",
         False,

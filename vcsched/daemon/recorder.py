@@ -18,29 +18,15 @@ from typing import TYPE_CHECKING, Any, BinaryIO
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.cache.dumper.devices import device_objects, without_configuration
 from vcsched.cache.dumper.values import annotations_of
 from vcsched.daemon.questions.questions import Failed
 from vcsched.formats import RECORDING
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import (
-    KINDS,
-    DeviceClass,
-    HyperNode,
-    Node,
-    Object,
-    Pod,
-    PodGroup,
-    PriorityClass,
-    Queue,
-    ResourceClaim,
-    ResourceClaimTemplate,
-    ResourceSlice,
-    key_of,
-)
+from vcsched.kube.objects import KINDS, HyperNode, Node, Object, Pod, PodGroup, PriorityClass, Queue, key_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.held.kind import HeldResource
     from vcsched.framework.scheduler import Scheduler
     from vcsched.kube.link import Inbound
 
@@ -51,21 +37,8 @@ MOST_BYTES = 256 << 20
 """Of one recording, compressed."""
 MOST_BYTES_IN_ALL = 1 << 30
 """Of the recordings in the directory; none is started that could exceed this."""
-RECORDED: frozenset[type[Object]] = frozenset(
-    (
-        Node,
-        HyperNode,
-        Queue,
-        PriorityClass,
-        PodGroup,
-        Pod,
-        DeviceClass,
-        ResourceSlice,
-        ResourceClaim,
-        ResourceClaimTemplate,
-    )
-)
-"""What a replay is made of."""
+RECORDED: frozenset[type[Object]] = frozenset((Node, HyperNode, Queue, PriorityClass, PodGroup, Pod))
+"""What a replay is made of, besides the objects of held resources."""
 
 
 HEADER, GANG = "Recording", "DerivedGang"
@@ -98,6 +71,7 @@ class Recorder:
         self._file: gzip.GzipFile | None = None
         self._raw: BinaryIO | None = None  # the file under `_file`
         self._until = 0.0
+        self._held: dict[type, HeldResource] = {}  # by the kind of object that is recorded for it
         self._changed: list[str] = []  # uids of the pods of the last events, whose gangs are known after these
 
     def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
@@ -119,7 +93,9 @@ class Recorder:
             state = cache.cluster_state
             hypernodes = (members.obj for members in state.domains.hypernodes.values())
             self._append(Line(now, HEADER, format_version=RECORDING))
-            self._write(now, map(Upsert, chain(hypernodes, device_objects(state), cache.objects())))
+            self._held = {recorded: kind for kind in state.held.kinds for recorded in kind.recorded}
+            for obj in chain(hypernodes, *[kind.objects() for kind in state.held.kinds], cache.objects()):
+                self._write_object(now, obj)
             self._write_gangs(cache)
             self._file.flush()
         except OSError as error:
@@ -141,20 +117,20 @@ class Recorder:
 
     def _write(self, now: float, events: Iterable[Inbound]) -> None:
         """Append events. Raises OSError, also when the recording has reached its size."""
-        encode = msgspec.json.encode
         for event in events:
-            if type(event) is Upsert and type(event.obj) in RECORDED:
-                if type(event.obj) is ResourceClaim and event.obj.metadata.owner_references:
-                    continue  # it is made from its template again
-                if type(event.obj) is Pod:
-                    self._changed.append(event.obj.metadata.uid)
-                kind = KINDS[type(event.obj)].kind
-                line = Line(now, kind, key_of(event.obj), obj=msgspec.Raw(encode(_without_foreign(event.obj))))
-            elif type(event) is Deleted and event.kind in RECORDED:
-                line = Line(now, KINDS[event.kind].kind, event.key, gone=event.uid)
-            else:
-                continue
-            self._append(line)
+            if type(event) is Upsert:
+                held = self._held.get(type(event.obj))
+                obj = held.for_recording(event.obj) if held is not None else event.obj
+                if obj is not None and (held is not None or type(obj) in RECORDED):
+                    self._write_object(now, obj)
+            elif type(event) is Deleted and (event.kind in RECORDED or event.kind in self._held):
+                self._append(Line(now, KINDS[event.kind].kind, event.key, gone=event.uid))
+
+    def _write_object(self, now: float, obj: Object) -> None:
+        if type(obj) is Pod:
+            self._changed.append(obj.metadata.uid)
+        encoded = msgspec.Raw(msgspec.json.encode(_without_foreign(obj)))
+        self._append(Line(now, KINDS[type(obj)].kind, key_of(obj), obj=encoded))
 
     def _write_gangs(self, cache: SchedulerCache) -> None:
         """Append the derived gangs of the pods that were written since the last call."""
@@ -187,4 +163,4 @@ class Recorder:
 
 def _without_foreign(obj: Object) -> Object:
     """The object with the annotations that the scheduler reads, as others may hold secrets."""
-    return replace(without_configuration(obj), metadata=replace(obj.metadata, annotations=annotations_of(obj.metadata)))
+    return replace(obj, metadata=replace(obj.metadata, annotations=annotations_of(obj.metadata)))

@@ -44,11 +44,10 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
             continue
         for task, _ in unit:
             statement.spare(task)
-        displaced = _first_displaced(ssn, statement, pipelined)
-        if displaced is not None:
+        if displaced := _first_displaced(ssn, statement, pipelined):
             for task, reason in unit:
                 statement.evict(task, reason)
-            if not _pipeline(statement, displaced):
+            if not all(_pipeline(statement, placement) for placement in displaced):
                 return False
     return True
 
@@ -76,18 +75,22 @@ def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], nodes: set[str]) -
     return all(future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
 
 
-def _first_displaced(ssn: Session, statement: Statement, pipelined: list[_Pipelined]) -> _Pipelined | None:
-    """Pipeline the tasks again, one after the other. Returns the first that no longer fits its node or its queue's
-    limit, which is left withdrawn."""
-    for placement in pipelined:
-        ask = ssn.search.ask(placement.task)
-        assert ask.queue is not None
-        statement.withdraw(placement.task)
-        with WithoutLeaving(ssn, placement.node):
-            fits = fit_test(ssn, ask, placement.node, ask.queue)()
-        if not (fits and _pipeline(statement, placement)):
-            return placement
-    return None
+def _first_displaced(ssn: Session, statement: Statement, pipelined: list[_Pipelined]) -> list[_Pipelined]:
+    """Pipeline the tasks again, one after the other, until one no longer fits its node or its queue's limit. Returns
+    the tasks that are left withdrawn. Those that may share a claim are withdrawn together, or each would keep its
+    devices or volumes for the others."""
+    tied = [each for each in pipelined if any(kind.ties(each.task) for kind in each.task.held)]
+    for group in [tied, *[[each] for each in pipelined if not tied or each not in tied]]:
+        for placement in reversed(group):
+            statement.withdraw(placement.task)
+        for number, placement in enumerate(group):
+            ask = ssn.search.ask(placement.task)
+            assert ask.queue is not None
+            with WithoutLeaving(ssn, placement.node):
+                fits = fit_test(ssn, ask, placement.node, ask.queue)()
+            if not (fits and _pipeline(statement, placement)):
+                return group[number:]
+    return []
 
 
 def _pipeline(statement: Statement, placement: _Pipelined) -> bool:

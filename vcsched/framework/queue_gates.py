@@ -46,9 +46,10 @@ class _Reservations(Ledger):
     def __init__(self) -> None:
         self.tasks: dict[str, Task] = {}
         self.amounts: dict[Queue, dict[str, float]] = {}
+        self._requests: dict[str, Request] = {}  # as they were added; the choice of devices may change them
 
     def add(self, task: Task) -> None:
-        self.tasks[task.uid] = task
+        self.tasks[task.uid], self._requests[task.uid] = task, task.request
         self._count(task, 1.0)
 
     def apply(self, op: Op, again: Any = None) -> Any:
@@ -60,12 +61,12 @@ class _Reservations(Ledger):
             self._count(op.task, 1.0)
 
     def reset(self) -> None:
-        self.tasks, self.amounts = {}, {}
+        self.tasks, self.amounts, self._requests = {}, {}, {}
 
     def _count(self, task: Task, sign: float) -> None:
         if task.job is not None and task.job.queue is not None:
             amounts = self.amounts.setdefault(task.job.queue, {})
-            for name, amount in task.request.by_name.items():
+            for name, amount in self._requests[task.uid].by_name.items():
                 amounts[name] = amounts.get(name, 0.0) + sign * amount
 
 

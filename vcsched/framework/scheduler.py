@@ -132,7 +132,10 @@ class Scheduler:
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
         )
         self.metrics.cards.clear()
+        self.cache.cluster_state.devices.inventory.count_requests(configuration.compatibility.charges_requests)
+        self.cache.cluster_state.shared.counts_requests = configuration.compatibility.charges_requests
         self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
+        self.cache.cluster_state.held.settle()
         self.cache.shapes.set_queue_keys(
             tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)
         )

@@ -33,7 +33,7 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
     """
     rights = standing(job)
     tasks = waiting_tasks(ssn, job)
-    if rights is job or any(task.volume_claims or task.disks or task.devices is not None for task in tasks):
+    if rights is job or any(task.held and ssn.search.shapes.of(task).needs for task in tasks):
         return job
     if (layout := ssn.topology.request(job)) is not None:
         constraint = layout.gang.constraint

@@ -108,6 +108,8 @@ class Statement:
                 return refusal
         self.ops.append(op)
         ssn.journal.append(op)
+        if task.held:
+            ssn.cluster_state.held.recharge(ssn.ledgers.active)
         return ""
 
     def _enter_ledgers(self, op: Op, decisions: tuple[Any, ...]) -> str:
@@ -213,6 +215,8 @@ def undo(ssn: Session, op: Op) -> None:
     if op.kind != EVICT:
         task.hypernode = ""
     op.state = UNDONE
+    if task.held:
+        ssn.cluster_state.held.recharge(ssn.ledgers.active)
 
 
 def dismiss_expected(ssn: Session) -> None:
@@ -254,6 +258,8 @@ def settle(ssn: Session) -> None:
                 task.attempt = None
                 task.hypernode = ""
                 op.state = UNDONE
+                if task.held:
+                    ssn.cluster_state.held.recharge(ssn.ledgers.active)
             elif op.state == UNDONE and op.kind == EVICT and task.status == RUNNING and op.was_status == BOUND:
                 accounting.place(task, BOUND, task.node)  # shown as Running for this session only (`unevictRunning`)
             elif op.state == COMMITTED and op.kind == EVICT:

@@ -8,7 +8,7 @@ part of a shape (docs/design.md#shapes). The third is what its claims need, sinc
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from mypy_extensions import mypyc_attr
 
@@ -23,6 +23,10 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+VOLUMES: Final = "volumes"
+DEVICES: Final = "devices"
+"""The kinds of held resources whose needs a shape has as attributes."""
+
 
 @mypyc_attr(weakrefs=True)
 class Form:
@@ -31,6 +35,7 @@ class Form:
 
     `extra` holds what enabled plugins declared with `shape_key`; `pinned` is what of it is about CPUs that the kubelet
     pins, None for most pods. `limits` is what of it device plugins read. `needs_unbuilt` is always "".
+    If devices count in `request`, `asked` is the form without them.
     Plugins keep compiled rules here with `compiled`, so a rule is parsed once per form.
     """
 
@@ -42,7 +47,12 @@ class Form:
         self.pinned = next((part for part in extra if isinstance(part, Wanted)), None)
         self.limits = next((part for part in extra if isinstance(part, Limits)), None)
         self.needs_unbuilt = ""
+        self.asked: Form | None = None
         self._compiled: dict[Callable[[Form], Any], Any] = {}
+
+    def as_asked(self) -> Form:
+        """Return the form whose request has only the amounts of the pod's spec."""
+        return self if self.asked is None else self.asked
 
     def compiled(self, make: Callable[[Form], T]) -> T:
         """`make(self)`, called once per form; `make` is a module-level function."""
@@ -57,9 +67,10 @@ class Form:
 class Shape:
     """A form, with the selectors that its pods match and what their claims need. `match` is the set of registered
     selectors (by number) that the pod's labels meet; `need` is None for a pod without volume claims, and `devices` for
-    one without resource claims. `of_queue` has what plugins with a `queue_key` read of the pod's queue."""
+    one without resource claims. `needs` has these and any others by kind of held resource. `of_queue` has
+    what plugins with a `queue_key` read of the pod's queue."""
 
-    __slots__ = ("__weakref__", "devices", "form", "match", "need", "of_queue", "request")
+    __slots__ = ("__weakref__", "devices", "form", "match", "need", "needs", "of_queue", "request")
 
     def __init__(
         self,
@@ -74,4 +85,5 @@ class Shape:
         self.match = match
         self.need = need
         self.devices = devices
+        self.needs: dict[str, Any] = {}
         self.request = form.request

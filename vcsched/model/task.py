@@ -14,6 +14,7 @@ from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.status import PENDING
 
 if TYPE_CHECKING:
+    from vcsched.cache.held.kind import HeldResource
     from vcsched.columns.journal import Op
     from vcsched.kube.objects import Pod
     from vcsched.model.form import Form, Shape
@@ -35,7 +36,8 @@ class Request:
     """What a pod asks for, interned. Values are integral floats in the unit of their column.
 
     `items` holds (column, value) for every key of the request, also keys whose value is 0, with cpu and
-    memory first; `best_effort` is true when nothing but pods is asked.
+    memory first; `best_effort` is true when nothing but pods is asked. If what a pending pod takes of devices depends
+    on its node, these are the least amounts, and `most` has the largest.
     """
 
     items: tuple[tuple[int, float], ...]
@@ -43,6 +45,7 @@ class Request:
     best_effort: bool
     nonzero_cpu: float  # milli, with the scorers' default for containers that ask nothing
     nonzero_memory: float  # bytes, same
+    most: Request | None = None
 
     def get(self, name: str) -> float:
         """The amount of a resource; 0 when it is not asked for."""
@@ -86,6 +89,7 @@ class Task:
         "form",
         "gated",
         "gates",
+        "held",
         "hidden",
         "hypernode",
         "index",
@@ -151,6 +155,7 @@ class Task:
         self.op: Op | None = None  # the standing operation of the running session
         self.write = 0  # number of the bind or eviction in flight
         self.assumed = False  # status is ours, not yet the API server's
+        self.held: tuple[HeldResource, ...] = ()  # the kinds of things that it holds besides plain amounts
         self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.numa` chooses them
         self.cards: Holding | None = None  # its parts of shared devices; `cache.sharing` follows them
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them

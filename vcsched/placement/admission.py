@@ -11,9 +11,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.columns.space import PODS
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -31,6 +33,7 @@ class EvictionProspects:
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
         self._over_share: dict[Request, list[Queue]] = {}
         self._admitted_tasks: dict[Queue, list[Task]] = {}
+        self._admitted_amounts: dict[Queue, FloatArray] = {}  # what the jobs that this run has admitted need
 
     def could_make_room(self, job: Job) -> bool:
         """Return whether the job may evict, and evictions could free its minimum."""
@@ -45,12 +48,19 @@ class EvictionProspects:
         if not all(name in ssn.space.index for name in minimum):
             return False
         asked = [(ssn.space.index[name], amount) for name, amount in minimum.items()]
-        return (self._preempts and self._by_preempting(job, queue, asked)) or self._by_reclaiming(job, queue)
+        if self._preempts and self._by_preempting(job, queue, asked):
+            return True
+        if len(job.pending) < max(1, job.min_available):
+            return self._by_reclaiming_later(queue, asked)
+        return self._by_reclaiming(job, queue)
 
     def admitted(self, job: Job) -> None:
         """Count an admitted job against the jobs after it."""
         if job.queue is not None and job.queue in self._admitted_tasks:
             self._admitted_tasks[job.queue] += job.pending.values()
+        if self._reclaims and job.queue is not None and job.min_resources:
+            amounts = self._admitted_amounts.setdefault(job.queue, np.zeros(self._ssn.space.width))
+            amounts += self._ssn.job_table.minimum[:, job.row]
         for (queue, priority), obtainable in self._obtainable.items():
             if obtainable is not None and queue is job.queue and priority <= job.priority:
                 self._subtract(obtainable, job)
@@ -85,12 +95,22 @@ class EvictionProspects:
             if name in self._ssn.space.index:
                 obtainable[self._ssn.space.index[name]] -= amount
 
+    def _by_reclaiming_later(self, queue: Queue, asked: list[tuple[int, float]]) -> bool:
+        """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
+        pods exist. The controller of a vcjob creates them only after admission."""
+        ssn = self._ssn
+        if not self._reclaims or ssn.would_reclaim is None:
+            return False
+        before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
+        wanted = {column: amount + float(before[column]) for column, amount in asked if amount > 0 and column != PODS}
+        return ssn.would_reclaim(queue, wanted)
+
     def _by_reclaiming(self, job: Job, queue: Queue) -> bool:
         """Return whether the queue's share covers the job's pods beside those of the jobs admitted before, and another
-        queue exceeds its share. Shares follow pods, so these have to exist."""
+        queue exceeds its share."""
         ssn, tasks = self._ssn, list(islice(job.pending.values(), max(1, job.min_available)))
         rules = ssn.reclaimable.spares
-        if not self._reclaims or not rules or not tasks or len(tasks) < job.min_available:
+        if not self._reclaims or not rules:
             return False
         if not ssn.preemptive(queue, tasks):
             return False

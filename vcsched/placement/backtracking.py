@@ -72,8 +72,7 @@ class Backtracking:
         missing = wanted or job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts)
         tasks = [task for task in tasks if not task.gated and ssn.pre_predicate(task) is None]
         pods = Counter(ssn.search.shapes.of(task) for task in tasks)
-        is_tied = any(task.volume_claims or task.form.spec.affinity is not None for task in tasks)
-        is_tied = is_tied or any(task.devices is not None and task.devices.is_shared for task in tasks)
+        is_tied = any(task.form.spec.affinity is not None or any(k.ties(task) for k in task.held) for task in tasks)
         if self._budget <= 0 or not (is_tied or len(pods) > 1):
             return None  # equal pods that do not depend on each other fit in any order, or in none
         slots: dict[Shape, float] = {}

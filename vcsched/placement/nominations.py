@@ -64,39 +64,25 @@ def show_leaving(ssn: Session) -> None:
 
 
 class WithoutLeaving:
-    """A context in which filters see a node without its terminating pods, and without the volumes, devices and pinned
-    CPUs that are still held although no pod uses them."""
+    """A context in which filters see a node without its terminating pods, and without what its former pods still
+    hold."""
 
     def __init__(self, ssn: Session, node: Node) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
-        self._attachments = ssn.cluster_state.storage.attachments
-        self._allocations = ssn.cluster_state.devices.allocations
-        self._numa = ssn.cluster_state.numa
-        self._hides_volumes = self._hides_cpus = False
-        if ssn.eviction_policy.keeps_nominations:
-            self._hides_volumes = self._attachments.has_attachments(node)
-            self._hides_cpus = self._numa.has_departed(node)
-            if ssn.node_table.cells.releasing[PODS][node.row] > 0:
-                self._leaving = [
-                    t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)
-                ]
+        self._kinds = ssn.cluster_state.held.in_use if ssn.eviction_policy.keeps_nominations else []
+        if ssn.eviction_policy.keeps_nominations and ssn.node_table.cells.releasing[PODS][node.row] > 0:
+            self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)]
 
     def __enter__(self) -> None:
         for task in self._leaving:
             self._accounting.place(task, RELEASING, self._node, hidden=True)
-        if self._hides_volumes:
-            self._attachments.hide(self._node)
-        self._allocations.hide_vacated(self._node, True)
-        if self._hides_cpus:
-            self._numa.hide_departed(self._node)
+        if self._kinds:
+            self._kinds = [kind for kind in self._kinds if kind.hide_leftovers(self._node)]
 
     def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
-        if self._hides_cpus:
-            self._numa.unhide_departed(self._node)
-        self._allocations.hide_vacated(self._node, False)
-        if self._hides_volumes:
-            self._attachments.unhide(self._node)
+        for kind in self._kinds:
+            kind.show_leftovers(self._node)
         for task in self._leaving:
             self._accounting.place(task, RELEASING, self._node, hidden=False)
 

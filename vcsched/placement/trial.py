@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from vcsched.columns.journal import EVICT, Op
 from vcsched.framework.statement import Statement
 from vcsched.model.status import RELEASING
-from vcsched.placement.fit import has_room
+from vcsched.placement.nominations import WithoutLeaving, takes
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -28,6 +28,7 @@ class Trial:
         self._journal_length = len(ssn.journal)
         self._was_quiet = ssn.accounting.quiet
         ssn.accounting.quiet = True  # no job changes for good, so no status has to be computed again
+        ssn.open_trials += 1
 
     def remove(self, task: Task) -> None:
         """Treat a pod as ended: filters no longer see it, and its queue is no longer charged for it."""
@@ -38,13 +39,22 @@ class Trial:
             self._ssn.accounting.place(task, RELEASING, task.node, hidden=True)
 
     def fits(self, task: Task, node: Node) -> bool:
-        """Return whether the node has the resources for a pending task and all filters accept it there."""
-        search = self._ssn.search
-        return has_room(self._ssn, task, node) and not search.reasons_at(search.ask(task), node.row, room=False)
+        """Return whether a pending task fits a node once its terminating pods are gone."""
+        return takes(self._ssn, self._ssn.search.ask(task), node)
 
     def place(self, task: Task, node: Node) -> bool:
         """Put a pending task on a node, where filters see it from now on. Returns False if a ledger refuses."""
-        return not self._statement.pipeline(task, node)
+        if not task.held:
+            return not self._statement.pipeline(task, node)
+        with WithoutLeaving(self._ssn, node):
+            return not self._statement.pipeline(task, node)
+
+    def start(self, task: Task, node: Node) -> bool:
+        """Put a pending task on a node as `allocate` would now. Returns False if it does not fit."""
+        choice = self._ssn.search.choice_at(self._ssn.search.ask(task), node.row)
+        if choice is not None and choice.idle:
+            return not self._statement.allocate(task, node)
+        return self.fits(task, node) and self.place(task, node)
 
     def mark(self) -> int:
         """Return a position for `rollback`."""
@@ -64,3 +74,4 @@ class Trial:
             del self._ssn.journal[self._journal_length :]
         finally:
             self._ssn.accounting.quiet = self._was_quiet
+            self._ssn.open_trials -= 1

@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from vcsched.cache.devices.inventory import has_plugin
+from vcsched.cache.devices.offers import has_plugin
 from vcsched.columns.journal import Refused
 from vcsched.kube.objects.devices import DeviceClaim, DeviceRequest, ExactRequest
 from vcsched.model.rules.devices.allocator import AllocationError, allocate
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from vcsched.cache.devices.devices import Devices
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.allocator import Pick
-    from vcsched.model.rules.devices.claims import Held, PodClaims
+    from vcsched.model.rules.devices.claims import Allocated, PodClaims
     from vcsched.model.rules.devices.extended import Backed
     from vcsched.model.rules.devices.pools import Pool
     from vcsched.model.rules.devices.requests import Spec
@@ -56,7 +56,10 @@ class Allocations:
 
     def sync(self, claim: ResourceClaim) -> None:
         """Make the usage of pools agree with a claim."""
-        held = _devices_of(claim)
+        held = claim.devices
+        if held is not claim.charged_for:
+            claim.charged_for = held
+            self._devices.charges.follow(claim)
         if held and (claim.hidden or claim.is_vacated) and not claim.visible and self._has_no_other_consumer(claim):
             self._unseen.add(claim)
             held = ()
@@ -67,7 +70,7 @@ class Allocations:
     def _has_no_other_consumer(self, claim: ResourceClaim) -> bool:
         return claim.is_vacated or all(consumer.uid in claim.users for consumer in claim.status.reserved_for)
 
-    def _hold(self, claim: ResourceClaim, held: Held) -> None:
+    def _hold(self, claim: ResourceClaim, held: Allocated) -> None:
         before, claim.held = claim.held, held
         if before == held:
             return
@@ -110,12 +113,14 @@ class Allocations:
             else:
                 del self._vacated[name]
 
-    def hide_vacated(self, node: Node, hidden: bool) -> None:
+    def hide_vacated(self, node: Node, hidden: bool) -> bool:
         """Let filters see the devices that a node's former pods still hold as free, or no longer. Without this, a
-        preemptor would evict another pod between its victim's end and the deallocation."""
+        preemptor would evict another pod between its victim's end and the deallocation. Returns whether
+        there are any."""
         for claim in self._vacated.get(node.name, ()):
             claim.is_vacated = hidden
             self.sync(claim)
+        return node.name in self._vacated
 
     # ------------------------------------------------------------------ choosing
 
@@ -171,7 +176,7 @@ class Allocations:
         if not all(option.class_name in self._inventory.classes for spec in specs for option in spec.options):
             raise Refused("a device class does not exist")
         if to_bind:
-            picks = self._search(specs, node, {claim: _devices_of(claim) for claim in self._unseen})
+            picks = self._search(specs, node, {claim: claim.devices for claim in self._unseen})
         else:
             picks = self._search(specs, node, dict.fromkeys(self._leaving(node), ()))
             picks = picks or self._search(specs, node, {}, as_if_empty=True)
@@ -187,7 +192,12 @@ class Allocations:
         return [c for c in claims if all(user.node is None or user.status == RELEASING for user in c.users.values())]
 
     def _search(
-        self, specs: Sequence[Spec], node: Node, assumed: Mapping[ResourceClaim, Held], *, as_if_empty: bool = False
+        self,
+        specs: Sequence[Spec],
+        node: Node,
+        assumed: Mapping[ResourceClaim, Allocated],
+        *,
+        as_if_empty: bool = False,
     ) -> list[list[Pick]] | None:
         """Run the allocator while these claims hold these devices."""
         inventory, before = self._inventory, [(claim, claim.held) for claim in assumed]
@@ -237,10 +247,6 @@ class Allocations:
         if claim.status.allocation is None or not consumers or claim.holders:
             return False
         return all(task is not None and task.status == PENDING for task in consumers)
-
-
-def _devices_of(claim: ResourceClaim) -> Held:
-    return claim.choice.held if claim.choice is not None else claim.allocated
 
 
 def seat_of(task: Task) -> int:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from vcsched.kube import objects
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.devices import DeviceResult
-    from vcsched.model.rules.devices.claims import DeviceNeed, Held
+    from vcsched.model.rules.devices.claims import Allocated, DeviceNeed
     from vcsched.model.rules.devices.pools import Share
     from vcsched.model.rules.devices.requests import Spec
     from vcsched.model.task import Task
@@ -55,7 +55,7 @@ class Devices:
         self.template_objects: dict[str, objects.ResourceClaimTemplate] = {}  # for dumps and recordings
         self.users: dict[str, Task] = {}  # all tasks that have `devices`
         self.allocations = Allocations(self, lambda: accounting.tentative, steady)
-        self.charges = Charges(self.inventory)
+        self.charges = Charges(self, self._cluster_state)
         self.needs = Needs(self)
         self.outdated: dict[str, Task] = {}
         self.changed: dict[ResourceClaim, None] = {}
@@ -63,6 +63,7 @@ class Devices:
         self._is_deciding = False
         self.is_in_use = False  # some pod has had claims
         self.classes_version = 0  # of the inventory, when the pods were last read
+        self.charges_version = 0  # the same, when they were last charged
         self.reports: WeakKeyDictionary[Spec, tuple[int, str]] = WeakKeyDictionary()  # see `reporting`
         self._made_for: dict[str, list[ResourceClaim]] = {}  # claims for extended resources, by uid of the pod
         self._by_template: dict[str, dict[str, Task]] = {}
@@ -121,25 +122,10 @@ class Devices:
                 found.append((entry.name, name, template))
         return found
 
-    def counted(self, pod: Pod) -> dict[str, float]:
-        """Return the devices that count in a pod's request: those of countable classes in claims of its own."""
-        counts: dict[str, float] = {}
-        meta = pod.metadata
-        for name, spec in {name or f" {entry}": spec for entry, name, spec in self._references(pod)}.items():
-            claim = self.claims.get(f"{meta.namespace}/{name}")
-            if claim is not None and claim.sharers > (meta.uid in claim.users and not _is_placeholder(meta.uid)):
-                continue
-            spec = claim.spec if claim is not None and claim.exists else spec
-            for class_name, count in spec.counts.items() if spec is not None else ():
-                if class_name in self.inventory.countable:
-                    resource = amounts.resource_of(class_name)
-                    counts[resource] = counts.get(resource, 0.0) + count
-        return counts
-
     def basis(self, task: Task) -> tuple[list[Reference], list[tuple[str, str]]] | None:
         """Return a pod's references to claims, and its extended resources with the classes that back them. None if it
         has neither."""
-        backing, asked = self.inventory.backing, task.request.by_name
+        backing, asked = self.inventory.backing, task.form.as_asked().request.by_name
         served = [(name, backing[name]) for name in asked if name in backing and asked[name] > 0]
         references = self._references(task.pod) if task.pod.spec.resource_claims else []
         return (references, served) if served or task.pod.spec.resource_claims else None
@@ -178,23 +164,12 @@ class Devices:
         claim.users[task.uid] = task
         own.claims.append(claim)
         self.allocations.count(claim, OFF, own.seat)
-        self._count_sharer(claim, task, 1)
-
-    def _count_sharer(self, claim: ResourceClaim, task: Task, sign: int) -> None:
-        """Count a pod that has joined or left a claim. The claim is in the request of its only user, and charged to
-        the queue when it has several."""
-        if _is_placeholder(task.uid):
-            return
-        claim.sharers += sign
-        if claim.sharers == (2 if sign > 0 else 1):
-            self.outdated.update({uid: user for uid, user in claim.users.items() if user is not task})
-            self.charges.renew(claim)
+        self.charges.outdate(claim)
 
     def leave(self, task: Task, *, for_good: bool) -> None:
         """Undo `join` for a pod that has been taken off its node."""
         own = task.devices
         assert own is not None
-        self.charges.release(own)
         self._seat(task, own, has_ended=for_good)
         task.devices = None
         del self.users[task.uid]
@@ -206,7 +181,7 @@ class Devices:
                 self._by_template.pop(key, None)
         for claim in own.claims:
             del claim.users[task.uid]
-            self._count_sharer(claim, task, -1)
+            self.charges.outdate(claim)
             self.drop_if_unused(claim)
 
     def moved(self, task: Task) -> None:
@@ -214,7 +189,11 @@ class Devices:
         own = task.devices
         assert own is not None
         self._seat(task, own, has_ended=task.status in TERMINATED)
-        self.charges.follow(task, own)
+        for claim in own.claims:
+            if len(claim.users) > 1:
+                self.charges.outdate(claim)
+        if own.varies:
+            self._cluster_state.held.outdated[task] = None
         if task.status == PENDING:
             for claim in own.claims:
                 if claim.status.reserved_for:
@@ -274,7 +253,7 @@ class Devices:
             for user in claim.users.values():
                 if user.devices is not None:
                     user.devices.claims = [each for each in user.devices.claims if each is not claim]
-            claim.users, claim.sharers, claim.is_extended = {}, 0, False
+            claim.users, claim.is_extended = {}, False
             self._made_for[claim.owner].remove(claim)
             if not self._made_for[claim.owner]:
                 del self._made_for[claim.owner]
@@ -306,7 +285,7 @@ class Devices:
             self._check_devices(next(iter(claim.users.values())))
         return claim
 
-    def _held(self, results: tuple[DeviceResult, ...]) -> Held:
+    def _held(self, results: tuple[DeviceResult, ...]) -> Allocated:
         pool = self.inventory.pool
         return tuple([(pool(r.driver, r.pool), r.device, _share(r)) for r in results if not r.admin_access])
 
@@ -324,7 +303,7 @@ class Devices:
 
     def _reread(self, claim: ResourceClaim) -> None:
         self.outdated.update(claim.users)
-        self.charges.renew(claim)
+        self.charges.outdate(claim)
 
     def template_came(self, obj: objects.ResourceClaimTemplate) -> str:
         """Add or replace a template. Returns what is wrong with it, or ""."""

@@ -18,7 +18,9 @@ if TYPE_CHECKING:
     from vcsched.cache.devices.inventory import Inventory
     from vcsched.columns.table import FloatArray, IntArray
     from vcsched.model.node import Node
+    from vcsched.model.rules.devices.allocator import Pick
     from vcsched.model.rules.devices.claims import DeviceNeed
+    from vcsched.model.rules.devices.requests import Spec
 
 TIMED_OUT = "timed out trying to allocate devices"
 LONG_SEARCHES, FEW_STEPS = 3, 100
@@ -41,6 +43,7 @@ class Fits:
         self._seen: IntArray = np.zeros(0, dtype=np.int64)
         self._wide_version = -1
         self._given_up = 0
+        self._picks: dict[int, tuple[Hashable, list[list[Pick]] | None]] = {}  # by row: a version, and `picks`
 
     def _versions(self, need: DeviceNeed) -> IntArray:
         versions = self._inventory.versions()
@@ -60,6 +63,16 @@ class Fits:
             self._seen[row] = version
             self.outcomes[row], self.scores[row] = self._judge(need, node)
         return self.refusals[self.outcomes.item(row)]
+
+    def picks(self, need: DeviceNeed, node: Node) -> list[list[Pick]] | None:
+        """Return the devices that each open claim would get on a node, or None if they do not fit."""
+        if self.at(need, node)[0]:
+            return None
+        version = self._seen.item(node.row), self._wide_version
+        if self._picks.get(node.row, (None, None))[0] != version:
+            site = self._inventory.site(node.name)
+            self._picks[node.row] = version, allocate(_specs_on(need, node), site, self._inventory.classes)
+        return self._picks[node.row][1]
 
     def refresh(self, need: DeviceNeed, rows: IntArray) -> None:
         """Bring these rows up to date. Nodes that reach the same devices of a wide need share one search."""
@@ -82,8 +95,7 @@ class Fits:
 
     def _judge(self, need: DeviceNeed, node: Node) -> tuple[int, float]:
         site, classes = self._inventory.site(node.name), self._inventory.classes
-        served = served_on(node, need.backed)
-        specs = (*need.specs, extended_spec(served)) if served else need.specs
+        specs = _specs_on(need, node)
         steps = STEPS if self._given_up < LONG_SEARCHES else FEW_STEPS
         code, reason = UNRESOLVABLE, CANNOT_ALLOCATE
         try:
@@ -103,3 +115,8 @@ class Fits:
         if (code, reason) not in self.refusals:
             self.refusals.append((code, reason))
         return self.refusals.index((code, reason)), 0.0
+
+
+def _specs_on(need: DeviceNeed, node: Node) -> tuple[Spec, ...]:
+    served = served_on(node, need.backed)
+    return (*need.specs, extended_spec(served)) if served else need.specs

@@ -1,9 +1,6 @@
 """The inventory: device classes, pools, and the devices that each node can use.
 
-A class is *countable* if it has devices, and each of them belongs to one node and to one claim at a time. Nodes offer
-the devices of such a class as the resource `deviceclass/<class>`, so shares, reservations and the victim search treat
-them like any other resource. That number is only an upper bound, and the allocator decides. Events mark pools and nodes
-as outdated, and `settle` reads them once.
+Events mark pools and nodes as outdated, and `settle` reads them once. `offers` turns the devices into resources.
 """
 
 from __future__ import annotations
@@ -12,9 +9,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.cache.devices.offers import Offers, Parts
 from vcsched.kube.keys import IMPLICIT_DEVICE_PREFIX
-from vcsched.model.amounts.quantity import whole
-from vcsched.model.rules.devices.amounts import ONE, resource_of
 from vcsched.model.rules.devices.pools import Pool
 from vcsched.model.rules.devices.requests import Class
 
@@ -28,27 +24,25 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.allocator import Site
     from vcsched.model.rules.devices.pools import Device, Scope
 
-SHARES_OF_ONE = 1_000
-"""How many times a node offers a device that allows several allocations as an extended resource."""
-
 
 class _Members:
-    """The pools that have devices of one class. `wide` are those of several nodes, and `shared` those with devices
-    that allow several allocations. `failing` are pools for which a selector of the class gives an error."""
+    """The devices of one class, by pool. `wide` are the pools of several nodes, and `failing` those for which a
+    selector of the class gives an error."""
 
     def __init__(self) -> None:
-        self.pools: set[Pool] = set()
+        self.devices: dict[Pool, list[Device]] = {}
         self.wide: set[Pool] = set()
-        self.shared: set[Pool] = set()
         self.failing: set[Pool] = set()
 
     def read(self, of: Class, pool: Pool) -> None:
         results = [of.result(device) for device in pool.devices]
-        matching = [device for device, result in zip(pool.devices, results, strict=True) if result is True]
+        matching = self.devices[pool] = [
+            each for each, result in zip(pool.devices, results, strict=True) if result is True
+        ]
+        if not matching:
+            del self.devices[pool]
         for pools, belongs in (
-            (self.pools, bool(matching)),
             (self.wide, bool(matching) and not pool.node_name),
-            (self.shared, any(device.obj.allow_multiple_allocations for device in matching)),
             (self.failing, any(isinstance(result, str) for result in results)),
         ):
             (pools.add if belongs else pools.discard)(pool)
@@ -60,18 +54,20 @@ class Inventory:
     `backing` maps extended resources to their classes. `offered` has what each node offers beyond its allocatable
     resources. `version` counts changes of slices, classes and nodes, `classes_version` those of what a class means
     for pods, `wide_version` those of the usage of pools that several nodes share, and `freed` those of all these that
-    may let a waiting pod start.
+    may let a waiting pod start. `charges_version` counts the changes of what pending pods can take. With
+    `counts_requests`, pods are charged for what their claims name, as in Volcano.
     """
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
         self.classes: dict[str, Class] = {}
         self.pools: dict[tuple[str, str], Pool] = {}
-        self.countable: frozenset[str] = frozenset()
+        self.offers = Offers()
+        self.counts_requests = False
         self.wide: frozenset[str] = frozenset()
         self.backing: dict[str, str] = {}
         self.offered: dict[str, dict[str, float]] = {}
-        self.version = self.classes_version = self.wide_version = self.freed = 0
+        self.version = self.classes_version = self.charges_version = self.wide_version = self.freed = 0
         self._members: dict[str, _Members] = {}
         self._pool_of: dict[str, Pool] = {}  # by slice
         self._at: dict[str, dict[Pool, Sequence[Device]]] = {}  # by node, which may not have arrived
@@ -82,7 +78,7 @@ class Inventory:
         self._outdated_nodes: set[str] = set()
         self._outdated_classes: set[str] = set()
         self._width = 0
-        self._implicit: list[str] = []
+        self._signature: object = None  # of `offers`
         self._clock = 0
         self._versions: IntArray = np.zeros(0, dtype=np.int64)
         self._epoch = 0
@@ -117,6 +113,12 @@ class Inventory:
         """Mark a node whose object, or whose pods' devices, changed."""
         if self.pools:
             self._outdated_nodes.add(name)
+
+    def count_requests(self, counts_requests: bool) -> None:
+        """Set `counts_requests`."""
+        if counts_requests != self.counts_requests:
+            self.counts_requests, self._signature = counts_requests, None
+            self._outdated_classes.update(self.classes)
 
     def pool(self, driver: str, name: str) -> Pool:
         """Return a pool, which is empty if no slice names it."""
@@ -154,7 +156,7 @@ class Inventory:
     def pools_of(self, class_name: str) -> set[Pool]:
         """Return the pools that have devices of a class, or for which its selectors fail."""
         members = self._members.get(class_name)
-        return set() if members is None else members.pools | members.failing
+        return set() if members is None else members.devices.keys() | members.failing
 
     @property
     def any_version(self) -> int:
@@ -179,34 +181,43 @@ class Inventory:
     def settle(self) -> list[Node]:
         """Read the outdated pools and classes. Returns the nodes whose offer has to be written to the node table."""
         state = self._cluster_state
-        if self.classes and self._width != state.space.width:
-            self._width = state.space.width
-            implicit = [name for name in state.space.names if name.startswith(IMPLICIT_DEVICE_PREFIX)]
-            if implicit != self._implicit:
-                self._implicit = implicit
-                self._outdated_nodes.update(self._at)
-        if not (self._outdated_pools or self._outdated_nodes or self._outdated_classes):
+        is_wider = bool(self.classes) and self._width != state.space.width  # a pod or queue may name a new resource
+        if not (self._outdated_pools or self._outdated_nodes or self._outdated_classes or is_wider):
             return []
+        self._width = state.space.width
         for name in self._outdated_nodes:
             for pool in self._parts:
                 self._link(pool, name)
         for pool in self._outdated_pools:
             self._read_pool(pool)
         self._read_classes()
+        if self.offers.name_resources(self.backing, state.space.index):
+            self._outdated_nodes.update(state.nodes_by_name)
         names, self._outdated_nodes, self._outdated_pools = self._outdated_nodes, set(), {}
         self.version += 1
         self.freed += 1
-        nodes: list[Node] = []
-        counts: dict[tuple[str, int], int] = {}  # by class and list of devices, which the nodes of a wide pool share
-        for name in sorted(names):
-            self._sites.pop(name, None)
-            self.offered.pop(name, None)
-            if (node := state.nodes_by_name.get(name)) is not None:
-                self._touch(node)
-                if offer := self._offer_of(node, counts):
-                    self.offered[name] = offer
-                nodes.append(node)
+        parts: Parts = {}
+        nodes = [node for name in sorted(names) if (node := self._read_node(name, parts)) is not None]
+        state.overcounted = self.offers.overcounted(self._parts)
+        if self._signature != (signature := self.offers.signature()):
+            self._signature = signature
+            self.charges_version += 1
         return nodes
+
+    def _read_node(self, name: str, parts: Parts) -> Node | None:
+        self._sites.pop(name, None)
+        self.offered.pop(name, None)
+        self.offers.forget(name)
+        node = self._cluster_state.nodes_by_name.get(name)
+        if node is not None:
+            self._touch(node)
+            if offer := self.offers.read_node(node, self._at.get(name, {}), parts):
+                self.offered[name] = offer
+        return node
+
+    def _weigh(self, pool: Pool) -> None:
+        members = {name: each.devices[pool] for name, each in self._members.items() if pool in each.devices}
+        self.offers.weights.read(pool, members, by_counters=not self.counts_requests)
 
     def _read_pool(self, pool: Pool) -> None:
         pool.read()
@@ -222,6 +233,7 @@ class Inventory:
         for name, members in self._members.items():
             if name in self.classes and name not in self._outdated_classes:
                 members.read(self.classes[name], pool)
+        self._weigh(pool)
         if not pool.slices and not pool.usage:
             self.pools.pop((pool.driver, pool.name), None)
 
@@ -257,59 +269,18 @@ class Inventory:
                 members = self._members[name] = _Members()
                 for pool in self.pools.values():
                     members.read(self.classes[name], pool)
+        for pool in self.pools.values() if changed else ():
+            self._weigh(pool)
         wide = frozenset(name for name, members in self._members.items() if members.wide)
-        countable = frozenset(name for name, of in self._members.items() if of.pools and not (of.wide or of.shared))
-        if not changed and (wide, countable) == (self.wide, self.countable):
+        if not changed and wide == self.wide:
             return
-        self.wide, self.countable = wide, countable
+        self.wide = wide
         self.classes_version += 1
         self._outdated_nodes.update(self._at, self.offered)
         self.backing = {IMPLICIT_DEVICE_PREFIX + name: name for name in self.classes}
         for each in sorted(sorted(self.classes.values(), key=lambda each: each.name, reverse=True), key=_created):
             if each.obj.spec.extended_resource_name:  # of several classes the newest wins, then the first by name
                 self.backing[each.obj.spec.extended_resource_name] = each.name
-
-    def resources(self) -> list[str]:
-        """Return the resources that nodes may offer for devices. An implicit name counts once a pod asks for it."""
-        explicit = [name for name in self.backing if not name.startswith(IMPLICIT_DEVICE_PREFIX)]
-        implicit = [name for name in self._implicit if name in self.backing]
-        return [*map(resource_of, sorted(self.countable)), *explicit, *implicit]
-
-    def _offer_of(self, node: Node, counts: dict[tuple[str, int], int]) -> dict[str, float]:
-        offer: dict[str, float] = {}
-        lost = _lost_devices(node)
-        for resource in self.resources():
-            if has_plugin(node, resource):
-                continue
-            of = self.classes[self.backing.get(resource) or resource.partition("/")[2]]
-            count = lost.get(resource, 0)
-            for pool, devices in self._at.get(node.name, {}).items():
-                if pool in self._members[of.name].pools:
-                    key = of.name, id(devices)
-                    if key not in counts:
-                        matching = [device.obj for device in devices if of.result(device) is True]
-                        counts[key] = sum(SHARES_OF_ONE if each.allow_multiple_allocations else 1 for each in matching)
-                    count += counts[key]
-            if count:
-                offer[resource] = float(count * ONE)
-        return offer
-
-
-def has_plugin(node: Node, resource: str) -> bool:
-    """Return whether a device plugin serves an extended resource on a node, so that no claim is needed there."""
-    return whole(node.obj.status.allocatable.get(resource, 0)) > 0
-
-
-def _lost_devices(node: Node) -> dict[str, int]:
-    """Count, for each resource of a node's pods, their devices that are no longer published. The node goes on offering
-    these, because otherwise each would keep a working device from being used."""
-    lost: dict[str, int] = {}
-    for task in node.tasks.values():
-        if task.devices is not None:
-            missing = sum(name not in pool.by_name for claim in task.devices.claims for pool, name, _ in claim.held)
-            for resource, amount in task.request.by_name.items() if missing else ():
-                lost[resource] = lost.get(resource, 0) + min(missing, int(amount) // ONE)
-    return lost
 
 
 def _created(each: Class) -> float:

@@ -7,22 +7,45 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.kube.objects import DeviceClass, Object, ObjectMeta, ResourceClaim, ResourceClaimTemplate, ResourceSlice
-from vcsched.kube.objects.devices import ResourceClaimSpec, TemplateSpec
+from vcsched.kube.keys import EXTENDED_RESOURCE_CLAIM
+from vcsched.kube.objects import (
+    DeviceClass,
+    Object,
+    ObjectMeta,
+    OwnerReference,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+)
+from vcsched.kube.objects.devices import ResourceClaimSpec, ResourceClaimStatus, TemplateSpec
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
 
 
 def device_objects(state: ClusterState) -> Iterator[Object]:
-    """Yield the DeviceClasses, ResourceSlices and ResourceClaimTemplates. The cluster state keeps no ResourceClaims in
-    the form of objects."""
+    """Yield the DeviceClasses, ResourceSlices and ResourceClaimTemplates."""
     inventory = state.devices.inventory
     yield from (without_configuration(each.obj) for each in inventory.classes.values())
     for pool in inventory.pools.values():
         for name, spec in pool.slices.items():
             yield ResourceSlice(metadata=ObjectMeta(name=name, uid=name), spec=spec)
     yield from map(without_configuration, state.devices.template_objects.values())
+
+
+def claim_objects(state: ClusterState) -> Iterator[ResourceClaim]:
+    """Yield the ResourceClaims that no pod owns, and those that bound pods use with their devices."""
+    for claim in state.devices.claims.values():
+        allocation, is_in_use = claim.status.allocation, any(user.node_name for user in claim.users.values())
+        if not claim.exists or claim.spec is None or (claim.owner and not (allocation and is_in_use)):
+            continue
+        meta = ObjectMeta(name=claim.name, namespace=claim.namespace, uid=claim.uid)
+        if claim.owner:
+            owners = (OwnerReference(api_version="v1", kind="Pod", uid=claim.owner, controller=True),)
+            marks = {EXTENDED_RESOURCE_CLAIM: "true"} if claim.is_extended else {}
+            meta = replace(meta, owner_references=owners, annotations=marks)
+        status = ResourceClaimStatus(allocation=allocation if is_in_use else None)
+        yield ResourceClaim(metadata=meta, spec=_requests(ResourceClaimSpec(devices=claim.spec.obj)), status=status)
 
 
 def without_configuration(obj: Object) -> Object:

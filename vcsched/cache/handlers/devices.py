@@ -55,34 +55,25 @@ def settle(cache: SchedulerCache) -> None:
     state = cache.cluster_state
     devices, inventory = state.devices, state.devices.inventory
     changed = inventory.settle()
-    if changed or devices.classes_version != inventory.classes_version:
-        are_new = state.space.offer(inventory.resources())
+    if changed or devices.charges_version != inventory.charges_version:
+        are_new = state.space.offer(inventory.offers.resources())
         for node in changed:
-            nodes.show_capacity(cache, node, nodes.capacity_of(node.obj, inventory.offered.get(node.name)))
+            nodes.show_capacity(cache, node)
+            state.held.outdated.update({task: None for task in node.tasks.values() if task.devices is not None})
         if are_new:
             cache.resources_came()
+    if devices.charges_version != inventory.charges_version:
+        devices.charges_version = inventory.charges_version
+        state.held.outdated.update(dict.fromkeys(devices.users.values()))
     if devices.classes_version != inventory.classes_version:
         devices.classes_version = inventory.classes_version
         devices.outdated.update({uid: task for uid, task in state.tasks.items() if devices.basis(task) is not None})
         devices.outdated.update(devices.users)
-        for claim in devices.claims.values():
-            devices.charges.renew(claim)
-    while devices.outdated:
-        tasks = list(devices.outdated.values())
-        devices.outdated.clear()
-        for each in tasks:
-            pods.read_devices_again(cache, each)
-        devices.retry(tasks)
-
-
-def begin_session(cache: SchedulerCache) -> None:
-    """Follow the jobs that have changed their queue."""
-    state = cache.cluster_state
-    devices = state.devices
-    settle(cache)
-    devices.begin_session()
-    if devices.users:
-        for job in state.touched.values():
-            for task in job.tasks.values():
-                if task.devices is not None:
-                    devices.charges.follow(task, task.devices)
+    tasks = list(devices.outdated.values())
+    devices.outdated.clear()
+    for each in tasks:
+        if devices.basis(each) != (None if each.devices is None else each.devices.basis):
+            pods.rejoin(cache, each)
+        elif each.devices is not None:
+            state.held.outdated[each] = None
+    devices.retry(tasks)

@@ -18,6 +18,9 @@ if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Node as NodeObject
 
+Capacity = tuple[dict[str, float], dict[str, float]]
+"""Allocatable amounts by resource name, with and without oversubscription."""
+
 
 def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
     """A node was added or changed. One that no longer matches --node-selector leaves."""
@@ -37,8 +40,9 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
             _remove(cache, node)
         return f"status.allocatable: {error}; the node is left out until it changes"
     new_resources = cache.cluster_state.space.offer(capacity[0])
+    held, is_new = cache.cluster_state.held, node is None
     if node is None:
-        _add(cache, obj, capacity)
+        node = _add(cache, obj, capacity)
     else:
         labels_changed = node.labels != obj.metadata.labels or node.obj.spec.taints != obj.spec.taints
         if node.labels != obj.metadata.labels:
@@ -48,14 +52,9 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         cache.cluster_state.read_node(node)
         if labels_changed:
             cache.cluster_state.counters.nodes_changed()
-    cache.cluster_state.devices.inventory.node_changed(name)
-    flaw, shared = "", cache.cluster_state.shared
-    if shared.settings is not None or name in shared.pools:
-        node = cache.cluster_state.nodes_by_name[name]
-        before, flaw = shared.offered(node), shared.node_changed(node)
-        if (offered := shared.offered(node)) != before:
-            new_resources = cache.cluster_state.space.offer(offered) or new_resources
-            show_capacity(cache, node, capacity)
+    before, flaw = held.offered(node), held.node_changed(node, is_new=is_new)
+    if held.offered(node) != before:
+        new_resources = show_capacity(cache, node, capacity) or new_resources
     if new_resources:
         cache.resources_came()
     return flaw
@@ -67,16 +66,18 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         _remove(cache, node)
 
 
-def show_capacity(cache: SchedulerCache, node: Node, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
-    """Write what a node offers to the node table."""
-    if offered := cache.cluster_state.shared.offered(node):
-        cache.cluster_state.space.offer(offered)
-        capacity = {**offered, **capacity[0]}, {**offered, **capacity[1]}
-    cache.accounting.set_capacity(node, *capacity)
-    cache.cluster_state.storage.attachments.show(node)
+def show_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None = None) -> bool:
+    """Write what a node offers to the node table. Returns whether it is the first to offer some held resource."""
+    state = cache.cluster_state
+    offered, (with_oversubscription, plain) = state.held.offered(node), capacity or capacity_of(node.obj)
+    are_new = bool(offered) and state.space.offer(offered)
+    cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
+    for kind in state.held.kinds:
+        kind.capacity_written(node)
+    return are_new
 
 
-def _add(cache: SchedulerCache, obj: NodeObject, capacity: tuple[dict[str, float], dict[str, float]]) -> None:
+def _add(cache: SchedulerCache, obj: NodeObject, capacity: Capacity) -> Node:
     cluster_state = cache.cluster_state
     node = Node(obj, cluster_state.nodes.new_row())
     cluster_state.new_node_row(node)
@@ -85,8 +86,7 @@ def _add(cache: SchedulerCache, obj: NodeObject, capacity: tuple[dict[str, float
     cluster_state.domains.node_changed(node.name)
     for task in cluster_state.tasks_without_node.pop(node.name, {}).values():
         cache.accounting.place(task, task.status, node)
-    if cluster_state.numa:
-        cluster_state.numa.node_came(node)
+    return node
 
 
 def _remove(cache: SchedulerCache, node: Node) -> None:
@@ -97,11 +97,11 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
             cluster_state.tasks_without_node.setdefault(node.name, {})[task.uid] = task
     cluster_state.counters.nodes_changed()
     cluster_state.domains.node_changed(node.name)
-    cluster_state.shared.node_gone(node)
+    for kind in cluster_state.held.kinds:
+        kind.node_gone(node)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]
-    cluster_state.devices.inventory.node_changed(node.name)
 
 
 def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:
@@ -109,12 +109,9 @@ def _selected(cache: SchedulerCache, obj: NodeObject) -> bool:
     return not wanted or any(obj.metadata.labels.get(key) == value for key, value in wanted)
 
 
-def capacity_of(obj: NodeObject, devices: dict[str, float] | None = None) -> tuple[dict[str, float], dict[str, float]]:
-    """(allocatable with oversubscription, plain allocatable), by resource name; as much as can be counted.
-    `devices` is what the node offers through resource slices. Raises `QuantityError`."""
+def capacity_of(obj: NodeObject) -> Capacity:
+    """Return the allocatable amounts of a node, as far as they can be counted. Raises `QuantityError`."""
     plain = resources.amounts(obj.status.allocatable)
-    if devices:
-        plain.update(devices)
     more = oversubscription_of(obj)
     with_more = {**plain, **{name: plain.get(name, 0.0) + extra for name, extra in more.items()}}
     return _countable(with_more), _countable(plain)

@@ -6,12 +6,16 @@ import math
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import CPU
+from vcsched.kube.objects import Numatopology, NumatopologySpec, ObjectMeta
+from vcsched.kube.objects.numa import ContainerAllocation, CpuPlace, NumaPolicies, NumaResource, PodAllocation
 from vcsched.model.amounts.quantity import QuantityError, milli
 from vcsched.model.rules.numa import MOST_CPUS, Cpus, Place, read_set, write_set
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects import Numatopology, NumatopologySpec
+    from vcsched.cache.numa import NumaNodes
 
 
 class Senseless(Exception):
@@ -44,6 +48,28 @@ def upsert(cache: SchedulerCache, obj: Numatopology) -> str:
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.numa.report(key, None)
+
+
+def as_objects(numa: NumaNodes) -> Iterator[Numatopology]:
+    """Yield objects from which `upsert` reads the reports that are in force."""
+    for name, report, pods in numa.reports():
+        spec = NumatopologySpec(
+            policies=NumaPolicies(cpu_manager=report.cpu_manager, topology_manager=report.policy),
+            res_reserved={CPU: report.reserved.bit_count()},
+            numares={} if report.free is None else {CPU: NumaResource(allocatable=write_set(report.free))},
+            cpu_detail={str(cpu): CpuPlace(**place._asdict()) for cpu, place in report.layout.places.items()},
+            pod_allocations=tuple([_allocation(pod, cpus & ~(report.free or 0)) for pod, cpus in pods.items()]),
+        )
+        yield Numatopology(metadata=ObjectMeta(name=name, uid=name), spec=spec)
+
+
+def _allocation(pod: str, cpus: int) -> PodAllocation:
+    """Return the entry for a pod that is known by its uid or its key."""
+    namespace, is_key, name = pod.partition("/")
+    containers = (ContainerAllocation(allocations={CPU: write_set(cpus)}),)
+    if is_key:
+        return PodAllocation(namespace=namespace, name=name, container_allocations=containers)
+    return PodAllocation(uid=pod, container_allocations=containers)
 
 
 def _places(spec: NumatopologySpec) -> dict[int, Place]:

@@ -110,8 +110,9 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         _unpark(cache, task)
         task.node_name = pod.spec.node_name
         _move(cache, task, status)
-    if task.form.limits is not None and (pod.spec.node_name != old.spec.node_name or not _same_flags(old, pod)):
-        cache.cluster_state.shared.follow(task)
+    elif task.held and (pod.spec.node_name != old.spec.node_name or not _same_flags(old, pod)):
+        for kind in task.held:
+            kind.observed(task)
 
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:
@@ -135,7 +136,7 @@ def _is_unconfirmed(task: Task, pod: Pod, status: int) -> bool:
 def _reads_alike(task: Task, fresh: Task) -> bool:
     """Whether the pod, read again, gives the same task; only status and node may differ."""
     return (
-        fresh.form is task.form
+        fresh.form is task.form.as_asked()
         and fresh.job_key == task.job_key
         and fresh.pod.spec.volumes == task.pod.spec.volumes
         and fresh.pod.spec.resource_claims == task.pod.spec.resource_claims
@@ -154,7 +155,7 @@ READ = (
 def _read_anew(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, unconfirmed: bool) -> None:
     """The pod says something else about itself: the task is taken out, changed, and put back in. It stays the
     same object, since writes on their way know it."""
-    job, node_name, cpus = task.job, task.node_name, task.cpus
+    job = task.job
     remove(cache, task, dropping=False)
     task.show(fresh.pod)
     for field in READ:
@@ -163,8 +164,6 @@ def _read_anew(cache: SchedulerCache, task: Task, fresh: Task, status: int, *, u
     if not unconfirmed:
         _forget_bind(cache, task)
         task.node_name, task.assumed, task.write = fresh.node_name, False, 0
-    if task.node_name == node_name:
-        task.cpus = cpus
     insert(cache, task, status)
     if job is not None and job is not task.job:
         cache.groups.drop_if_empty(job)
@@ -216,8 +215,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
             cache.successors.lost(task)
         elif status == SUCCEEDED:
             task.job.failures = ()
-    if cache.cluster_state.numa and task.cpus is None:
-        cache.cluster_state.numa.follow(task)
+    for kind in task.held:
+        kind.observed(task)
 
 
 def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
@@ -230,7 +229,7 @@ def build(cache: SchedulerCache, pod: Pod, ours: bool) -> Task:
     try:
         request = cache.forms.request(pod)
         if read.spec.resource_claims:
-            request = cache.forms.with_devices(request, cache.cluster_state.devices.counted(pod))
+            request = cache.forms.with_claims(request)
     except QuantityError as error:
         flaw = f"resource requests: {error}; the pod is not scheduled until it is recreated"
         request = cache.forms.nothing_asked()
@@ -271,8 +270,6 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
     """Bring a task into the cluster state."""
     cluster_state = cache.cluster_state
     cluster_state.tasks[task.uid] = task
-    if task.pod.spec.volumes:
-        cluster_state.storage.join(task)
     if task.job_key:
         job = cache.groups.job(task.job_key)
         if cache.options.gangs_from:
@@ -280,12 +277,9 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
     cache.accounting.add_task(task, status, _node(cache, task, status))
-    if task.pod.spec.resource_claims or cluster_state.devices.inventory.backing:
-        cluster_state.devices.join(task)
+    cluster_state.held.join(task)
     if status == RELEASING:
         cache.lingering.terminating(task, cache.clock(), cache.steady())
-    if cluster_state.numa:
-        cluster_state.numa.follow(task)
     _mark_flaw(cache, task)
 
 
@@ -293,13 +287,9 @@ def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
     """Take a task out of it. `dropping`: for good."""
     cluster_state, node = cache.cluster_state, task.node
     cache.accounting.remove_task(task)
-    if node is not None and task.cpus is not None:
-        cluster_state.numa.release(task, node)
     del cluster_state.tasks[task.uid]
-    if task.volume_claims or task.disks:
-        cluster_state.storage.leave(task)
-    if task.devices is not None:
-        cluster_state.devices.leave(task, for_good=dropping)
+    if task.held:
+        cluster_state.held.leave(task, node, for_good=dropping)
     _unpark(cache, task)
     if task.job is not None and task.job.derived is not None:
         cache.derived.left(task.job)
@@ -342,19 +332,20 @@ def read_again(cache: SchedulerCache, tasks: Iterable[Task]) -> None:
     plugins, or whether pods without a PodGroup are ours."""
     for task in list(tasks):
         fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
+        is_same = fresh.form is task.form.as_asked()
         if (fresh.flaw, fresh.job_key, fresh.role) != (task.flaw, task.job_key, task.role):
             _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
             cache.judge("Pod", task.key, task.flaw)
-        elif fresh.form is not task.form:
+        elif not is_same and (task.held or cache.cluster_state.held.of(fresh)):
+            _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+        elif not is_same:
             task.form, task.match_version = fresh.form, -1
 
 
-def read_devices_again(cache: SchedulerCache, task: Task) -> None:
-    """Read a pod again if its request or its claims differ now that claims, templates or device classes changed."""
+def rejoin(cache: SchedulerCache, task: Task) -> None:
+    """Take a task out and put it back, because the objects of what it holds have changed."""
     fresh = build(cache, task.pod, ours=task.pod.spec.scheduler_name in cache.options.scheduler_names)
-    basis = None if task.devices is None else task.devices.basis
-    if fresh.request is not task.request or cache.cluster_state.devices.basis(fresh) != basis:
-        _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
+    _read_anew(cache, task, fresh, task.status, unconfirmed=task.assumed)
 
 
 def revert(cache: SchedulerCache, task: Task) -> None:

@@ -12,11 +12,13 @@ from functools import partial
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
+from vcsched.cache.sharing.charges import CardSizes, amounts_of, at_least_asked, taken
 from vcsched.cache.sharing.chooser import Chooser, Outcome
 from vcsched.cache.sharing.states import Board, BoardUse, Pool, States
+from vcsched.model.amounts.charge import Charge, exactly
 from vcsched.model.rules.sharing.cards import UNUSED, Holding, SharingError
 from vcsched.model.rules.sharing.config import CONFIG_KEY, DEFAULT_CONFIG, parse_config
-from vcsched.model.rules.sharing.kind import NS
+from vcsched.model.rules.sharing.kind import NS, amount_of
 from vcsched.model.rules.sharing.kinds import enabled_kinds, not_enabled
 from vcsched.model.status import HOLDING, RELEASING
 
@@ -27,6 +29,7 @@ if TYPE_CHECKING:
     from vcsched.cache.sharing.chooser import Need
     from vcsched.cache.sharing.sources import Sources
     from vcsched.cache.sharing.states import State
+    from vcsched.model.amounts.resources import Amounts
     from vcsched.model.form import Form
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
@@ -37,7 +40,8 @@ if TYPE_CHECKING:
 
 class SharedDevices:
     """Without `settings` the ledger is empty. `chooser` is replaced whenever the kinds of devices change, and
-    `changed` collects the names of the nodes whose metrics are out of date.
+    `changed` collects the names of the nodes whose metrics are out of date. With `counts_requests`, pods are charged
+    only for what they request, as in Volcano.
 
     `read_again` has a node taken in again, and `judge` reports what is wrong with the device configuration.
     """
@@ -62,9 +66,11 @@ class SharedDevices:
         self.changed: set[str] = set()
         self._boards: WeakValueDictionary[Hashable, Board] = WeakValueDictionary()
         self._maps_of: dict[str, list[MapKey]] = {}
-        self._uneven: dict[Task, dict[str, int]] = {}  # what pods were granted beyond their requests, in thousandths
+        self._granted_to: dict[Task, None] = {}  # the pods with cards, under `counts_requests`
         self._beyond: tuple[int, dict[Queue, dict[str, int]]] = -1, {}
         self._last_ns = 0
+        self._sizes = CardSizes()
+        self.counts_requests = False
 
     # ------------------------------------------------------------------ configuration
 
@@ -108,17 +114,27 @@ class SharedDevices:
         kinds = {} if settings is None else enabled_kinds(settings, self._config)
         self.chooser = Chooser(kinds, settings.policy if settings else "", self.states, state.numa)
         state.global_version += 1
-        self._uneven.clear()
+        self._granted_to.clear()
+        self._sizes.has_changed = True
         for task in state.tasks.values():
             if task.cards is not None:
                 self._hold(task, task.cards if task.node_name and self.need(task.form) is not None else None)
         for node in list(state.nodes_by_name.values()):
             self._read_again(node)
+        self._follow_sizes()
+
+    def _follow_sizes(self) -> None:
+        """Have all pods with cards charged again if the cluster has other sorts of cards."""
+        if self._sizes.has_changed:
+            self._sizes.has_changed = False
+            state = self._cluster_state
+            state.held.outdated.update({task: None for task in state.tasks.values() if task.form.limits is not None})
 
     def advance(self, *, is_live: bool) -> None:
         """Between sessions: poll the ConfigMaps, and drop unused state numbers."""
         if is_live:
             self._sources.poll()
+        self._follow_sizes()
         if self.states.are_many(len(self.pools)):
             self.states.keep(set(self._table.cards.tolist()))
 
@@ -147,7 +163,8 @@ class SharedDevices:
         name, before = node.name, self.pools.get(node.name, ())
         pools = tuple([pool for kind in self.chooser.kinds.values() if (pool := self._pool(kind, node)) is not None])
         self._follow_maps(name, [key for pool in pools for key in pool.board.kind.config_maps(node.obj)])
-        if [(pool.board, pool.ids) for pool in pools] != [(pool.board, pool.ids) for pool in before]:
+        if [(p.board, p.ids, p.is_counted) for p in pools] != [(p.board, p.ids, p.is_counted) for p in before]:
+            self._sizes.replace(before, pools)
             self.pools[name] = pools
             if not pools:
                 del self.pools[name]
@@ -158,7 +175,8 @@ class SharedDevices:
 
     def node_gone(self, node: Node) -> None:
         """Forget the cards of a deleted node."""
-        if self.pools.pop(node.name, None) is not None:
+        if (pools := self.pools.pop(node.name, None)) is not None:
+            self._sizes.replace(pools, ())
             self._follow_maps(node.name, [])
             self.changed.add(node.name)
 
@@ -170,7 +188,10 @@ class SharedDevices:
         if not (found or flaw):
             return None
         key = kind, tuple(found.values()), flaw
-        return Pool(self._boards.setdefault(key, Board(*key)), tuple(found))
+        allocatable, sizes = node.obj.status.allocatable, kind.offered(key[1])
+        advertised = [name for name in (kind.memory, kind.cores) if name in allocatable]
+        is_counted = all(amount_of(allocatable, name) >= sizes[name] for name in advertised)
+        return Pool(self._boards.setdefault(key, Board(*key)), tuple(found), is_counted)
 
     def _follow_maps(self, name: str, keys: list[MapKey]) -> None:
         self._sources.drop([key for key in self._maps_of.pop(name, ()) if key not in keys])
@@ -239,7 +260,8 @@ class SharedDevices:
         if had_cards and old is not None:
             self._settle(old)
         if had_cards and node is None:
-            self._uneven.pop(task, None)
+            self._granted_to.pop(task, None)
+            self._cluster_state.held.outdated[task] = None
 
     def follow(self, task: Task) -> None:
         """Take in the annotations of a pod on a node, which may have changed."""
@@ -269,29 +291,48 @@ class SharedDevices:
 
     def _hold(self, task: Task, holding: Holding | None) -> None:
         task.cards = holding
-        beyond: dict[str, int] = {}
-        for name, shares in holding.shares.items() if holding is not None and task.node is not None else ():
-            kind = self.chooser.kinds.get(name)
-            if kind is not None and kind.memory:
-                memory, cores = sum([g.memory for _, g in shares]), sum([g.cores for _, g in shares])
-                for resource, amount in ((kind.memory, memory), (kind.cores, cores)):
-                    if more := 1000 * amount - int(task.request.get(resource)):
-                        beyond[resource] = more
-        if beyond:
-            self._uneven[task] = beyond
-        elif self._uneven:
-            self._uneven.pop(task, None)
+        if not self.counts_requests:
+            self._cluster_state.held.outdated[task] = None
+        elif holding is not None and task.node is not None:
+            self._granted_to[task] = None
+        else:
+            self._granted_to.pop(task, None)
+
+    # ------------------------------------------------------------------ charges
+
+    def charge(self, task: Task) -> Charge | None:
+        """Return what a pod takes of the memory and cores of cards, or bounds on that before it has its cards."""
+        need = None if self.counts_requests else self.need(task.form)
+        if need is None:
+            return None
+        if task.cards is not None and task.node is not None:
+            pools = self.pools.get(task.node.name, ())
+            grants = [(pool, [g for _, g in task.cards.shares.get(pool.board.kind.name, ())]) for pool in pools]
+            return exactly(taken(task, grants))
+        least, most = self._sizes.bounds(need, self.chooser.kinds)
+        return Charge(at_least_asked(task, least), at_least_asked(task, most if task.node is None else least))
+
+    def charge_on(self, task: Task, node: Node) -> Amounts | None:
+        """Return what a pending pod would take on a node, or None if it gets no cards there."""
+        need, pools = None if self.counts_requests else self.need(task.form), self.pools.get(node.name, ())
+        if need is None:
+            return None
+        picks = self.chooser.outcome(need, self._table.cells.cards[node.row], need.barred(pools)).picks
+        return taken(task, [(pools[place], [g for _, g in each]) for place, each in picks]) if picks else None
 
     def beyond_requests(self) -> dict[Queue, dict[str, int]]:
-        """Return by queue how much more its pods were granted than they request, as with several cards or a percentage
-        of the memory. The sums are cached until the cluster state changes."""
+        """Return by queue how much more its pods were granted than they are charged for, which is nothing without
+        `counts_requests`. The sums are cached until the cluster state changes."""
         if self._beyond[0] != self._cluster_state.changes:
             self._beyond = self._cluster_state.changes, {}
-            for task, beyond in self._uneven.items():
-                if task.status in HOLDING and task.job is not None and task.job.queue is not None:
+            for task in self._granted_to:
+                if task.cards is not None and task.status in HOLDING and task.job is not None and task.job.queue:
                     sums = self._beyond[1].setdefault(task.job.queue, {})
-                    for name, amount in beyond.items():
-                        sums[name] = sums.get(name, 0) + amount
+                    for name, shares in task.cards.shares.items():
+                        kind = self.chooser.kinds.get(name)
+                        for resource, amount in amounts_of(kind, [g for _, g in shares]).items() if kind else ():
+                            if more := int(amount - task.request.get(resource)):
+                                sums[resource] = sums.get(resource, 0) + more
         return self._beyond[1]
 
     # ------------------------------------------------------------------ placements

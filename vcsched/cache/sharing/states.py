@@ -29,11 +29,13 @@ class Board:
 
 
 class Pool:
-    """A board with the ids that its cards have on one node."""
+    """A board with the ids that its cards have on one node. It `is_counted` unless the kubelet advertises less memory
+    or cores than the cards have; pods there are charged only for their requests."""
 
-    __slots__ = ("board", "ids", "positions")
+    __slots__ = ("board", "ids", "is_counted", "positions")
 
-    def __init__(self, board: Board, ids: tuple[str, ...]) -> None:
+    def __init__(self, board: Board, ids: tuple[str, ...], is_counted: bool) -> None:
+        self.is_counted = is_counted
         self.board = board
         self.ids = ids
         self.positions = {card_id: position for position, card_id in enumerate(ids)}

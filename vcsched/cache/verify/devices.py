@@ -1,17 +1,14 @@
-"""Devices: the usage of pools, the users of claims and the charges of queues, recomputed from claims and tasks."""
+"""Devices: the usage of pools and the users of claims, recomputed from claims and tasks."""
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import TYPE_CHECKING
 
-from vcsched.cache.status_sums import CHARGED
 from vcsched.cache.verify.differences import same
 from vcsched.model.rules.devices.pools import Usage
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.model.queue import Queue
     from vcsched.model.rules.devices.pools import Pool
 
 
@@ -26,14 +23,13 @@ def verify_devices(cluster_state: ClusterState, *, inside_session: bool) -> None
             same(f"claim {claim.key}", f"user {task.key}", claim.users.get(task.uid), task)
             claims[claim] = None
     usages: dict[Pool, Usage] = {pool: Usage() for pool in devices.inventory.pools.values()}
-    charges: dict[Queue, Counter[str]] = {}
     for claim in claims:
         who, users = f"claim {claim.key}", claim.users.values()
         placed = [user.hidden for user in users if user.node is not None]
         same(who, "users on nodes", (claim.visible, claim.hidden), (placed.count(False), placed.count(True)))
         if not inside_session:
             same(who, "pipelined pods that wait for it", claim.awaited, 0)
-            same(who, "held devices", claim.held, claim.allocated if claim.choice is None else claim.choice.held)
+            same(who, "held devices", claim.held, claim.devices)
             same(
                 who,
                 "has a choice that nobody holds",
@@ -42,11 +38,6 @@ def verify_devices(cluster_state: ClusterState, *, inside_session: bool) -> None
             )
         for pool, name, share in claim.held:
             usages[pool].add(name, share, 1)
-        for queue in {user.job.queue for user in users if user.job is not None and CHARGED[user.status]}:
-            if queue is not None:
-                charges.setdefault(queue, Counter()).update(devices.charges.amounts(claim))
     for pool, usage in usages.items():
         for field in Usage.__slots__:
             same(f"pool {pool}", field, getattr(pool.usage, field), getattr(usage, field))
-    if not inside_session and not cluster_state.touched:  # jobs that changed their queue are followed by a session
-        same("queues", "devices", devices.charges.of, {queue: dict(+sums) for queue, sums in charges.items() if +sums})

@@ -6,6 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.cache.contributions import contribution
+from vcsched.cache.deltas import counted_in
 from vcsched.cache.status_sums import CHARGED, HOLDS, REQUESTED
 from vcsched.cache.verify.differences import Recomputed, same, same_objects
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
@@ -129,7 +130,7 @@ def _recompute(cluster_state: ClusterState, job: Job, fresh: Recomputed) -> None
         fresh.add("total", row, items)
         for name, counts in (("alloc", HOLDS), ("charged", CHARGED), ("requested", REQUESTED)):
             if counts[task.status]:
-                fresh.add(name, row, items)
+                fresh.add(name, row, counted_in(name, task.request).items)
         if task.flaw or any(gate != QUEUE_ALLOCATION_GATE for gate in task.gates):
             fresh.add("gated", row, items)
     index = cluster_state.space.index

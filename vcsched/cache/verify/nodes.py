@@ -44,11 +44,9 @@ def verify_nodes(cluster_state: ClusterState, *, inside_session: bool) -> None:
 
 def _recompute(cluster_state: ClusterState, node: Node, fresh: Recomputed) -> None:
     index, row = cluster_state.space.index, node.row
-    with_oversubscription, plain = capacity_of(node.obj, cluster_state.devices.inventory.offered.get(node.name))
-    fresh.add("alloc", row, [(index[name], amount) for name, amount in with_oversubscription.items()])
-    fresh.add("view_alloc", row, [(index[name], amount) for name, amount in plain.items()])
-    for column in ("alloc", "view_alloc"):
-        fresh.add(column, row, [(index[name], amount) for name, amount in cluster_state.shared.offered(node).items()])
+    for column, amounts in zip(("alloc", "view_alloc"), capacity_of(node.obj), strict=True):
+        offered = amounts | cluster_state.held.offered(node)
+        fresh.add(column, row, [(index[name], amount) for name, amount in offered.items()])
     fresh["cards"][row] = cluster_state.shared.states.number(cluster_state.shared.state_of(node))
     fresh["alive"][row] = True
     storage = cluster_state.storage.attachments

@@ -51,8 +51,13 @@ def _verify_place(cluster_state: ClusterState, task: Task, who: str) -> None:
 def _verify_reading(cache: SchedulerCache, task: Task, who: str) -> None:
     """The pod, read again, gives the same task."""
     fresh = pods.build(cache, task.pod, task.pod.spec.scheduler_name in cache.options.scheduler_names)
+    as_asked = {"form": task.form.as_asked(), "request": task.form.as_asked().request}
     for field in pods.READ:
-        same(who, field, getattr(task, field), getattr(fresh, field))
+        same(who, field, as_asked.get(field) or getattr(task, field), getattr(fresh, field))
+    same(who, "kinds of held resources", task.held, cache.cluster_state.held.of(task))
+    if task not in cache.cluster_state.held.outdated:
+        same(who, "request", task.request, cache.cluster_state.held.request_of(task))
+        same(who, "request of its form", task.node is not None or task.form.request is task.request, True)
     if task.match_version == cache.cluster_state.counters.version:
         same(who, "match", set(task.shape.match), set(cache.cluster_state.counters.match(task)))
     same(who, "node name", task.node_name, fresh.node_name or (task.node_name if task.assumed else ""))

@@ -168,6 +168,13 @@ class Attachments:
         self.show(node)
         self._cluster_state.room_log.rows.append(node.row)
 
+    def detach_unused(self, node: Node) -> None:
+        """Assume that the volumes of a node which no pod uses are detached, as a simulation does."""
+        if unused := self._unused(node.name):
+            places = {(node.name, handle) for handle in unused}
+            for name in [name for name, place in self._by_name.items() if place in places]:
+                self.attachment_gone(name)
+
     def _unused(self, name: str) -> list[Handle]:
         """Return the volumes that are attached to a node although none of its pods uses them."""
         used = self._used.get(name, ())

@@ -15,7 +15,6 @@ import math
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.bind_intents import BindIntents
-from vcsched.cache.writes.claim_writes import ClaimWrites
 from vcsched.cache.writes.node_locks import NodeLocks
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
@@ -72,7 +71,6 @@ class Binder:
         self.volume_binds = VolumeBinds(
             outbox, cluster_state, status_writer, steady, self._lacks_volumes, self.node_locks.send
         )
-        self.volume_binds.steps.append(ClaimWrites(outbox, cluster_state, steady))
         self.stalled = StalledJobs(cluster_state, accounting)
         self.times: list[tuple[float, float]] = []
         self._gang = ""  # job whose bind was sent last
@@ -95,8 +93,9 @@ class Binder:
         task.node_name = node.name
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, task)
-        if task.cpus is not None:
-            annotations = {**annotations, **task.cpus.annotations} if annotations else task.cpus.annotations
+        for kind in task.held:
+            if own := kind.annotations(task):
+                annotations = {**annotations, **own} if annotations else own
         message = Bind(
             no=number,
             namespace=task.namespace,
@@ -117,7 +116,7 @@ class Binder:
     def _send(self, task: Task, node: Node, message: Bind) -> None:
         if self.volume_binds.takes(task):
             self.volume_binds.hold(task, node, message)
-        elif task.cards is not None:
+        elif task.held:
             self.node_locks.send(task, node, message)
         else:
             self._outbox.send(message)

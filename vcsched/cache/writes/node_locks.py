@@ -61,7 +61,7 @@ class NodeLocks:
 
     def send(self, task: Task, node: Node, message: Bind) -> None:
         """Send a bind, or queue it for its node's locks."""
-        keys = self._cluster_state.shared.locks(task) if task.cards is not None and self.clock is not None else None
+        keys = [key for kind in task.held for key in kind.locks(task)] if self.clock is not None else None
         if keys:
             self._waiting.setdefault(node.name, deque()).append(LockedBind(task, node, message, keys))
         else:

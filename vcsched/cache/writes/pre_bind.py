@@ -20,7 +20,7 @@ NOT_YET: Final = "not yet"
 @mypyc_attr(allow_interpreted_subclasses=True)
 class PreBindStep:
     """One kind of such work. The binder holds the binds of a gang until every step is done for its minimum, and takes
-    them all back if one fails or times out. Steps are listed in `VolumeBinds.steps`, and run between sessions."""
+    them all back if one fails or times out. Steps come from `HeldResource.pre_bind_steps`, and run between sessions."""
 
     subject = ""
     """What the pods wait for, as a plural noun in messages."""

@@ -20,7 +20,6 @@ from vcsched.daemon.trials.life import made_anew
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
-from vcsched.kube.objects.pod import PodStatus
 
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Arrival, Workload
@@ -181,7 +180,7 @@ class Course:
             if type(message) is Bind:
                 job = self._jobs[message.uid]
                 pod = job.waiting.pop(message.uid)
-                status = PodStatus(phase="Running", start_time=self._time())
+                status = replace(pod.status, phase="Running", start_time=self._time())
                 job.placed[message.uid] = replace(pod, spec=replace(pod.spec, node_name=message.node), status=status)
                 self._put(Upsert(job.placed[message.uid]))
                 began.setdefault(job.number, []).append(job.placed[message.uid])

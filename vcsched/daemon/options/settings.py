@@ -9,22 +9,19 @@ import logging
 from collections.abc import Iterable
 from dataclasses import replace
 
+from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import Options
 from vcsched.daemon.options.gates import FeatureGates, server_minor
 from vcsched.kube.objects import (
     CSIDriver,
-    CSINode,
     CSIStorageCapacity,
-    DeviceClass,
     Namespace,
     NamespaceQueue,
     Node,
     NodeShard,
     Numatopology,
     Object,
-    PersistentVolume,
-    PersistentVolumeClaim,
     Pod,
     PodDisruptionBudget,
     PodGroup,
@@ -32,27 +29,16 @@ from vcsched.kube.objects import (
     Queue,
     ReplicaSet,
     ReplicationController,
-    ResourceClaim,
-    ResourceClaimTemplate,
     ResourceQuota,
-    ResourceSlice,
     Service,
     StatefulSet,
-    StorageClass,
-    VolumeAttachment,
 )
 from vcsched.kube.settings import IOSettings, LeaseSettings, Member
 from vcsched.search.sampling import SamplingFlags
 
 _ALWAYS: tuple[type[Object], ...] = (Node, Pod, PodGroup, Queue, Namespace, Service, ResourceQuota)
-_STORAGE: tuple[type[Object], ...] = (
-    PersistentVolumeClaim,
-    PersistentVolume,
-    StorageClass,
-    CSINode,
-    VolumeAttachment,
-)
-_DEVICES: tuple[type[Object], ...] = (DeviceClass, ResourceSlice, ResourceClaim, ResourceClaimTemplate)
+_OPTIONAL: tuple[type[Object], ...] = (CSIDriver, CSIStorageCapacity, Numatopology)
+"""The objects of held resources that a flag or a plugin has to ask for."""
 _WORKLOADS: tuple[type[Object], ...] = (ReplicationController, ReplicaSet, StatefulSet)
 
 
@@ -65,15 +51,14 @@ def gates_of(options: Options, git_version: str) -> FeatureGates:
 
 def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
     """The kinds to follow."""
-    kinds = [*_ALWAYS, *_STORAGE]
+    held = [each for each in HELD_KINDS if not each.gate or gates.is_on(each.gate)]
+    kinds = [*_ALWAYS, *[kind for each in held for kind in each.handlers if kind not in _OPTIONAL]]
     if options.priority_class and gates.is_on("PriorityClass"):
         kinds.append(PriorityClass)
     if options.csi_storage:
         kinds += (CSIDriver, CSIStorageCapacity)
     if gates.is_on("PodDisruptionBudgetsSupport"):
         kinds.append(PodDisruptionBudget)
-    if gates.is_on("DynamicResourceAllocation"):
-        kinds += _DEVICES
     if gates.is_on("WorkLoadSupport"):
         kinds += _WORKLOADS
     if gates.is_on("NamespaceQueue"):

@@ -24,7 +24,7 @@ from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.framework import reasons
-from vcsched.kube.objects import Pod, PodStatus
+from vcsched.kube.objects import Pod
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING
 
@@ -159,13 +159,13 @@ class Future:
             if task.status in ON_NODES:
                 self.ended += 1
                 self.known += is_known
-                yield replace(task.pod, status=PodStatus(phase="Succeeded"))
+                yield replace(task.pod, status=replace(task.pod.status, phase="Succeeded"))
             elif task.status == PENDING and task.job is not None and at > self._passed:
                 heapq.heappush(self._ends, (at, uid, is_known))  # it may still start in the next session
                 return
             elif task.status == PENDING and task.job is not None:
                 self.expired.add(task.job)
-                yield replace(task.pod, status=PodStatus(phase="Failed"))
+                yield replace(task.pod, status=replace(task.pod.status, phase="Failed"))
 
     def _plan_end(self, task: Task) -> None:
         now, lengths = self._began + self._passed, self._life.cache.cluster_state.lengths

@@ -126,9 +126,9 @@ class QueueStatuses:
 
 
 def charged_devices(cluster_state: ClusterState, queue: Queue) -> dict[str, int]:
-    """Return the devices that a queue and those below it hold beyond the requests of their pods."""
+    """Return what a queue and those below it were granted of cards beyond the charges of their pods."""
     found: dict[str, int] = {}
-    for other, sums in (*cluster_state.devices.charges.of.items(), *cluster_state.shared.beyond_requests().items()):
+    for other, sums in cluster_state.shared.beyond_requests().items():
         if queue.row in _way(cluster_state.queues, other):
             for name, amount in sums.items():
                 found[name] = found.get(name, 0) + amount

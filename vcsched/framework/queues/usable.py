@@ -207,7 +207,7 @@ class Usable:
             met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
             if met < pods:
                 self._unmet_rows.add(demand.row)
-            for column, amount in demand.form.request.items:
+            for column, amount in (demand.form.request.most or demand.form.request).items:
                 self._unmet[column, demand.row] += (pods - met) * amount
                 if met and reach.pools:
                     self._for_pool[column, list(reach.pools)] += met * amount

@@ -28,9 +28,10 @@ class Place(NamedTuple):
 class Layout:
     """The CPUs of a machine by NUMA node, socket and core; nodes with equal machines share one."""
 
-    __slots__ = ("__weakref__", "_cores", "_sockets", "every", "ids", "numa")
+    __slots__ = ("__weakref__", "_cores", "_sockets", "every", "ids", "numa", "places")
 
     def __init__(self, places: Mapping[int, Place]) -> None:
+        self.places = places
         self.every = set_of(places)
         self.numa = _grouped({cpu: place.numa for cpu, place in places.items()})
         self.ids = tuple(sorted({place.numa for place in places.values()}))

@@ -1,8 +1,7 @@
 """The device quota: `deviceclass/<class>` and `<capacity>.deviceclass/<class>` in a queue's capability (spec 05 §10).
 
-Devices that count in a pod's request are limited like any other resource, with the limits that `device_limits` sets.
-`DeviceQuota` adds what is charged by claim: shared claims, classes that nodes do not count, and consumable capacity.
-Neither takes part in admission, so a job above its quota is admitted and then waits.
+Devices count in a pod's request, and are limited like any other resource by the limits that `device_limits` sets.
+They take no part in admission, so a job above its quota is admitted and then waits.
 """
 
 from __future__ import annotations
@@ -12,7 +11,9 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.queue import ROOT
 from vcsched.model.rules.devices import amounts
+from vcsched.model.status import RELEASING
 from vcsched.model.waiting.notes import LIMIT, Why
 
 if TYPE_CHECKING:
@@ -48,39 +49,60 @@ class DeviceQuota:
         most, capability = limits.most.copy(), limits.capability.copy()
         for column, name in columns:
             most[column] = np.inf
-            for path in tree.paths.values() if self._quotas else ():
-                most[column, path[-1]] = min([self._quotas.get(row, {}).get(name) or np.inf for row in path])
+            is_count = name == amounts.resource_of(amounts.class_of(name))
+            for path in tree.paths.values() if self._quotas and (is_count or self._has_capacities) else ():
+                most[column, path[-1]] = min([_limit(self._quotas.get(row, {}), name, is_count) for row in path])
             capability[column] = most[column]
+        root = tree.paths.get(ROOT) if tree.levels else None
+        for name in ssn.cluster.devices.inventory.backing if root is not None else ():
+            assert root is not None
+            if name in ssn.space.index and ssn.queue_table.capability[ssn.space.index[name], root[0]] == np.inf:
+                column = ssn.space.index[name]  # a root that names neither of its names does not exclude a class
+                most[column] = np.where(most[column, root[0]] == 0, capability[column], most[column])
         return limits._replace(most=most, capability=capability)
 
     def excess(self, ssn: Session, books: Books, queue: Queue, task: Task) -> Why | None:
-        """Return why the claims of a pod exceed the quota of its queue or of an ancestor, or None."""
+        """Return why the claims of a pod break a quota in a way that its request does not show, or None."""
         if not self._quotas or task.devices is None:
             return None
-        charges, tree = ssn.cluster.devices.charges, books.tree
-        asked = charges.more(queue, task.devices)
-        for name, amount in task.request.by_name.items():
-            if amounts.class_of(name):
-                asked[name] = asked.get(name, 0) + int(amount)
-        for row in tree.ways.get(queue.name, ()):
-            quota, owner = self._quotas.get(row), tree.name_of[row]
-            for name, wanted in asked.items() if quota is not None else ():
-                assert quota is not None
-                of = amounts.class_of(name)
-                is_count = name == amounts.resource_of(of)
-                if not (quota.get(name) if is_count else self._has_capacities and of in map(amounts.class_of, quota)):
-                    continue
+        written = [name for claim in task.devices.claims if claim.spec is not None for name in claim.spec.written]
+        for row in books.tree.ways.get(queue.name, ()):
+            quota, owner = self._quotas.get(row, {}), books.tree.name_of[row]
+            for name in [name for name in written if self._is_limited(quota, name)]:
                 if name not in quota:
-                    text = f"queue {owner} limits class {of} and has no {name}: add it to its capability"
-                    return Why(LIMIT, text, name)
-                column = ssn.space.index.get(name)
-                used = 0 if column is None else int(books.held[column][row])
-                used += sum([sums.get(name, 0) for q, sums in charges.of.items() if row in tree.paths.get(q.name, ())])
-                if used + wanted > quota[name]:
-                    limit, taken, more = (amounts.text(each) for each in (quota[name], used, wanted))
-                    text = f"queue {owner} may use {name} {limit} ({taken} taken); the next pod needs {more}"
-                    return Why(LIMIT, f"{text}: wait, or raise its capability", name)
+                    text = f"queue {owner} limits class {amounts.class_of(name)} and has no {name}"
+                    return Why(LIMIT, f"{text}: add it to its capability", name)
+                is_in_no_request = ssn.compat.charges_requests and not ssn.total[ssn.space.index[name]]
+                if is_in_no_request and (claimed := _claimed(ssn, books.tree, row, task, name)) > quota[name]:
+                    limit, total = amounts.text(quota[name]), amounts.text(claimed)
+                    return Why(LIMIT, f"queue {owner} may use {name} {limit}, and would use {total}", name)
         return None
+
+    def _is_limited(self, quota: dict[str, int], name: str) -> bool:
+        """Return whether a quota limits a count, or a capacity of a class that it names."""
+        of = amounts.class_of(name)
+        if name == amounts.resource_of(of):
+            return bool(quota.get(name))
+        return self._has_capacities and of in map(amounts.class_of, quota)
+
+
+def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
+    """Return what the claims of a pending pod and of the placed pods in and below a queue name of a resource. Volcano
+    limits also what no node offers, which is in no request."""
+    claims = {
+        claim: claim.spec.written.get(name, 0)
+        for user in ssn.cluster.devices.users.values()
+        if user is task or (user.node is not None and user.status != RELEASING)
+        if user.devices is not None and user.job is not None and row in tree.paths.get(user.job.queue_name, ())
+        for claim in user.devices.claims
+        if claim.spec is not None
+    }
+    return sum(claims.values())
+
+
+def _limit(quota: dict[str, int], name: str, is_count: bool) -> float:
+    """Return the limit that a quota sets. A count of 0 is none."""
+    return (quota.get(name) or np.inf) if is_count else quota.get(name, np.inf)
 
 
 def _quota_of(queue: Queue) -> dict[str, int]:

@@ -18,6 +18,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
+from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.reporting.shortages import Needs, dearest, needs_of, promised_away
@@ -25,6 +26,7 @@ from vcsched.framework.rule_points import Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, listed
 from vcsched.model.queue import ROOT
+from vcsched.model.task import Request
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.devices import DeviceQuota
@@ -44,7 +46,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Request, Task
+    from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryHint
 
 log = logging.getLogger(__name__)
@@ -76,6 +78,7 @@ class Capacity(Plugin):
         self._left: list[float] | None = None  # what they were cut to
         self._told: frozenset[str] = frozenset()
         self._gauges = QueueGauges()
+        self._charge_filter = ChargeFilter()
         self._hints = RetryHints()
 
     def open(self, ssn: Session) -> None:
@@ -115,7 +118,9 @@ class Capacity(Plugin):
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits)
         ssn.preemptive.add(self, self.may_reclaim)
+        ssn.would_reclaim = partial(self.would_reclaim, reclaim)
         ssn.within_limit = self.fits
+        self._charge_filter.register(self, ssn)
         spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(
@@ -230,13 +235,24 @@ class Capacity(Plugin):
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in some resource also
         what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves."""
-        if not self._is_open(queue) or queue.name not in self._books.ways:
-            return False
         wanted: dict[int, float] = {}
         for task in tasks:
             for column, amount in task.request.items:
                 if amount > 0 and column != PODS:
                     wanted[column] = wanted.get(column, 0.0) + amount
+        return self._is_entitled(queue, wanted)
+
+    def would_reclaim(self, reclaim: Reclaim, queue: Queue, wanted: dict[int, float]) -> bool:
+        """Whether the queue may reclaim these amounts, and another queue has such resources to spare."""
+        if not self._is_entitled(queue, wanted):
+            return False
+        least = Request(tuple([(column, self._books.least[column]) for column in wanted]), {}, False, 0.0, 0.0)
+        others = [other for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
+        return any(other.jobs and reclaim.could_spare(other, least) for other in others)
+
+    def _is_entitled(self, queue: Queue, wanted: dict[int, float]) -> bool:
+        if not self._is_open(queue) or queue.name not in self._books.ways:
+            return False
         books, row = self._books, queue.row
         if any(books.held[c][row] + amount > books.most[c][row] for c, amount in wanted.items()):
             return False

@@ -68,13 +68,13 @@ class Held(Ledger):
     def apply(self, op: Op, again: Any = None) -> float:
         """Charge a placed task to its queue, or take a victim off."""
         sign = -1.0 if op.kind == EVICT else 1.0
-        self._change(op.task, sign)
+        self.count(op.task, sign)
         return sign
 
     def undo(self, op: Op, token: Any) -> None:
-        self._change(op.task, -token)
+        self.count(op.task, -token)
 
-    def _change(self, task: Task, sign: float) -> None:
+    def count(self, task: Task, sign: float) -> None:
         job = task.job
         if job is None or job.queue is None:
             return

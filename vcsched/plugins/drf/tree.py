@@ -98,13 +98,13 @@ class ShareTree(Ledger):
 
     def apply(self, op: Op, again: Any = None) -> float:
         sign = -1.0 if op.kind == EVICT else 1.0
-        self._change(op.task, sign)
+        self.count(op.task, sign)
         return sign
 
     def undo(self, op: Op, token: Any) -> None:
-        self._change(op.task, -token)
+        self.count(op.task, -token)
 
-    def _change(self, task: Task, sign: float) -> None:
+    def count(self, task: Task, sign: float) -> None:
         job = task.job
         if job is None or job.queue is None:
             return
@@ -149,7 +149,7 @@ class ShareTree(Ledger):
 
     def _try(self, trial: Trial, sign: float) -> None:
         for task, placed in trial:
-            self._change(task, sign * placed)
+            self.count(task, sign * placed)
 
     # ------------------------------------------------------------------ computing
 

@@ -86,17 +86,17 @@ class Tenants(Ledger):
             del self.of[queue]
 
     def apply(self, op: Op, again: Any = None) -> None:
-        self._move(op.task, -1.0 if op.kind == EVICT else 1.0)
+        self.count(op.task, -1.0 if op.kind == EVICT else 1.0)
 
     def undo(self, op: Op, token: Any) -> None:
-        self._move(op.task, 1.0 if op.kind == EVICT else -1.0)
+        self.count(op.task, 1.0 if op.kind == EVICT else -1.0)
 
     def reset(self) -> None:
         for (tenant, resource), amount in self._moved.items():
             tenant.held[resource] -= amount
         self._moved.clear()
 
-    def _move(self, task: Task, sign: float) -> None:
+    def count(self, task: Task, sign: float) -> None:
         job = task.job
         tenant = self.of.get(job.queue_name, {}).get(job.namespace) if job is not None else None
         if tenant is not None:

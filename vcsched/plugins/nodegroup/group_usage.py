@@ -59,6 +59,9 @@ class GroupUsage(Ledger):
     def undo(self, op: Op, token: Any) -> None:
         self._add(self._in_session, op.task, 1.0 if op.kind == EVICT else -1.0)
 
+    def count(self, task: Task, sign: float) -> None:
+        self._add(self._in_session, task, sign)
+
     def reset(self) -> None:
         self._in_session.clear()
 

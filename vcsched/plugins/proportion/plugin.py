@@ -15,6 +15,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
+from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
@@ -70,7 +71,9 @@ class Proportion(Plugin):
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
         self._requests = Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
+        self._with_demand: dict[int, tuple[list[float], list[bool]]] = {}  # see `would_reclaim`; ends with `_inputs`
         self._gauges = QueueGauges()
+        self._charge_filter = ChargeFilter()
         self._overused: dict[str, bool] = {}  # by queue, as last found
 
     def open(self, ssn: Session) -> None:
@@ -95,12 +98,14 @@ class Proportion(Plugin):
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
         ssn.within_limit = lambda queue, task: self._covers(_cells(self.limit), queue, task)
+        self._charge_filter.register(self, ssn)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._allowance, self._lasting[1]
         surplus = Surplus(
             self._charged, terms, self._lasting[0], most, self._is_open, asked_for=ssn.eviction_policy.protects
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
+        ssn.would_reclaim = self.would_reclaim
         spares = Spares(surplus.could_spare, lasting, surplus.under_limit, surplus.is_open)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
@@ -126,6 +131,7 @@ class Proportion(Plugin):
             return
         self._total, self._asked = ssn.total, table.requested[:, :n].copy()
         self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
+        self._with_demand = {}
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
         if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
@@ -152,6 +158,22 @@ class Proportion(Plugin):
         if deserved is not self._due or allowance is not self.allowance:
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
+
+    def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
+        """Return whether a queue could reclaim these amounts for pods that do not exist yet. Its share is cut to its
+        requests, so the cluster is divided as if it requested everything."""
+        table, row = self._ssn.queue_table, queue.row
+        if row not in self._with_demand:
+            shared, _, alive, active, weights, requested, *limits = self._inputs
+            requested = requested.copy()
+            requested[:, row] = shared
+            due, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
+            rows = [other.row for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
+            is_over = table.charged[:, rows] - due[:, rows] >= self._tolerance[:, None]
+            self._with_demand[row] = due[:, row].tolist(), [bool(each.any()) for each in is_over]
+        deserved, has_surplus = self._with_demand[row]
+        is_covered = all(self._charged[column][row] + amount <= deserved[column] for column, amount in wanted.items())
+        return is_covered and any(has_surplus[column] for column in wanted)
 
     # ------------------------------------------------------------------ order and overuse
 

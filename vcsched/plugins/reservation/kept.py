@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request
+from vcsched.plugins.reservation.placements import conflict_kinds
 from vcsched.plugins.reservation.trial import total_request
 
 if TYPE_CHECKING:
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.node import Node
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.plan import Plan
 
@@ -34,7 +36,7 @@ class Kept:
     negative where idle resources are reserved. `missing` is what the gang needs of its queue's share beyond what the
     ending pods release. `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has
     changed since in a way that may rule the gang out. `is_gang` says which budget it uses, and `lends` whether its
-    nodes take guests.
+    nodes take guests. `conflict_kinds` are those of its pods together.
     """
 
     def __init__(
@@ -48,6 +50,7 @@ class Kept:
         self.plan = plan
         self._wanted = total_request(tasks)
         self.requests = list({task.request: None for task in tasks})
+        self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
         self.checked_at = ssn.steady
         self.is_suspect = False
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
@@ -73,12 +76,8 @@ class Kept:
             for column, amount in part.amounts.items():
                 spare[column] -= amount
             basis.append(node.obj)
-            for task in node.tasks.values():
-                if never_ends(task):
-                    basis.append(task.uid)
-                    continue
-                if task.uid not in part.leaving and not self.sees_end_of(task, ssn.now):
-                    continue
+            basis += [task.uid for task in node.tasks.values() if never_ends(task)]
+            for task in self.leaving_from(node, ssn.now):
                 own = task.job is not None and task.job.queue is self.job.queue
                 for column, amount in task.request.items:
                     spare[column] += amount
@@ -88,6 +87,12 @@ class Kept:
             self.is_suspect = True
         self._basis = basis
         return True
+
+    def leaving_from(self, node: Node, now: float) -> list[Task]:
+        """Return the pods of a reserved node that are expected to have ended when the gang starts."""
+        planned = self.plan.parts[node.name].leaving
+        ending = [task for task in node.tasks.values() if not never_ends(task)]
+        return [task for task in ending if task.uid in planned or self.sees_end_of(task, now)]
 
     def sees_end_of(self, task: Task, now: float) -> bool:
         """Return whether a pod that runs, or starts now, is known to end before the gang is expected to start."""

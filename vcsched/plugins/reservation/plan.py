@@ -21,6 +21,7 @@ from vcsched.model import readiness
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
 from vcsched.placement.trial import Trial
+from vcsched.plugins.reservation.trial import total_request
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -45,10 +46,11 @@ SOONEST_S = 60.0
 """The least time for which a plan holds, even if its nodes are free already."""
 
 
-class Part(NamedTuple):
-    """A plan's part of one node: the reserved amounts by resource column, the uids of the pods that are expected to
-    have ended when the gang starts, and those of these pods that must have ended."""
+class NodePlan(NamedTuple):
+    """A plan's part of one node: the gang's tasks there and their amounts by resource column, the uids of the pods that
+    are expected to have ended when the gang starts, and those of these pods that must have ended."""
 
+    tasks: tuple[Task, ...]
     amounts: dict[int, float]
     leaving: frozenset[str]
     awaited: tuple[Task, ...]
@@ -58,7 +60,7 @@ class Plan(NamedTuple):
     """The unix time at which a gang is expected to start, and what is reserved for it, by node name."""
 
     at: float
-    parts: dict[str, Part]
+    parts: dict[str, NodePlan]
 
     def awaited(self) -> list[Task]:
         """Return the pods that must end before the gang can start."""
@@ -79,9 +81,10 @@ class _Timeline:
         self._idle = [column[node.row] for column in idle]
         self._ends_of = ends_of
         self._ends: list[tuple[float, Task]] | None = None
+        self._requests: dict[Task, Request] = {}  # of its pods before the trial, which may move shared charges
         self.kept: dict[int, float] = {}
         self.until = -math.inf
-        self._whole: dict[int, float] = {}
+        self._tasks: list[Task] = []
 
     def ends(self) -> list[tuple[float, Task]]:
         """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
@@ -90,6 +93,7 @@ class _Timeline:
             tasks = self.node.tasks.values()
             ends = zip(self._ends_of(tasks), tasks, strict=True)
             self._ends = sorted([each for each in ends if each[0] < math.inf], key=itemgetter(0))
+            self._requests = {task: task.request for task in tasks}
         return self._ends
 
     def when(self, request: Request, now: float) -> float:
@@ -102,7 +106,7 @@ class _Timeline:
         if not short:
             return now
         for end, task in self.ends():
-            for column, amount in task.request.items:
+            for column, amount in self._requests[task].items:
                 if column in short:
                     short[column] -= amount
                     if short[column] < EPSILON:
@@ -111,25 +115,17 @@ class _Timeline:
                 return end
         return math.inf
 
-    def keep(self, request: Request, when: float) -> None:
-        """Add a request that fits at this time to what the plan takes on this node."""
+    def keep(self, task: Task, when: float) -> None:
+        """Add a task that the trial has placed here, and that fits at this time, to what the plan takes."""
         self.until = max(self.until, when)
-        for column, amount in request.items:
-            self.kept[column] = self.kept.get(column, 0.0) + amount
+        self._tasks.append(task)
+        self.kept = total_request(self._tasks)  # pods that share a claim divide its charge anew
 
-    def keep_cards(self, ssn: Session, task: Task) -> None:
-        """Take all of the node's shared devices of the kinds that a task requests. Amounts cannot say which card has to
-        drain, and any new pod could be given that one."""
-        for name in ssn.cluster.shared.resources(task.form):
-            if (column := ssn.space.index.get(name)) is not None:
-                self._whole[column] = ssn.node_table.cells.alloc[column][self.node.row]
-
-    def part(self, at: float) -> Part:
+    def part(self, at: float) -> NodePlan:
         """Return this node's part of a plan whose gang starts at this time."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
-        return Part(
-            {**self.kept, **self._whole}, leaving, tuple([task for end, task in self.ends() if end <= self.until])
-        )
+        awaited = tuple([task for end, task in self.ends() if end <= self.until])
+        return NodePlan(tuple(self._tasks), self.kept, leaving, awaited)
 
 
 def needed_by(job: Job) -> list[Task]:
@@ -245,7 +241,7 @@ class _Planner:
     ) -> bool:
         """Place a task in the earliest slot of the heap that the filters accept, and move the slots that they refuse to
         `refused`. With `skips_refusing`, a node that a filter refuses because of other pods is not drained first."""
-        ssn, trial = self._ssn, self._trial
+        ssn, trial, request = self._ssn, self._trial, task.request
         while slots and slots[0][0] < math.inf:
             when, row = heapq.heappop(slots)
             if skips_refusing and ssn.search.pods_refuse(ssn.search.ask(task), row):
@@ -258,12 +254,10 @@ class _Planner:
             elif ready == math.inf or not trial.place(task, timeline.node):
                 refused.append((when, row))
             else:
-                timeline.keep(task.request, when)
-                if task.cards is not None:
-                    timeline.keep_cards(ssn, task)
+                timeline.keep(task, when)
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
-                heapq.heappush(slots, (timeline.when(task.request, ssn.now), row))
+                heapq.heappush(slots, (timeline.when(request, ssn.now), row))
                 return True
             trial.rollback(mark)
         return False

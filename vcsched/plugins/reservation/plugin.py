@@ -12,7 +12,7 @@ This module connects the parts to the session:
     selection  which jobs get a reservation, and when
     budget     how many nodes may be reserved, and which reservation yields to which
     upkeep     making, moving and ending reservations, with `plan`, `trial` and `stalls`
-    rules      the filter and the queue limit that enforce them, with `together` and `kept`
+    rules      the filter and the queue limit that enforce them, with `together`, `kept` and `placements`
     lending    guests on reserved nodes
 """
 
@@ -76,7 +76,7 @@ class Reservation(Plugin):
         self._upkeep = Upkeep(self._table, self._guests, Stalls(stalled_s), learns)
         self._selection = Selection(self._table, self._upkeep, after_s, starving_s)
         self._rules = Rules(self._table, self._upkeep, self._guests, learns)
-        self._is_new = True  # no session has run since the restart or reload
+        self._is_new = True  # no session since the restart or reload has been able to place every kind of pod
 
     def open(self, ssn: Session) -> None:
         """End the reservations that are no longer needed, and register the filter and the queue limit if any remain."""
@@ -86,7 +86,7 @@ class Reservation(Plugin):
         rules.begin(ssn)
         lost = self._upkeep.begin(ssn)
         self._unplanned = self._selection.find_unplanned() if self._is_new else lost
-        self._is_new = False
+        self._is_new = self._is_new and any(kind.is_loading() for kind in ssn.cluster_state.held.kinds)
         if not ssn.compat.fixed_reservations:
             order.begin(ssn)
             ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
@@ -97,6 +97,7 @@ class Reservation(Plugin):
         if not self._table.all and not self._unplanned:
             return
         ssn.reserved_nodes.add(self, self.prepare)
+        ssn.pre_predicate.add(self, rules.examine)
         ssn.predicate.add(self, vector=rules.filter, reads="job", version=rules.version, hint=rules.nodes_hint)
         ssn.allocatable.add(
             self, rules.leaves_share, why=rules.why_not, hint=rules.share_hint, alike=rules.standing, under=rules.under

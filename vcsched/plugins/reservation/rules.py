@@ -6,7 +6,9 @@ from copy import copy
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.together import Asker, named
 
 if TYPE_CHECKING:
@@ -16,8 +18,10 @@ if TYPE_CHECKING:
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
+    from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
+    from vcsched.plugins.reservation.kept import Kept
     from vcsched.plugins.reservation.lending import Guests
     from vcsched.plugins.reservation.together import Together
     from vcsched.plugins.reservation.upkeep import Upkeep
@@ -42,6 +46,7 @@ class Rules:
     """The functions that the plugin registers while there are reservations."""
 
     _ssn: Session
+    _checks: PlacementChecks
 
     def __init__(self, table: Together, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
         self._table = table
@@ -53,15 +58,15 @@ class Rules:
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
-        self._ssn = ssn
+        self._ssn, self._checks = ssn, PlacementChecks(ssn)
 
     def standing(self, task: Task) -> Standing:
-        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and a pod without
-        requests ignores all."""
+        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and a pod that
+        takes nothing ignores all."""
         job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
-        priority = inf if task.best_effort else job.priority + job.partially_bound
+        priority = inf if task.best_effort and not conflict_kinds(task) else job.priority + job.partially_bound
         if job.key in self._table.all:
             return Standing(priority, length_s, job.key, False)
         return Standing(priority, length_s, "", self._guests.may_be_guest(task))
@@ -77,13 +82,33 @@ class Rules:
 
     # ------------------------------------------------------------------ nodes
 
+    def examine(self, task: Task) -> None:
+        """Before the search for a pod's node, make the dry runs that the filter needs."""
+        if not self._upkeep.is_planning and task.status == PENDING and (contested := self._contested(task)):
+            with self._upkeep.planning():
+                self._checks.examine(task, contested)
+
+    def _contested(self, task: Task) -> list[tuple[Kept, Node]]:
+        """Return the reserved nodes whose amounts allow a pod, and on which it may yet take the place of the gang."""
+        ssn, table = self._ssn, self._table
+        kinds = conflict_kinds(task)
+        if not (kinds or table.has_sensitive()):
+            return []
+        idle, found = ssn.node_table.cells.idle, []
+        for kept in table.conflicting(self.asker(self.standing(task), task.form), kinds):
+            nodes = [ssn.cluster.node_at[row] for row in kept.rows if table.leaves(idle, task.request, row)]
+            found += [(kept, node) for node in nodes if node is not None]
+        return found
+
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
         reserved queue share may only be a guest, because no other pod gives the share back in time."""
         if self._upkeep.is_planning:
             return
         asker = self.asker(self.standing(ask.task), ask.form)
-        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace)
+        contested = self._contested(ask.task)
+        closed = [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
+        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, closed)
         if asker.is_guest and ask.queue is not None and self._borrows_share(ask.queue, ask.task, asker):
             self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
 
@@ -95,7 +120,7 @@ class Rules:
             self._upkeep.end_started()
         standing = self.standing(ask.task)
         of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
-        return standing, self._table.changes, self._ssn.cluster.room_log.position, of_share
+        return standing, self._table.changes, self._ssn.cluster.room_log.position, of_share, self._checks.version
 
     def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
         """Return a retry hint that counts the free slots outside of reservations. It is also met when a reservation

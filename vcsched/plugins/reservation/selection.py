@@ -99,7 +99,8 @@ class Selection:
 
     def find_unplanned(self) -> list[Job]:
         """Return the admitted jobs that may have had a reservation before the restart or reload."""
-        jobs = self._ssn.cluster.placeable.values()
+        jobs = [job for job in self._ssn.cluster.placeable.values() if job.key not in self._table.all]
+        self._back_offs, self._pauses = {}, {}
         for job in jobs:
             job.reserved = None
         return [job for job in jobs if not job.pending_phase and self._is_overdue(job)]

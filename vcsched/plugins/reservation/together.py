@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -16,6 +16,7 @@ import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.plugins.reservation.kept import with_all
+from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -71,6 +72,7 @@ class Together:
         self._named: set[int] = set()  # numbers of those that a reason has named
         self._keys: dict[int, str] = {}  # by number
         self._in_queue: dict[Queue | None, list[Kept]] = {}
+        self._sensitive: dict[Kept, None] = {}  # those whose pods may conflict with any other
         self._in_turn: deque[Kept] = deque()
         self._at_row: dict[int, tuple[Kept, list[float]]] = {}  # with what is to spare there
         self._terms: FloatArray = np.zeros((0, 0))  # [terms, rows]
@@ -127,6 +129,8 @@ class Together:
         self._keys[kept.number] = kept.job.key
         self.nodes.update(kept.plan.parts)
         self._in_queue.setdefault(kept.queue, []).append(kept)
+        if ANY_POD in kept.conflict_kinds:
+            self._sensitive[kept] = None
         self._write(kept)
         self._changed()
 
@@ -134,6 +138,7 @@ class Together:
         """Remove and return the reservation of the job with this key."""
         kept = self.all.pop(key)
         del self._keys[kept.number]
+        self._sensitive.pop(kept, None)
         self.nodes.difference_update(kept.plan.parts)
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
@@ -185,8 +190,27 @@ class Together:
 
     # ------------------------------------------------------------------ nodes
 
-    def refuse(self, asker: Asker, request: Request, nodes: Nodes, verdict: Any, namespace: str) -> None:
-        """Fail the nodes on which the request would take reserved resources. `nodes` may be many rows or one."""
+    def has_sensitive(self) -> bool:
+        """Return whether the pods of some reservation may conflict with any other pod."""
+        return bool(self._sensitive)
+
+    def conflicting(self, asker: Asker, kinds: frozenset[str]) -> list[Kept]:
+        """Return the reservations that a task must respect, and with whose pods it may conflict beyond amounts."""
+        candidates = self.all.values() if kinds else self._sensitive
+        return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds) and _respects(asker, kept)]
+
+    def leaves(self, idle: Cells, request: Request, row: int) -> bool:
+        """Return whether a reserved node has the amounts of a request beside those that are reserved."""
+        spare = self._at_row[row][1]
+        return all(
+            amount <= 0 or idle[column][row] + spare[column] > amount - EPSILON for column, amount in request.items
+        )
+
+    def refuse(
+        self, asker: Asker, request: Request, nodes: Nodes, verdict: Any, namespace: str, closed: Sequence[int] = ()
+    ) -> None:
+        """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
+        may be many rows or one."""
         rows, terms, idle = nodes.rows, self._terms, nodes.table.idle
         refused: Any = False
         for column, amount in request.items:
@@ -195,6 +219,8 @@ class Together:
         refused &= self._go_first(asker, rows)
         if asker.is_guest:
             refused &= terms[LENDS, rows] != 1
+        if closed:
+            refused |= np.isin(np.arange(nodes.table.n)[rows], closed)
         if np.count_nonzero(refused):
             numbers = terms[NUMBER, rows][refused]
             whom = "gangs that have waited longer"

@@ -8,6 +8,7 @@ share is what holds it back: the nodes are then released, and only the share sta
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import contextmanager
 from functools import partial
 from itertools import count
 from math import inf
@@ -26,7 +27,7 @@ from vcsched.plugins.reservation.trial import queue_would_allow
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Hashable
+    from collections.abc import Collection, Hashable, Iterator
 
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -44,6 +45,7 @@ CHECKS: Final = 8
 """The most such trials in a session. The first of them also looks for better nodes."""
 MOVES: Final = 4
 """The most reservations in a session that are planned again because resources were freed."""
+_SAME: Final = 1e-9
 
 
 class Upkeep:
@@ -238,6 +240,8 @@ class Upkeep:
             and not budget.allows(ssn, self._table, job, len(plan.parts))
         ):
             plan = self._plan(job, (), kept.rows) if kept.rows else None
+        if plan is not None and kept.rows and plan.parts.keys() != kept.plan.parts.keys():
+            plan = self._better_of(kept, plan)
         if plan is not None and self._is_stalled(job, plan):
             plan = None
         if plan is not None and not renew and plan.parts.keys() == kept.plan.parts.keys() and not plan.is_free():
@@ -245,6 +249,22 @@ class Upkeep:
         self._end(kept)
         if plan is not None:
             self.reserve(job, plan, None if ssn.compat.fixed_reservations else kept.number)
+
+    def _better_of(self, kept: Kept, moved: Plan) -> Plan:
+        """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
+
+        What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free,
+        unless recorded run times say that it is no worse, or that it halves the wait.
+        """
+        ssn = self._ssn
+        if ssn.compat.fixed_reservations or self.has_known_end(moved):
+            return moved
+        staying = self._plan(kept.job, (), kept.rows)
+        if staying is None:
+            return moved
+        loss = _lacking(ssn, moved) - _lacking(ssn, staying)
+        is_sooner = loss < _SAME or 2 * (moved.at - ssn.now) < staying.at - ssn.now
+        return moved if loss < -_SAME or (ssn.cluster.lengths.seen and is_sooner) else staying
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""
@@ -254,9 +274,15 @@ class Upkeep:
 
     def _recall(self, job: Job, plan: Plan) -> bool:
         """Call `Guests.recall` without the limits that reservations add."""
+        with self.planning():
+            return self._guests.recall(job, plan)
+
+    @contextmanager
+    def planning(self) -> Iterator[None]:
+        """Return a context in which reservations do not apply."""
         self.is_planning = True
         try:
-            return self._guests.recall(job, plan)
+            yield
         finally:
             self.is_planning = False
 
@@ -319,10 +345,25 @@ class Upkeep:
         for place, task in enumerate(others) if job.key not in self._table.all else ():
             if self._stalls.has_outlasted(task, ssn.steady) and (self._known_end(job, task, ssn.now) or 0.0) <= ssn.now:
                 ends[place] = inf
+        for place, task in enumerate(others) if not job.is_all_pending() else ():
+            if task.job is job and task.status != RELEASING:
+                ends[place] = inf  # a gang's pods do not end before it is complete
         if len(others) == len(tasks):
             return ends
         of_others = dict(zip(others, ends, strict=True))
         return [of_others[task] if task in of_others else guests.end_of(task) for task in tasks]
+
+
+def _lacking(ssn: Session, plan: Plan) -> float:
+    """Return how much of a plan's amounts is not free yet, as the sum of the missing fractions of all resources."""
+    future = ssn.node_table.cells.future
+    wanted: Counter[int] = Counter()
+    missing: Counter[int] = Counter()
+    for name, part in plan.parts.items():
+        for column, amount in part.amounts.items():
+            wanted[column] += int(amount)
+            missing[column] += int(max(0.0, amount - max(0.0, future[column][ssn.nodes[name].row])))
+    return sum([missing[column] / amount for column, amount in wanted.items() if amount])
 
 
 def _floats(kept: Kept) -> bool:

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import gzip
 import zlib
-from collections.abc import Iterator
+from collections.abc import Container, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
@@ -23,9 +24,9 @@ from vcsched.cli.replay.workload import Arrival, Change, Workload, in_order
 from vcsched.conf.duration import parse_duration
 from vcsched.daemon.recorder import GANG, HEADER, Gang, Line
 from vcsched.formats import RECORDING, too_new
-from vcsched.kube.keys import RUNNING_ESTIMATE
+from vcsched.kube.keys import NUMA_TOPOLOGY_POLICY, RUNNING_ESTIMATE
 from vcsched.kube.link import Deleted, Upsert
-from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, ResourceClaim, ResourceClaimTemplate, decode
+from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, ResourceClaim, ResourceClaimTemplate, decode, key_of
 from vcsched.kube.workloads import kinds
 
 _KINDS = {resource.kind: kind for kind, resource in KINDS.items()}
@@ -84,6 +85,9 @@ def read(path: Path) -> Workload:
     made = workload_of(path.name, _with_gangs(there, gangs))
     if version == 1 and (owned := sum(a.group is None and _has_workload(a.pods[0]) for a in made.arrivals)):
         notes.append(f"{path.name}: format 1 has no derived gangs; {owned:,} pods of workloads are replayed one by one")
+    claims = {key_of(obj) for obj in made.cluster if type(obj) is ResourceClaim}
+    if version < 3:
+        notes += [f"{path.name}: format {version} {gap}" for gap in _gaps_before_format_3(there.values(), running)]
     arrivals, guessed = [], 0
     for arrival in made.arrivals:
         uids = [pod.metadata.uid for pod in arrival.pods]
@@ -99,11 +103,26 @@ def read(path: Path) -> Workload:
             guessed += stated_s is None
         at_s = 0.0 if old else max(0.0, arrival.at_s + made.start - start)
         placed = tuple((pod.metadata.uid, pod.spec.node_name) for pod in old)
-        arrivals.append(arrival._replace(at_s=at_s, runs_s=max(0.0, runs_s), placed=placed))
+        pods = tuple([_with_claims_of(running.get(pod.metadata.uid), pod, claims) for pod in arrival.pods])
+        arrivals.append(arrival._replace(at_s=at_s, runs_s=max(0.0, runs_s), pods=pods, placed=placed))
     if guessed:
         notes.append(f"{path.name}: {guessed:,} jobs had not ended and state no length; each runs for at least an hour")
     made = made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=tuple(notes))
     return with_gaps_noted(made)
+
+
+def _with_claims_of(running: Pod | None, pod: Pod, claims: Container[str]) -> Pod:
+    """Return a pod that names the recorded claims which were made for it from templates, if it ran at the start."""
+    statuses = running.status.resource_claim_statuses if running is not None else ()
+    known = tuple([each for each in statuses if f"{pod.metadata.namespace}/{each.resource_claim_name}" in claims])
+    return replace(pod, status=replace(pod.status, resource_claim_statuses=known)) if known else pod
+
+
+def _gaps_before_format_3(objects: Iterable[Object], running: dict[str, Pod]) -> Iterator[str]:
+    if count := sum(bool(pod.spec.resource_claims) for pod in running.values()):
+        yield f"does not say which devices {count:,} running pods have; other pods may get them"
+    if count := sum(type(obj) is Pod and NUMA_TOPOLOGY_POLICY in obj.metadata.annotations for obj in objects):
+        yield f"has no NUMA reports; {count:,} pods have a topology policy, which needs them"
 
 
 def _note_gang(gangs: dict[str, Gang], seen: Gang) -> None:

@@ -9,7 +9,6 @@ from vcsched.kube.objects.devices import ResourceClaimStatus
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from vcsched.model.queue import Queue
     from vcsched.model.rules.devices.allocator import Pick
     from vcsched.model.rules.devices.extended import Backed
     from vcsched.model.rules.devices.pools import Pool, Share
@@ -24,7 +23,7 @@ NO_STATUS = ResourceClaimStatus()
 OFF, VISIBLE, HIDDEN = range(3)
 """Where a pod is: on no node, on one, or on one where filters do not see it because it is being evicted."""
 
-Held = tuple[tuple["Pool", str, "Share | None"], ...]
+Allocated = tuple[tuple["Pool", str, "Share | None"], ...]
 """Allocated devices by pool and name, each with its share unless it is exclusive."""
 
 
@@ -36,7 +35,7 @@ class Choice:
     def __init__(self, picks: list[Pick], node_name: str) -> None:
         self.picks = picks
         self.node_name = node_name
-        self.held: Held = tuple([(d.pool, d.name, share) for option, d, share in picks if not option.is_admin])
+        self.held: Allocated = tuple([(d.pool, d.name, share) for option, d, share in picks if not option.is_admin])
 
 
 class ResourceClaim:
@@ -48,9 +47,9 @@ class ResourceClaim:
     """
 
     __slots__ = (
-        "allocated", "awaited", "choice", "exists", "held", "hidden", "holders", "is_extended", "is_leaving",
-        "is_vacated", "is_writing", "name", "namespace", "owner", "queues", "sharers", "spec", "status", "uid", "users",
-        "visible",
+        "allocated", "awaited", "charged_for", "choice", "exists", "held", "hidden", "holders", "is_extended",
+        "is_leaving", "is_vacated", "is_writing", "name", "namespace", "owner", "payers", "spec", "status", "uid",
+        "users", "visible",
     )  # fmt: skip
 
     def __init__(self, namespace: str, name: str) -> None:
@@ -65,16 +64,16 @@ class ResourceClaim:
         self.is_vacated = False  # a dry run treats its devices as free, because its pods are gone
         self.spec: Spec | None = None
         self.status = NO_STATUS
-        self.allocated: Held = ()
+        self.allocated: Allocated = ()
         self.choice: Choice | None = None
-        self.held: Held = ()
+        self.held: Allocated = ()
+        self.charged_for: Allocated = ()  # `devices` when its pods were last told of a change
         self.users: dict[str, Task] = {}
-        self.sharers = 0  # users that exist, which the placeholder of a lost pod does not
         self.holders: tuple[str, ...] = ()
         self.visible = 0
         self.hidden = 0
         self.awaited = 0
-        self.queues: dict[Queue, tuple[int, dict[str, int]]] | None = None  # see `cache.devices.charges`
+        self.payers: dict[Task, int] | None = None  # the users that divide its charge, numbered; None if outdated
 
     @property
     def key(self) -> str:
@@ -85,6 +84,11 @@ class ResourceClaim:
         """Whether devices still have to be found for the claim."""
         return self.choice is None and self.status.allocation is None
 
+    @property
+    def devices(self) -> Allocated:
+        """The devices that were chosen for the claim, or else those in its status."""
+        return self.choice.held if self.choice is not None else self.allocated
+
     def is_reserved_for(self, uid: str) -> bool:
         return any(consumer.uid == uid for consumer in self.status.reserved_for)
 
@@ -94,7 +98,7 @@ class PodClaims:
     `spec.resourceClaims` whose claim has not been created yet. `backed` has the pod's extended resources that a device
     class backs; the claim for them joins `claims` once it is chosen."""
 
-    __slots__ = ("backed", "basis", "charged", "claims", "seat", "unresolved")
+    __slots__ = ("backed", "basis", "claims", "seat", "unresolved", "varies")
 
     def __init__(self, basis: object, backed: tuple[Backed, ...]) -> None:
         self.basis = basis
@@ -102,7 +106,7 @@ class PodClaims:
         self.claims: list[ResourceClaim] = []
         self.unresolved = ""
         self.seat = OFF
-        self.charged: Queue | None = None
+        self.varies = False  # whether its charge depends on the devices that are chosen
 
     @property
     def is_shared(self) -> bool:

@@ -113,11 +113,11 @@ def _tolerates(toleration: DeviceToleration, taint: DeviceTaint) -> bool:
 class Spec:
     """The spec of a claim. Interned, so identity is equality. `requests` has the options of each request, in order.
 
-    `counts` (by class) and `capacities` (by resource) are what counts against the quota of a queue: exact requests for
-    a number of devices, without admin access, which takes no device from anybody (spec 05 §10.2).
+    `written` has, by resource, the devices and capacities of the exact requests for a number of devices, without admin
+    access. That is all that Volcano counts against the quota of a queue (spec 05 §10.2).
     """
 
-    __slots__ = ("__weakref__", "_unread", "capacities", "counts", "obj", "options", "requests")
+    __slots__ = ("__weakref__", "_unread", "obj", "options", "requests", "written")
 
     def __init__(self, obj: DeviceClaim) -> None:
         self.obj = obj
@@ -128,14 +128,12 @@ class Spec:
         except QuantityError as error:
             self._unread = f"capacity.requests: {error}"
         self.options = tuple(option for options in self.requests for option in options)
-        self.counts: dict[str, int] = {}
-        self.capacities: dict[str, int] = {}
+        self.written: dict[str, int] = {}
         for option in self.options:
             if option.count is not None and option.class_name and not (option.score or option.is_admin or self.flaw):
-                self.counts[option.class_name] = self.counts.get(option.class_name, 0) + option.count * ONE
-                for dimension, asked in option.capacity.items():
+                for dimension, asked in (("", ONE), *option.capacity.items()):
                     resource = resource_of(option.class_name, dimension)
-                    self.capacities[resource] = self.capacities.get(resource, 0) + option.count * asked
+                    self.written[resource] = self.written.get(resource, 0) + option.count * asked
 
     @property
     def flaw(self) -> str:

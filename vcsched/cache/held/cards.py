@@ -1,0 +1,66 @@
+"""Parts of shared cards as a held resource. `cache.sharing` is their allocator."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.held.kind import HeldResource
+
+if TYPE_CHECKING:
+    from vcsched.model.amounts.charge import Charge
+    from vcsched.model.amounts.resources import Amounts
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+class HeldCards(HeldResource):
+    """The vGPUs, vNPUs and other parts of cards that device plugins give out by the scheduler's annotations."""
+
+    name = "cards"
+
+    def applies(self, task: Task) -> bool:
+        return task.form.limits is not None
+
+    def join(self, task: Task) -> None:
+        if task.node is not None:
+            self.state.shared.moved(task, None)
+
+    def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
+        if task.node is not old or task.hidden != was_hidden:
+            self.state.shared.moved(task, old)
+
+    def observed(self, task: Task) -> None:
+        self.state.shared.follow(task)
+
+    def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
+        if task.cards is not None:
+            self.state.shared.moved(task, old)
+
+    def is_selective(self, task: Task) -> bool:
+        return self.state.shared.need(task.form) is not None
+
+    def offered(self, node: Node) -> Amounts:
+        return self.state.shared.offered(node)
+
+    def charge(self, task: Task) -> Charge | None:
+        return self.state.shared.charge(task)
+
+    def charge_on(self, task: Task, node: Node) -> Amounts | None:
+        return self.state.shared.charge_on(task, node)
+
+    def locks(self, task: Task) -> list[str]:
+        return self.state.shared.locks(task)
+
+    def node_changed(self, node: Node, *, is_new: bool) -> str:
+        shared = self.state.shared
+        return shared.node_changed(node) if shared.settings is not None or node.name in shared.pools else ""
+
+    def node_gone(self, node: Node) -> None:
+        self.state.shared.node_gone(node)
+
+    def settle(self) -> None:
+        if self.state.shared.settings is not None:
+            self.state.shared.advance(is_live=self.cache.options.is_live)
+
+    def is_loading(self) -> bool:
+        return self.state.shared.awaits_config and self.cache.options.is_live

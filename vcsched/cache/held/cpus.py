@@ -1,0 +1,95 @@
+"""Pinned CPUs as a held resource. `cache.numa` is their allocator."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from vcsched.cache.handlers import Handler, numatopologies
+from vcsched.cache.held.kind import HeldResource
+from vcsched.kube.keys import NUMA_CPUS
+from vcsched.kube.objects import Numatopology
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from vcsched.kube.objects import Object
+    from vcsched.model.node import Node
+    from vcsched.model.rules.pinned_cpus import Chosen
+    from vcsched.model.task import Task
+
+
+class HeldCpus(HeldResource):
+    """The CPUs that kubelets pin for Guaranteed pods."""
+
+    name = "cpus"
+    handlers: ClassVar[Mapping[type[Object], Handler]] = {
+        Numatopology: Handler(numatopologies.upsert, numatopologies.delete)
+    }
+    recorded = (Numatopology,)
+    _is_simulated = False
+    _rejoining: tuple[str, Chosen | None] = "", None  # the node and CPUs of the task that is being read again
+
+    def applies(self, task: Task) -> bool:
+        return task.form.pinned is not None or NUMA_CPUS in task.pod.metadata.annotations
+
+    def join(self, task: Task) -> None:
+        (node_name, cpus), self._rejoining = self._rejoining, ("", None)
+        task.cpus = cpus if node_name == task.node_name else None
+        if self.state.numa:
+            self.state.numa.follow(task)
+
+    def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
+        numa, is_tentative = self.state.numa, self.cache.accounting.tentative
+        if task.node is not old:
+            if self._is_simulated and old is not None and not is_tentative:
+                numa.unpin(task, old)
+            numa.moved(task, old, task.node, is_tentative)
+        if task.hidden != was_hidden and old is not None:
+            numa.visibility_changed(old)
+
+    def observed(self, task: Task) -> None:
+        if self.state.numa and task.cpus is None:
+            self.state.numa.follow(task)
+
+    def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
+        if not for_good:
+            self._rejoining = task.node_name, task.cpus
+        elif self._is_simulated and old is not None:
+            self.state.numa.unpin(task, old)
+        if old is not None and task.cpus is not None:
+            self.state.numa.release(task, old)
+
+    def is_selective(self, task: Task) -> bool:
+        return bool(self.state.numa)
+
+    def hide_leftovers(self, node: Node) -> bool:
+        if not self.state.numa.has_departed(node):
+            return False
+        self.state.numa.hide_departed(node)
+        return True
+
+    def show_leftovers(self, node: Node) -> None:
+        self.state.numa.unhide_departed(node)
+
+    def expire(self, steady: float) -> Iterable[str]:
+        return self.state.numa.leftovers.expire(steady)
+
+    def annotations(self, task: Task) -> dict[str, str] | None:
+        return None if task.cpus is None else task.cpus.annotations
+
+    def node_changed(self, node: Node, *, is_new: bool) -> str:
+        if is_new and self.state.numa:
+            self.state.numa.node_came(node)
+        return ""
+
+    def simulate(self) -> None:
+        if not self._is_simulated:
+            self._is_simulated = True
+            self.state.numa.unpin_departed()
+
+    def objects(self) -> Iterable[Object]:
+        return numatopologies.as_objects(self.state.numa)
+
+    def for_recording(self, obj: Object) -> Object | None:
+        """Only a node's first report is recorded. Later ones follow from placements."""
+        return None if self.state.numa.has_report(obj.metadata.name) else obj

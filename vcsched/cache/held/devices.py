@@ -1,0 +1,119 @@
+"""DRA devices as a held resource. `cache.devices` is their allocator, and `ClaimWrites` their step before the bind."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import replace
+
+from vcsched.cache.dumper.devices import claim_objects, device_objects, without_configuration
+from vcsched.cache.handlers import Handler, devices
+from vcsched.cache.held.kind import HeldResource
+from vcsched.cache.held.lookalikes import lookalikes
+from vcsched.cache.writes.claim_writes import ClaimWrites
+from vcsched.kube.objects import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+from vcsched.model.form import DEVICES
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterable, Mapping
+
+    from vcsched.cache.writes.pre_bind import PreBindStep
+    from vcsched.kube.objects import Object, Pod
+    from vcsched.model.amounts.charge import Charge
+    from vcsched.model.amounts.resources import Amounts
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+class HeldDevices(HeldResource):
+    """The devices of resource claims, also of those that the scheduler makes for extended resources."""
+
+    name = DEVICES
+    handlers: ClassVar[Mapping[type[Object], Handler]] = {
+        DeviceClass: Handler(devices.upsert_class, devices.delete_class),
+        ResourceSlice: Handler(devices.upsert_slice, devices.delete_slice),
+        ResourceClaim: Handler(devices.upsert_claim, devices.delete_claim),
+        ResourceClaimTemplate: Handler(devices.upsert_template, devices.delete_template),
+    }
+    gate = "DynamicResourceAllocation"
+    recorded = tuple(handlers)
+
+    def applies(self, task: Task) -> bool:
+        known = self.state.devices
+        return bool(task.pod.spec.resource_claims or known.inventory.backing) and known.basis(task) is not None
+
+    def join(self, task: Task) -> None:
+        self.state.devices.join(task)
+
+    def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
+        self.state.devices.moved(task)
+
+    def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
+        self.state.devices.leave(task, for_good=for_good)
+
+    def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
+        """Replace each claim that the survivor names by an unused one with a similar name, shared by as many pods."""
+        assert like.devices is not None
+        prefix, claims = f"{like.namespace}/", self.state.devices.claims
+        for claim in like.devices.claims:
+            if unused := lookalikes(claim.key, (key for key, other in claims.items() if not other.users)):
+                names = [unused[number // len(claim.users) % len(unused)] for number in range(len(pods))]
+                pods = [
+                    _with_claim(pod, claim.name, name.removeprefix(prefix))
+                    for pod, name in zip(pods, names, strict=True)
+                ]
+        return pods
+
+    def need(self, task: Task) -> Hashable | None:
+        return self.state.devices.needs.of(task)
+
+    def ties(self, task: Task) -> bool:
+        return task.devices is not None and task.devices.is_shared
+
+    def offered(self, node: Node) -> Amounts:
+        return self.state.devices.inventory.offered.get(node.name, {})
+
+    def charge(self, task: Task) -> Charge | None:
+        return self.state.devices.charges.of(task)
+
+    def charge_on(self, task: Task, node: Node) -> Amounts | None:
+        return self.state.devices.charges.on(task, node)
+
+    def hide_leftovers(self, node: Node) -> bool:
+        return self.state.devices.allocations.hide_vacated(node, True)
+
+    def show_leftovers(self, node: Node) -> None:
+        self.state.devices.allocations.hide_vacated(node, False)
+
+    def pre_bind_steps(self) -> Iterable[PreBindStep]:
+        return [ClaimWrites(self.cache.outbox, self.state, self.cache.steady)]
+
+    def node_changed(self, node: Node, *, is_new: bool) -> str:
+        self.state.devices.inventory.node_changed(node.name)
+        return ""
+
+    def node_gone(self, node: Node) -> None:
+        self.state.devices.inventory.node_changed(node.name)
+
+    def settle(self) -> None:
+        devices.settle(self.cache)
+
+    def begin_session(self) -> None:
+        self.state.devices.begin_session()
+
+    def simulate(self) -> None:
+        self.state.devices.simulate()
+
+    def objects(self) -> Iterable[Object]:
+        return [*device_objects(self.state), *claim_objects(self.state)]
+
+    def for_recording(self, obj: Object) -> Object | None:
+        is_from_template = type(obj) is ResourceClaim and bool(obj.metadata.owner_references)
+        return None if is_from_template else without_configuration(obj)
+
+
+def _with_claim(pod: Pod, old: str, new: str) -> Pod:
+    """Return a pod that names another claim."""
+    entries = pod.spec.resource_claims
+    named = [replace(each, resource_claim_name=new) if each.resource_claim_name == old else each for each in entries]
+    return replace(pod, spec=replace(pod.spec, resource_claims=tuple(named)))

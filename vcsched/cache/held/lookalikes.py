@@ -1,0 +1,18 @@
+"""Finds the objects of lost pods by name: controllers number them, as in `data-train-0` and `data-train-1`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+_NUMBER = re.compile(r"\d+")
+
+
+def lookalikes(name: str, others: Iterable[str]) -> list[str]:
+    """Return those of the other names that differ from `name` only in its last number, sorted."""
+    numbers = list(_NUMBER.finditer(name))
+    if not numbers:
+        return []
+    before, after = name[: numbers[-1].start()], name[numbers[-1].end() :]
+    pattern = re.compile(rf"{re.escape(before)}\d+{re.escape(after)}")
+    return sorted(other for other in others if other != name and pattern.fullmatch(other))

@@ -1,0 +1,25 @@
+"""Host ports as a held resource. `cache.affinity.counters` counts them with the other relations between pods."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.held.kind import HeldResource
+from vcsched.model.rules.ports import wanted_ports
+
+if TYPE_CHECKING:
+    from vcsched.model.form import Form
+    from vcsched.model.task import Task
+
+
+class HeldPorts(HeldResource):
+    """No amount stands for a port, so reservations have to ask the filters about pods that have one."""
+
+    name = "ports"
+
+    def applies(self, task: Task) -> bool:
+        return task.form.compiled(_has_ports)
+
+
+def _has_ports(form: Form) -> bool:
+    return bool(wanted_ports(form.spec))

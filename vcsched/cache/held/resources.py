@@ -1,0 +1,130 @@
+"""`ClusterState.held`: passes events on to the kinds of held resources, and keeps one account of what each pod takes.
+
+That account is the task's request: the amounts of its spec, with those that the kinds charge for it. Nodes, jobs and
+queues sum up requests, so limits, shares, reclaim and reservations all count the same. For a pending pod the request
+is the least that it can take, which no node filter may overstate; `Request.most` is the most.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.status_sums import CHARGED
+from vcsched.model.amounts.charge import Charge
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.held.kind import HeldResource
+    from vcsched.columns.journal import Ledger
+    from vcsched.model.amounts.resources import Amounts
+    from vcsched.model.node import Node
+    from vcsched.model.task import Request, Task
+
+
+class HeldResources:
+    """`kinds` has all kinds, and `in_use` those that have applied to a pod. `outdated` has the tasks whose charge may
+    have changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node."""
+
+    def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
+        self._accounting, self._forms = cache.accounting, cache.forms
+        self.kinds = [kind(cache) for kind in kinds]
+        self.in_use: list[HeldResource] = []
+        self.outdated: dict[Task, None] = {}
+        self.varies = False
+
+    # ------------------------------------------------------------------ pods
+
+    def of(self, task: Task) -> tuple[HeldResource, ...]:
+        """Return the kinds that apply to a task."""
+        found: tuple[HeldResource, ...] = ()
+        for kind in self.kinds:
+            if kind.applies(task):
+                found += (kind,)
+        return found
+
+    def join(self, task: Task) -> None:
+        """Link a task that has been added to the cluster state with what it holds."""
+        task.held = self.of(task)
+        for kind in task.held:
+            if kind not in self.in_use:
+                self.in_use.append(kind)
+            kind.join(task)
+            self.outdated[task] = None
+
+    def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
+        """Undo `join` for a task that has been taken off its node."""
+        for kind in task.held:
+            kind.leave(task, old, for_good=for_good)
+        task.held = ()
+        self.outdated.pop(task, None)
+
+    # ------------------------------------------------------------------ charges
+
+    def request_of(self, task: Task, node: Node | None = None) -> Request:
+        """Return what a task takes as things are or, if it is pending and a node is given, what it would take there."""
+        least: Amounts = {}
+        most: Amounts = {}
+        for kind in task.held:
+            there = None if node is None else kind.charge_on(task, node)
+            charge = kind.charge(task) if there is None else Charge(there, there)
+            if charge is not None:
+                least.update(charge.least)
+                most.update(charge.most)
+        asked = task.form.as_asked().request
+        return self._forms.charged(asked, Charge(least, most)) if most else asked
+
+    def recharge(self, ledgers: Sequence[Ledger] = ()) -> None:
+        """Bring the requests of the outdated tasks up to date. In a session, call it when all `ledgers` have seen the
+        last operation."""
+        tasks, self.outdated = self.outdated, {}
+        for task in tasks:
+            request = self.request_of(task)
+            if request is not task.request:
+                counting = ledgers if CHARGED[task.status] else ()
+                for ledger in counting:
+                    ledger.count(task, -1.0)
+                self._accounting.set_request(task, request)
+                for ledger in counting:
+                    ledger.count(task, 1.0)
+            # Filters read the form. A placed task keeps the one that it had while pending, like the others of its job.
+            if task.form.request is not request and (task.node is None or task.form.asked is None):
+                self._reform(task, request)
+
+    def _reform(self, task: Task, request: Request) -> None:
+        self.varies = self.varies or request.most is not None
+        task.form, task.match_version = self._forms.variant(task.form.as_asked(), request), -1
+
+    # ------------------------------------------------------------------ nodes
+
+    def offered(self, node: Node) -> Amounts:
+        """Return what a node has of all kinds."""
+        amounts: Amounts = {}
+        for kind in self.kinds:
+            amounts.update(kind.offered(node))
+        return amounts
+
+    def node_changed(self, node: Node, *, is_new: bool) -> str:
+        """Let every kind read a node. Returns what is wrong with it, or ""."""
+        return "; ".join([flaw for kind in self.kinds if (flaw := kind.node_changed(node, is_new=is_new))])
+
+    # ------------------------------------------------------------------ time
+
+    def settle(self) -> None:
+        """Let every kind read what is outdated, and charge the tasks again."""
+        for kind in self.kinds:
+            kind.settle()
+        if self.outdated:
+            self.recharge()
+
+    def begin_session(self) -> None:
+        """Prepare all kinds for a session."""
+        self.settle()
+        for kind in self.kinds:
+            kind.begin_session()
+
+    def simulate(self) -> None:
+        """Assume from now on that controllers and node agents follow every placement and every end at once."""
+        for kind in self.kinds:
+            kind.simulate()

@@ -1,0 +1,110 @@
+"""Volumes as a held resource. `cache.volumes` is their allocator, and `VolumeBinds` writes their claims."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import replace
+
+from vcsched.cache.handlers import Handler, storage
+from vcsched.cache.held.kind import HeldResource
+from vcsched.cache.held.lookalikes import lookalikes
+from vcsched.kube import objects
+from vcsched.model.form import VOLUMES
+from vcsched.model.rules.volumes.uses import attached_disks_of, claims_of
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterable, Mapping
+
+    from vcsched.kube.objects import Object, Pod
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+
+class HeldVolumes(HeldResource):
+    """The claims and disks of pods, and their attachments to nodes."""
+
+    name = VOLUMES
+    handlers: ClassVar[Mapping[type[Object], Handler]] = {
+        objects.PersistentVolumeClaim: Handler(storage.upsert_claim, storage.delete_claim),
+        objects.PersistentVolume: Handler(storage.upsert_volume, storage.delete_volume),
+        objects.StorageClass: Handler(storage.upsert_class, storage.delete_class),
+        objects.CSINode: Handler(storage.upsert_csi_node, storage.delete_csi_node),
+        objects.VolumeAttachment: Handler(storage.upsert_attachment, storage.delete_attachment),
+        objects.CSIDriver: Handler(storage.upsert_driver, storage.delete_driver),
+        objects.CSIStorageCapacity: Handler(storage.upsert_capacity, storage.delete_capacity),
+    }
+    _is_simulated = False
+
+    def applies(self, task: Task) -> bool:
+        pod = task.pod
+        return bool(pod.spec.volumes and (claims_of(pod) or attached_disks_of(pod)))
+
+    def join(self, task: Task) -> None:
+        self.state.storage.join(task)
+        self.moved(task, None, False)
+
+    def moved(self, task: Task, old: Node | None, was_hidden: bool) -> None:
+        attachments = self.state.storage.attachments
+        before, now = None if was_hidden else old, None if task.hidden else task.node
+        if before is not now:
+            if before is not None:
+                attachments.removed(task, before)
+            if now is not None:
+                attachments.placed(task, now)
+        if self._is_simulated and old is not None and task.node is None and not self.cache.accounting.tentative:
+            attachments.detach_unused(old)
+
+    def leave(self, task: Task, old: Node | None, *, for_good: bool) -> None:
+        self.moved(task, old, task.hidden)
+        self.state.storage.leave(task)
+
+    def for_lost_pods(self, like: Task, pods: list[Pod]) -> list[Pod]:
+        """Replace each claim that only the survivor uses by an unused one with a similar name, or leave it out."""
+        prefix, claims = f"{like.namespace}/", self.state.storage.claims
+        for claim in like.volume_claims:
+            unused = lookalikes(claim.key, (key for key, other in claims.items() if not other.users))
+            if unused or len(claim.users) == 1:
+                names = [key.removeprefix(prefix) for key in unused] + [""] * len(pods)
+                pods = [_with_claim(pod, claim.name, name) for pod, name in zip(pods, names, strict=False)]
+        return pods
+
+    def need(self, task: Task) -> Hashable | None:
+        return self.state.storage.need(task) if task.volume_claims or task.disks else None
+
+    def ties(self, task: Task) -> bool:
+        return bool(task.volume_claims)
+
+    def hide_leftovers(self, node: Node) -> bool:
+        attachments = self.state.storage.attachments
+        if not attachments.has_attachments(node):
+            return False
+        attachments.hide(node)
+        return True
+
+    def show_leftovers(self, node: Node) -> None:
+        self.state.storage.attachments.unhide(node)
+
+    def expire(self, steady: float) -> Iterable[str]:
+        return self.state.storage.attachments.leftovers.expire(steady)
+
+    def capacity_written(self, node: Node) -> None:
+        self.state.storage.attachments.show(node)
+
+    def begin_session(self) -> None:
+        self.state.storage.settle()
+
+    def simulate(self) -> None:
+        self._is_simulated = True
+
+
+def _with_claim(pod: Pod, old: str, new: str) -> Pod:
+    """Return a pod that names another claim, or none if `new` is empty."""
+    volumes = []
+    for volume in pod.spec.volumes:
+        source = volume.persistent_volume_claim
+        if source is None or source.claim_name != old:
+            volumes.append(volume)
+        elif new:
+            volumes.append(replace(volume, persistent_volume_claim=replace(source, claim_name=new)))
+    return replace(pod, spec=replace(pod.spec, volumes=tuple(volumes)))

@@ -1,0 +1,70 @@
+"""Keeps a pod off the nodes on which its devices would take more than its queue's limit leaves.
+
+A queue's limit is checked against the least that a pending pod can take. What it does take may depend on the node, as
+with all devices of a node or a percentage of a card.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.framework.plugin import Ask, Nodes, Plugin
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Request
+
+OVER_LIMIT: Final = "node(s) whose devices would exceed the limit of the queue"
+
+
+class ChargeFilter:
+    """The filter of a plugin that sets `Session.within_limit`. It looks at nodes only while the limit is near."""
+
+    _ssn: Session
+
+    def register(self, plugin: Plugin, ssn: Session) -> None:
+        """Add the filter to a session, unless no pod's charge has ever varied."""
+        self._ssn = ssn
+        if ssn.cluster_state.held.varies:
+            ssn.predicate.add(plugin, vector=self.refuse, reads="job", applies=self.applies, version=self.version)
+
+    def applies(self, ask: Ask) -> bool:
+        return ask.request.most is not None
+
+    def version(self, ask: Ask) -> Hashable:
+        if self._allows(ask, ask.request.most):
+            return ()
+        return ask.queue, self._ssn.uid, self._ssn.cluster_state.room_log.position
+
+    def refuse(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        if self._allows(ask, ask.request.most):
+            return
+        held = self._ssn.cluster_state.held
+        requests = [None if node is None else held.request_of(ask.task, node) for node in nodes.objects()]
+        refused = {request: not self._allows(ask, request) for request in set(requests)}
+        mask = [refused[request] for request in requests]
+        verdict.fail(
+            mask[0] if isinstance(nodes, OneNode) else np.array(mask, dtype=np.bool_), OVER_LIMIT, UNSCHEDULABLE
+        )
+
+    def _allows(self, ask: Ask, request: Request | None) -> bool:
+        """Return whether the queue's limit leaves room for the pod with this request."""
+        task, within_limit = ask.task, self._ssn.within_limit
+        if (
+            request is None
+            or within_limit is None
+            or ask.queue is None
+            or task.node is not None
+            or self._ssn.open_trials
+        ):
+            return True
+        own, task.request = task.request, request
+        try:
+            return within_limit(ask.queue, task)
+        finally:
+            task.request = own

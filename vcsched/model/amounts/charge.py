@@ -1,0 +1,51 @@
+"""Charges: the amounts that a pod takes of a held resource, which may depend on the node that it gets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from vcsched.model.amounts.resources import Amounts
+
+
+class Charge(NamedTuple):
+    """Bounds on what a pod takes, by resource name. They are equal once its devices are chosen."""
+
+    least: Amounts
+    most: Amounts
+
+    @property
+    def varies(self) -> bool:
+        """Whether the amounts depend on the devices that are chosen."""
+        return self.least != self.most
+
+    def times(self, fewest: int, greatest: int) -> Charge:
+        """Return the charge for a number of these that is between two counts."""
+        least = {name: amount * fewest for name, amount in self.least.items()}
+        return Charge(least, {name: amount * greatest for name, amount in self.most.items()})
+
+
+NO_CHARGE = Charge({}, {})
+
+
+def exactly(amounts: Amounts) -> Charge:
+    """Return a charge that does not vary."""
+    return Charge(amounts, amounts)
+
+
+def all_of(charges: Iterable[Charge]) -> Charge:
+    """Return the sum of some charges."""
+    least: Amounts = {}
+    most: Amounts = {}
+    for charge in charges:
+        for sums, amounts in ((least, charge.least), (most, charge.most)):
+            for name, amount in amounts.items():
+                sums[name] = sums.get(name, 0.0) + amount
+    return Charge(least, most)
+
+
+def one_of(charges: list[Charge]) -> Charge:
+    """Return the bounds that hold whichever of these charges applies."""
+    names = dict.fromkeys([name for charge in charges for name in charge.most])
+    least = {name: min([charge.least.get(name, 0.0) for charge in charges]) for name in names}
+    return Charge(least, {name: max([charge.most.get(name, 0.0) for charge in charges]) for name in names})

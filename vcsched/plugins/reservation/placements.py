@@ -1,0 +1,91 @@
+"""Whether the pods of a gang would still pass all filters on a reserved node after another pod has started there.
+
+Sums of resources decide for most pods. They do not know which port or device a pod takes, or whom its anti-affinity
+excludes. So where a pod and a reserved gang could conflict in such a way, a dry run decides: it places the pod, removes
+the pods that end before the gang starts, and places the gang's pods.
+
+A filter must not change the cluster state, so the dry runs are made before the search for a node. The filter refuses
+the nodes that no dry run has cleared.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.status import PENDING
+from vcsched.placement.fit import has_room
+from vcsched.placement.trial import Trial
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from vcsched.framework.session import Session
+    from vcsched.model.form import Shape
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.plugins.reservation.kept import Kept
+
+ANY_POD: Final = "any pod"
+"""Stands among the kinds of a pod that can conflict with every other, through anti-affinity or spread constraints."""
+
+
+def conflict_kinds(task: Task) -> frozenset[str]:
+    """Return the kinds of held resources through which a pod can conflict with another, and perhaps `ANY_POD`."""
+    spec = task.form.spec
+    kinds = [kind.name for kind in task.held if kind.is_selective(task)]
+    if spec.topology_spread_constraints or (spec.affinity is not None and spec.affinity.pod_anti_affinity is not None):
+        kinds.append(ANY_POD)
+    return frozenset(kinds)
+
+
+def may_conflict(one: frozenset[str], other: frozenset[str]) -> bool:
+    """Return whether pods with these `conflict_kinds` may not fit one node although their amounts do."""
+    return ANY_POD in one or ANY_POD in other or not one.isdisjoint(other)
+
+
+class PlacementChecks:
+    """The results of the dry runs of one session.
+
+    Key: a pod's shape and a node's row. Value: the reservation and the uids of the node's pods at that time, and
+    whether the gang still fits. An entry is invalid once the reservation or the pods differ. `version` counts entries.
+    """
+
+    def __init__(self, ssn: Session) -> None:
+        self._ssn = ssn
+        self._results: dict[tuple[Shape, int], tuple[Kept, frozenset[str], bool]] = {}
+        self.version = 0
+
+    def is_cleared(self, shape: Shape, kept: Kept, node: Node) -> bool | None:
+        """Return whether a pod of this shape leaves the gang its place on a node; None if that is not known."""
+        known = self._results.get((shape, node.row))
+        return known[2] if known is not None and known[0] is kept and known[1] == node.tasks.keys() else None
+
+    def examine(self, task: Task, reserved: Iterable[tuple[Kept, Node]]) -> None:
+        """Make the dry runs for a pending task on those of the nodes that have the resources for it. Reservations must
+        not apply meanwhile."""
+        ssn = self._ssn
+        for kept, node in reserved:
+            shape = ssn.search.shapes.of(task)
+            if has_room(ssn, task, node) and self.is_cleared(shape, kept, node) is None:
+                pods = frozenset(node.tasks)
+                is_harmless = self._gang_fits(kept, node, task)
+                if is_harmless is False:  # the pod is not to blame if the gang does not fit without it either
+                    is_harmless = not self._gang_fits(kept, node, None)
+                self._results[shape, node.row] = kept, pods, bool(is_harmless)
+                self.version += 1
+
+    def _gang_fits(self, kept: Kept, node: Node, newcomer: Task | None) -> bool | None:
+        """Return whether the gang's pods fit a node beside a newcomer; None if that does not fit itself."""
+        leaving, trial = kept.leaving_from(node, self._ssn.now), Trial(self._ssn)
+        try:
+            if newcomer is not None and not trial.start(newcomer, node):
+                return None
+            for task in leaving:
+                trial.remove(task)
+            planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]
+            return all(trial.fits(task, node) and trial.place(task, node) for task in planned)
+        finally:
+            trial.close()
+
+    def _is_pending(self, task: Task) -> bool:
+        return task.status == PENDING and self._ssn.cluster.tasks.get(task.uid) is task

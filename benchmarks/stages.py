@@ -36,7 +36,7 @@ _BY_MODULE = {
     "search/shape_state.py": "filter and score",
     "search/scalar.py": "filter and score",
     "search/search.py": "choose",
-    "placement/sub_job.py": "choose",
+    "placement/pod_run.py": "choose",
     "framework/statement.py": "statement",
     "columns/journal.py": "statement",
     "cache/accounting.py": "accounting",

@@ -13,25 +13,21 @@ from functools import cmp_to_key
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
-from vcsched.model.hypernode import ROOT
-from vcsched.model.status import PENDING
-from vcsched.placement.backtracking import Backtracking
-from vcsched.placement.domain_refusals import refuse
-from vcsched.placement.domain_search import DomainSearch
+from vcsched.framework.turns import Turns
 from vcsched.placement.eligibility import is_due, may_be_placed
-from vcsched.placement.hypernodes import DomainTrials
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
-from vcsched.placement.sub_job import PlacementRun
-from vcsched.placement.turns import Turns
+from vcsched.placement.placer import GangPlacer
+from vcsched.placement.reference import DomainTrials
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
-    from vcsched.framework.topology.layout import GangLayout
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-    from vcsched.placement.hypernodes import Work
+
+Work = deque["Task"]
+"""The tasks of a job that are still to be placed, in task order."""
 
 
 class Allocate:
@@ -49,11 +45,8 @@ class Allocate:
         untried = [job for job in retry_candidates.untried if job.placeable and is_due(ssn, job)]
         first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
-        self._nodes = ssn.nodes_of(ROOT)
-        self._ssn, self._placement, self._backtracking = ssn, PlacementRun(ssn), Backtracking(ssn)
-        self._trials = DomainTrials(ssn, self._placement)
-        self._domains = DomainSearch(ssn, self._placement, self._backtracking)
-        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work), self._domains)
+        self._ssn, self._placer, self._trials = ssn, GangPlacer(ssn), DomainTrials(ssn)
+        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
         done = set(first).difference(work)
         if partially_bound := _to_complete(ssn, work):
             self._complete(
@@ -120,65 +113,11 @@ class Allocate:
 
     def _run(self, job: Job, tasks: Work) -> Statement | None:
         ssn = self._ssn
-        if (layout := ssn.topology.layout(job)) is not None:
-            statement = self._in_domains(job, layout, tasks)
-            if statement is not None or not layout.is_implied:
-                return statement
-            return self._despite_affinity(job, tasks)
-        if job.policies or (job.topology is not None and _has_limit(ssn, job)):
-            statement = self._trials.run(job, tasks)
-            return statement if statement is not None or _has_limit(ssn, job) else self._backtrack(job, tasks)
-        return self._anywhere(job, tasks)
-
-    def _anywhere(self, job: Job, tasks: Work) -> Statement | None:
-        if job.topology is not None:
-            self._ssn.topology.locate(job)
-        statement = self._placement.run(job, job.subjobs[job.key], tasks[job.key], self._nodes)
-        if statement is None:
-            return self._backtrack(job, tasks)
-        if not tasks[job.key]:
-            tasks.clear()
-        return statement
-
-    def _in_domains(self, job: Job, layout: GangLayout, tasks: Work) -> Statement | None:
-        """Place a job that has a topology. Its pods that stay pending remain in `tasks`."""
-        ssn, pending = self._ssn, [task for queued in tasks.values() for task in queued]
-        statement = self._domains.place(job, layout, pending)
-        if statement is None:
-            refuse(ssn, job, pending, self._domains.miss)
-            return None
-        if job.fit_errors or job.refusal is not None:
-            ssn.refusals.withdraw(job)  # of other domains
-        left = {key: deque([task for task in queued if task.status == PENDING]) for key, queued in tasks.items()}
-        tasks.clear()
-        tasks.update({key: queued for key, queued in left.items() if queued})
+        if ssn.topology.is_searched_as_in_volcano(job):
+            return self._trials.run(job, tasks)
+        statement, reasons = self._placer.place(job, tasks)
+        reasons.record(ssn, job)
         ssn.topology.locate(job)
-        return statement
-
-    def _despite_affinity(self, job: Job, tasks: Work) -> Statement | None:
-        """Place a gang that fits no single domain of its pod affinity pod by pod: the affinity may also select pods of
-        other jobs, in several domains. If that fails too, the reason about domains stays."""
-        about_domains = job.refusal
-        job.forget_reasons()
-        for sub in job.subjobs.values():
-            self._placement.forget(sub)
-        statement = self._trials.run(job, tasks) if job.policies else self._anywhere(job, tasks)
-        if statement is None and job.refusal is None and about_domains is not None:
-            self._ssn.refusals.by_topology(job, about_domains)
-        return statement
-
-    def _backtrack(self, job: Job, tasks: Work) -> Statement | None:
-        """Try other choices for a gang of which some pods found a node and others did not."""
-        ssn = self._ssn
-        if all(task.attempt is None for task in job.pending.values()):
-            return None
-        pending = [task for queued in self._tasks(ssn, job).values() for task in queued]
-        statement = self._backtracking.after_failure(job, pending)
-        if statement is not None:
-            for sub in job.subjobs.values():
-                self._placement.forget(sub)
-            tasks.clear()
-            tasks.update(self._tasks(ssn, job))
         return statement
 
     def _could_be_whole(self, ssn: Session, gang: Job, work: dict[Job, Work]) -> bool:
@@ -200,20 +139,12 @@ class Allocate:
             if may_be_placed(ssn, job):
                 return self._tasks(ssn, job)
             ssn.block(job, self.name)
-        return {}
+        return deque()
 
     def _tasks(self, ssn: Session, job: Job) -> Work:
-        """Return the job's pending tasks that request resources and have no gate, by sub-job and in task order."""
+        """Return the job's pending tasks that request resources and have no gate, in task order."""
         waiting = [task for task in job.pending.values() if not (task.best_effort or task.is_held)]
-        if not waiting:
-            return {}
-        if not job.policies:
-            return {job.key: deque(orders.tasks_in_order(ssn, waiting))}
-        by_sub_job: dict[str, list[Task]] = {}
-        for task in waiting:
-            assert task.subjob is not None
-            by_sub_job.setdefault(task.subjob.key, []).append(task)
-        return {key: deque(orders.tasks_in_order(ssn, tasks)) for key, tasks in by_sub_job.items()}
+        return deque(orders.tasks_in_order(ssn, waiting))
 
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
         """Block `job` and the remaining jobs of an overused queue, and record the reason."""
@@ -223,12 +154,6 @@ class Allocate:
             ssn.block(job, self.name)
             ssn.refusals.by_overuse(job)
             job = turns.next_job(queue)
-
-
-def _has_limit(ssn: Session, job: Job) -> bool:
-    """Return whether a job or one of its sub-groups has a `networkTopology` that names a known tier."""
-    asked = [job.topology, *[sub.topology for sub in job.subjobs.values()]]
-    return any(ssn.topology.tier_limit(job, each) is not None for each in asked) and ssn.topology.follows_gradients
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:

@@ -13,7 +13,7 @@ from vcsched.framework.statement import Statement, bind_allocated, reopen_best_e
 from vcsched.model.waiting.fit_errors import everywhere
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.placement.nominations import show_leaving
-from vcsched.placement.sub_job import taking_rows
+from vcsched.placement.pod_run import taking_rows
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -128,6 +128,15 @@ class BetweenQueues(VictimRules):
         assert task.job is not None
         return not task.never_preempts and self.ssn.preemptive(task.job.queue, [task])
 
+    def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
+        """A gang that may reclaim as a whole also does so for pods that alone may not, such as a launcher without GPUs
+        in a queue that deserves only GPUs."""
+        entitled = dict.fromkeys(super().evicting(job, tasks))
+        others = [task for task in tasks if task not in entitled and not task.never_preempts]
+        if entitled and others and self.ssn.preemptive(job.queue, [*entitled, *others][: max(1, job.min_available)]):
+            return [*entitled, *others]
+        return list(entitled)
+
     # ------------------------------------------------------------------ which pods they may evict
 
     def index(self, ask: Ask) -> tuple[OverShare, int]:

@@ -13,8 +13,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.eviction.limits import AT_ONCE
 from vcsched.eviction.victims import PreemptionContext, Unit, in_order
-from vcsched.placement.fit import Test, fit_test, has_room, may_hold
-from vcsched.placement.nominations import WithoutLeaving
+from vcsched.placement.fit import Test, WithoutLeaving, fit_test, has_room, may_hold
 
 if TYPE_CHECKING:
     from vcsched.framework.statement import Statement

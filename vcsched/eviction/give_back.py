@@ -10,8 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.columns.journal import EVICT, PIPELINE
-from vcsched.placement.fit import fit_test
-from vcsched.placement.nominations import WithoutLeaving
+from vcsched.placement.fit import WithoutLeaving, fit_test
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:

@@ -19,8 +19,7 @@ from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.statement import Statement
 from vcsched.model import podflags
 from vcsched.model.status import UNRESOLVABLE
-from vcsched.placement.fit import Test, fit_test, has_room
-from vcsched.placement.nominations import WithoutLeaving
+from vcsched.placement.fit import Test, WithoutLeaving, fit_test, has_room
 from vcsched.placement.role_errors import RoleErrors
 from vcsched.search.summary import EPSILON
 

@@ -11,7 +11,8 @@ For each pending task of a job:
 
 The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
 victim filter and the cost order as `VictimRules`. For the gang actions, and for a job with a topology, `whole_gangs`
-chooses the victims of all tasks together, from the same index and with the same filter.
+chooses the victims of all tasks together, from the same index and with the same filter, and asks the gang placer
+whether they suffice. It also takes over where the search fails for a gang whose pods differ or depend on each other.
 """
 
 from __future__ import annotations
@@ -31,8 +32,8 @@ from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.signatures import job_signature, standing, task_signature
-from vcsched.placement.fit import has_room
-from vcsched.placement.nominations import free_node
+from vcsched.placement.backtracking import order_matters
+from vcsched.placement.fit import free_node, has_room
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -77,6 +78,10 @@ class VictimRules:
     def may_evict_for(self, task: Task) -> bool:
         """Return whether the task may evict at all."""
         raise NotImplementedError
+
+    def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
+        """Return those of a gang's tasks for which victims are chosen together. The first one stands for all."""
+        return [task for task in tasks if self.may_evict_for(task)]
 
     def context(self, ask: Ask) -> PreemptionContext:
         """Return the victim filter for a task."""
@@ -159,12 +164,16 @@ class VictimSearch:
                 failed.clear()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
-        if not self._outcome.settle(statement, job):
+        if self._outcome.settle(statement, job):
+            return
+        if not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks):
+            self._for_whole_gang(job, tasks, signature)
+        else:
             self._failed.add(ssn, signature)
 
     def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
         planner = self._planner = self._planner or GangPlanner(self.rules)
-        tasks = [task for task in tasks if not task.best_effort and self.rules.may_evict_for(task)]
+        tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
         if self._outcome.settle(planner.plan(job, tasks), job, is_reprieved=True):
             return
         if planner.evictions > MANY_DRY_RUNS:

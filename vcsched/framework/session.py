@@ -290,6 +290,10 @@ class Session(SessionAliases):
         """Return an empty statement, in which placements and evictions are committed or undone together."""
         return Statement(self)
 
+    def trial(self) -> Statement:
+        """Return an empty statement whose rollback is not reported on its pods."""
+        return Statement(self, is_trial=True)
+
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
         if job.queue is not None and job.queue.fault:

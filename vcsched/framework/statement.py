@@ -48,11 +48,12 @@ class Ledgers:
 
 
 class Statement:
-    """A list of operations that are committed or undone together; a trial is always undone and leaves no trace."""
+    """A list of operations that are committed or undone together. Undoing a trial leaves no trace on its tasks."""
 
     def __init__(self, ssn: Session, *, is_trial: bool = False) -> None:
         self._ssn = ssn
         self._unevicts_to_running = ssn.compat.unevict_running and not is_trial
+        self._is_trial = is_trial
         self.ops: list[Op] = []
         self.beneficiary = ""  # key of the job that evictions are made for
 
@@ -129,10 +130,10 @@ class Statement:
         return len(self.ops)
 
     def rollback(self, mark: int = 0) -> None:
-        """Undo everything after the mark, last first. Each pending task remembers the node it had been given."""
+        """Undo everything after the mark, last first. Except in a trial, each task remembers the node it had."""
         while len(self.ops) > mark:
             op = self.ops.pop()
-            if op.kind != EVICT:
+            if op.kind != EVICT and not self._is_trial:
                 task: Task = op.task
                 task.attempt = Attempt(task.status, task.node, task.after_eviction)
             self._undo(op)

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.form import Shape
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+    from vcsched.placement.pod_run import Mode
 
 SESSION_BUDGET: Final = 4_000
 """Trial placements for all gangs of a session. A gang that has begun may use three times its size beyond it."""
@@ -36,45 +37,37 @@ SEARCH_BUDGET: Final = 400
 """Trial placements of one depth-first search, which is also the largest gang for which one is made."""
 
 
-class Backtracking:
-    """The second attempts of one action. If it `pipelines`, pods are given resources that are still being released."""
+def order_matters(ssn: Session, tasks: list[Task]) -> bool:
+    """Return False for equal pods that do not depend on each other. They fit in any order, or in none."""
+    if any(task.form.spec.affinity is not None or any(kind.ties(task) for kind in task.held) for task in tasks):
+        return True
+    return len({ssn.search.shapes.of(task) for task in tasks}) > 1
 
-    def __init__(self, ssn: Session, *, pipelines: bool = False) -> None:
+
+class Backtracking:
+    """The second attempts of one action. They give out idle resources, or after evictions those that are being freed."""
+
+    def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
-        self.pipelines = pipelines
+        self._pipelines = not mode.allocates
         self._budget = SESSION_BUDGET
         self._nodes = ALL_NODES
         self._wanted = self._missing = 0
 
-    def after_failure(
-        self, job: Job, tasks: list[Task], nodes: NodeSet = ALL_NODES, wanted: int = 0
-    ) -> Statement | None:
-        """Try other choices for a gang of which some pods found a node and others did not, and withdraw the reasons
-        of that attempt if one succeeds. See `place`."""
-        ssn = self._ssn
-        if ssn.compat.first_choice_stands or all(task.attempt is None for task in tasks):
-            return None
-        if self.pipelines:
-            return self.place(job, tasks, nodes, wanted)
-        if not job.fit_errors or ssn.cache.binder.refusing or job in ssn.cache.successors.expected:
-            return None
-        statement = self.place(job, tasks, nodes, wanted)
-        if statement is not None:
-            ssn.refusals.withdraw(job)
-            ssn.observe_placed(job)
-        return statement
-
-    def place(self, job: Job, tasks: list[Task], nodes: NodeSet = ALL_NODES, wanted: int = 0) -> Statement | None:
+    def place(self, job: Job, tasks: list[Task], nodes: NodeSet, wanted: int) -> Statement | None:
         """Place the job's minimum on `nodes`, or else `wanted` of the tasks. Returns None, with nothing changed, if no
         way is found."""
         ssn = self._ssn
+        if ssn.compat.first_choice_stands:
+            return None
+        if not self._pipelines and (ssn.cache.binder.refusing or job in ssn.cache.successors.expected):
+            return None
         self._nodes, self._wanted = nodes, wanted
         missing = wanted or job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts)
         tasks = [task for task in tasks if not task.gated and ssn.pre_predicate(task) is None]
-        pods = Counter(ssn.search.shapes.of(task) for task in tasks)
-        is_tied = any(task.form.spec.affinity is not None or any(k.ties(task) for k in task.held) for task in tasks)
-        if self._budget <= 0 or not (is_tied or len(pods) > 1):
-            return None  # equal pods that do not depend on each other fit in any order, or in none
+        if self._budget <= 0 or not order_matters(ssn, tasks):
+            return None
+        pods = Counter([ssn.search.shapes.of(task) for task in tasks])
         slots: dict[Shape, float] = {}
         for task in tasks:
             if task.shape not in slots:
@@ -84,15 +77,15 @@ class Backtracking:
         first = {shape: number for number, shape in enumerate(slots)}
         tasks.sort(key=lambda task: (slots[task.shape], first[task.shape]))
 
-        attempts, statement = [task.attempt for task in tasks], ssn.statement()
+        statement = ssn.trial()
         self._budget += 3 * len(tasks)
         self._missing = missing
         found = self._in_each_domain(job, tasks, statement)
         if not found and len(pods) > 1 and len(tasks) <= SEARCH_BUDGET:
             found = self._search(job, tasks, statement, 0, max(0, self._budget - SEARCH_BUDGET))
         self._budget -= 3 * len(tasks)
-        for task, attempt in zip(tasks, attempts, strict=True):
-            task.attempt = None if found else attempt  # the first attempt is the one that is reported
+        if found and not self._pipelines:
+            ssn.observe_placed(job)
         return statement if found else None
 
     def _is_done(self, job: Job, statement: Statement) -> bool:
@@ -100,19 +93,21 @@ class Backtracking:
         ssn = self._ssn
         if self._wanted:
             return len(statement.ops) >= self._wanted
-        if len(statement.ops) < self._missing or not (ssn.job_pipelined(job) if self.pipelines else ssn.job_ready(job)):
+        if len(statement.ops) < self._missing or not (
+            ssn.job_pipelined(job) if self._pipelines else ssn.job_ready(job)
+        ):
             return False
         return not job.policies or all(ssn.sub_job_pipelined(op.task.subjob) for op in statement.ops)
 
     def _slots(self, task: Task) -> float:
         """Return an upper bound on how many such pods fit."""
-        free = self._ssn.node_table.future if self.pipelines else self._ssn.node_table.idle
+        free = self._ssn.node_table.future if self._pipelines else self._ssn.node_table.idle
         return float(slots_in(free[:, self._rows(task)], task.request.items).sum())
 
     def _rows(self, task: Task, allowed: BoolArray | None = None) -> IntArray:
         """Return the rows on which the task could be placed now."""
         state = self._ssn.search.state(self._ssn.search.ask(task))
-        fits = state.passing(room=True) if self.pipelines else state.passing(room=True) & state.idle_ok
+        fits = state.passing(room=True) if self._pipelines else state.passing(room=True) & state.idle_ok
         return self._nodes.among(np.flatnonzero(fits if allowed is None else fits & allowed))
 
     def _allocate(self, statement: Statement, task: Task, row: int | None) -> bool:
@@ -122,7 +117,7 @@ class Backtracking:
         queue = task.job.queue
         if node is None or queue is None:
             return False
-        if self.pipelines:
+        if self._pipelines:
             return may_hold(self._ssn, queue, task) and not statement.pipeline(task, node)
         return self._ssn.allocatable(queue, task) and not statement.allocate(task, node)
 
@@ -146,7 +141,7 @@ class Backtracking:
                 choice = None if task.shape in full else search.choose(search.ask(task), self._nodes.rows)
                 if (
                     choice is None
-                    or not (choice.idle or self.pipelines)
+                    or not (choice.idle or self._pipelines)
                     or not self._allocate(statement, task, choice.row)
                 ):
                     full.add(task.shape)

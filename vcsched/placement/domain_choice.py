@@ -11,12 +11,32 @@ from vcsched.model.subjob import SubJob
 from vcsched.placement.packing import fill_order
 
 if TYPE_CHECKING:
-    from vcsched.columns.table import IntArray
+    from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.session import Session
     from vcsched.framework.topology.layout import Constraint, Part
     from vcsched.model.job import Job
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import Demand
+
+
+def open_domains(part: Part, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
+    """Return masks of the domains inside `inside` that a part's constraint allows, and of the widest among them. If the
+    part has placed pods, they are inside the widest domain around these. Every search for a domain starts from this."""
+    constraint = part.constraint
+    assert constraint is not None
+    tree, home = constraint.tree, part.home()
+    bound: Domain | None = inside or tree.root
+    if home is not None and bound is not None:
+        widest = constraint.widest(home)
+        bound = (
+            None if widest is None else widest if bound.contains(widest) else bound if widest.contains(bound) else None
+        )
+    allowed = np.zeros(len(tree.domains), dtype=np.bool_)
+    if bound is not None:
+        allowed[bound.index : bound.end] = constraint.allowed[bound.index : bound.end]
+    is_widest = allowed & ~allowed[tree.parent_of]
+    is_widest[0] = allowed[0]
+    return allowed, is_widest
 
 
 def candidates(

@@ -1,4 +1,4 @@
-"""What is recorded for a job that the domain search could not place: the reason, and when to try it again."""
+"""What is said of a job that the domain search could not place: the reason, and when to try it again."""
 
 from __future__ import annotations
 
@@ -18,28 +18,26 @@ from vcsched.search.summary import EPSILON
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.topology.layout import Constraint
-    from vcsched.model.job import Job
     from vcsched.model.task import Request, Task
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import EqualPods
     from vcsched.placement.domain_search import Miss
+    from vcsched.placement.reasons import Reasons
 
 
-def refuse(ssn: Session, job: Job, tasks: list[Task], miss: Miss | None) -> None:
-    """Record why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue
-    has refused the job, the reasons of the last trial stay."""
-    ssn.retry_on(job, _retry_condition(ssn, miss))
-    if miss is None or job.refusal is not None:
+def explain_miss(ssn: Session, reasons: Reasons, tasks: list[Task], miss: Miss | None) -> None:
+    """Say why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue has
+    refused the job, the reasons of the last domain stay."""
+    reasons.conditions.append(_retry_condition(ssn, miss))
+    if miss is None or reasons.is_of_queue:
         return
-    job.forget_reasons()
+    reasons.clear()
     for pods in miss.demand.shapes:
         if (record := _fits_nowhere(ssn, pods)) is not None:
-            for task in tasks:
-                if task.shape is pods.ask.shape:
-                    ssn.refusals.of_task(task, record)
-            ssn.retry_on(job, None)
+            reasons.fits = {task: record for task in tasks if task.shape is pods.ask.shape}
+            reasons.conditions.append(None)
             return
-    ssn.refusals.by_topology(job, _reason(ssn, miss))
+    reasons.topology = _reason(ssn, miss)
 
 
 def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:

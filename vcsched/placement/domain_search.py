@@ -13,47 +13,32 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Hashable
 from functools import cmp_to_key
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from vcsched.columns.journal import ALLOCATE
+from vcsched.columns.live import LiveQueue
 from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework import orders
 from vcsched.model import readiness
 from vcsched.model.status import PENDING, PIPELINED
+from vcsched.placement.backtracking import Backtracking
 from vcsched.placement.demand import Demand
 from vcsched.placement.domain_choice import candidates
-from vcsched.placement.hypernodes import required_sub_jobs
 from vcsched.placement.packing import Packer, by_rank, fill_order, order_by_rank
+from vcsched.placement.pod_run import Mode, PodRun, give_up
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Plan, Statement
-    from vcsched.framework.topology.layout import Constraint, GangLayout, Part
+    from vcsched.framework.topology.layout import Constraint, Part
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
     from vcsched.model.waiting.fit_errors import FitRecord
-    from vcsched.placement.backtracking import Backtracking
-
-
-class Runner(Protocol):
-    """Places pods on a node set: `PlacementRun` for allocate, or `PipelineRun` after evictions."""
-
-    def run(
-        self,
-        job: Job,
-        sub: SubJob,
-        tasks: deque[Task],
-        nodes: NodeSet = ALL_NODES,
-        hypernode: str = "",
-        packer: Packer | None = None,
-        wanted: int = 0,
-    ) -> Statement | None: ...
-
-    def forget(self, sub: SubJob) -> None: ...
+    from vcsched.placement.reasons import Reasons
 
 
 class Miss:
@@ -73,20 +58,16 @@ class Miss:
 class DomainSearch:
     """The search of one action. After a failure, `miss` describes it."""
 
-    def __init__(self, ssn: Session, runner: Runner, backtracking: Backtracking) -> None:
-        self._ssn, self._runner, self._backtracking = ssn, runner, backtracking
+    def __init__(self, ssn: Session, mode: Mode) -> None:
+        self._ssn, self._mode = ssn, mode
+        self._pods, self._backtracking = PodRun(ssn, mode), Backtracking(ssn, mode)
         self.miss: Miss | None = None
 
-    def place(self, job: Job, layout: GangLayout, tasks: list[Task]) -> Statement | None:
-        """Place the job's minimum out of `tasks`, or one more pod or segment of a ready job. Returns the open
-        statement, or None if nothing has changed."""
-        self.begin(job, tasks)
-        return self.place_part(layout.gang, tasks, pods_wanted(self._ssn, job), None, None)
-
-    def begin(self, job: Job, tasks: list[Task]) -> None:
-        """Start on a job. `tasks` are its pods that may be placed, in task order."""
+    def begin(self, job: Job, tasks: list[Task], nodes: NodeSet, reasons: Reasons) -> None:
+        """Start on a job. `tasks` are its pods that may be placed, in task order. Failures go to `reasons`."""
         self._job, self._order = job, {task: number for number, task in enumerate(tasks)}
-        self._waits = self._backtracking.pipelines or job in self._ssn.cache.successors.expected
+        self._nodes, self._reasons = nodes, reasons
+        self._waits = not self._mode.allocates or job in self._ssn.cache.successors.expected
         self.miss = None
 
     def place_part(
@@ -99,6 +80,7 @@ class DomainSearch:
             return self._in_domain(part, tasks, wanted, inside, outer, demand)
         job, demand, home = self._job, Demand(self._ssn, tasks, constraint), part.home()
         miss = Miss(part, demand, wanted, inside or constraint.tree.root, home)
+        reasons = self._reasons
         failed: set[Hashable] = set()
         pipelined: Plan | None = None
         could_start = None
@@ -110,9 +92,9 @@ class DomainSearch:
             statement = self._in_domain(part, tasks, wanted, domain, constraint, demand)
             if statement is None:
                 if miss.tried is None:
-                    miss.tried, miss.fit = domain, next(iter(job.fit_errors.values()), None)
+                    miss.tried, miss.fit = domain, next(iter(reasons.fits.values()), None)
                 if not part.parts:
-                    if job.refusal is not None and not job.fit_errors and not self._backtracking.pipelines:
+                    if reasons.is_of_queue and not reasons.fits:
                         break  # the queue refuses, whatever the domain
                     failed.add(demand.signature(domain))
             elif self._waits or all(op.kind == ALLOCATE for op in statement.ops):
@@ -122,7 +104,7 @@ class DomainSearch:
             else:
                 statement.rollback()
         if pipelined is not None:
-            statement = self._ssn.statement()
+            statement = self._ssn.trial()
             return None if statement.replay(pipelined) else statement
         if self.miss is None and constraint.is_hard:
             self.miss = miss
@@ -144,7 +126,10 @@ class DomainSearch:
         if statement is None and not self._ssn.compat.first_choice_stands:
             largest_first = sorted(inner, key=_size, reverse=True)
             if largest_first != inner:
-                return self._place_parts(part, largest_first, wanted, domain, constraint)
+                statement = self._place_parts(part, largest_first, wanted, domain, constraint)
+        if statement is None and self._reasons.attempts and not part.title and not part.has_inner_constraints():
+            nodes = self._nodes if domain is None else NodeSet(self._nodes.among(domain.rows))
+            return self._revised(self._job, tasks, deque(), nodes, self._reasons, 0)
         return statement
 
     # ------------------------------------------------------------------ the inner parts
@@ -168,7 +153,7 @@ class DomainSearch:
         self, part: Part, inner: list[Part], wanted: int, domain: Domain | None, constraint: Constraint | None
     ) -> Statement | None:
         """Place inner parts one after another, until the job has its minimum."""
-        statement = self._ssn.statement()
+        statement = self._ssn.trial()
         waiting = deque([(each, tasks) for each in inner if (tasks := self._pending(each))])
         left = sum([len(tasks) for _, tasks in waiting])
         while waiting and len(statement.ops) + left >= wanted:
@@ -188,7 +173,7 @@ class DomainSearch:
                 left += len(tasks)
         if len(statement.ops) >= wanted and (part.title or self._ssn.job_pipelined(self._job)):
             return statement
-        statement.rollback()
+        give_up(statement, self._reasons)
         return None
 
     def _pending(self, part: Part) -> list[Task]:
@@ -214,24 +199,57 @@ class DomainSearch:
         sub = part.sub or tasks[0].subjob
         assert sub is not None
         nodes, packer = ALL_NODES if domain is None else domain.nodes, None
-        if domain is not None and domain.children and constraint is not None and demand is not None:
+        if self._nodes.rows is not None:
+            nodes = NodeSet(nodes.among(self._nodes.rows))
+        elif domain is not None and domain.children and constraint is not None and demand is not None:
             rows = part.rows() or self._rows_of_job()
             used = constraint.tree.sums(np.bincount(rows, minlength=len(constraint.tree.leaf))) if rows else None
             order = fill_order(domain, demand.main.by_domain, demand.main.count, used)
             packer = Packer(ssn, order, needs_idle=not self._waits)
-        if not self._backtracking.pipelines:
-            job.fit_errors = {}  # of another domain
-        self._runner.forget(sub)
-        is_gang = not part.title
+        if constraint is None:  # the reasons of the other sub-groups stay
+            self._reasons.fits = {task: fit for task, fit in self._reasons.fits.items() if task.subjob is not sub}
+        else:  # they are of another domain
+            self._reasons.fits, self._reasons.replaces = {}, True
+        self._pods.forget(sub)
         if demand is not None and len(demand.shapes) == 1 and wanted >= len(tasks):
             tasks = sorted(tasks, key=by_rank)  # usually leaves nothing to exchange afterwards
-        statement = self._runner.run(job, sub, deque(tasks), nodes, "", packer, 0 if is_gang else wanted)
-        if statement is None and (is_gang or wanted == len(tasks)):
-            statement = self._backtracking.after_failure(job, tasks, nodes, 0 if is_gang else wanted)
+        statement = self.place_pods(job, sub, deque(tasks), nodes, self._reasons, packer, wanted if part.title else 0)
         if statement is None or not statement:
             return None
         if constraint is not None:
             order_by_rank(statement, constraint.tree)
+        return statement
+
+    def place_pods(
+        self,
+        job: Job,
+        sub: SubJob,
+        tasks: deque[Task],
+        nodes: NodeSet,
+        reasons: Reasons,
+        packer: Packer | None = None,
+        wanted: int = 0,
+    ) -> Statement | None:
+        """Place the pods of one part as `PodRun.run` does, and revise the choices if only some of them find a node."""
+        is_whole = wanted == len(tasks) or not (wanted or job.is_ready())
+        pending = list(tasks) if is_whole and len(tasks) > 1 else []
+        statement = self._pods.run(job, sub, tasks, nodes, reasons, packer=packer, wanted=wanted)
+        if statement is not None or not any(task in reasons.attempts for task in pending):
+            return statement
+        return self._revised(job, pending, tasks, nodes, reasons, wanted)
+
+    def _revised(
+        self, job: Job, pending: list[Task], tasks: deque[Task], nodes: NodeSet, reasons: Reasons, wanted: int
+    ) -> Statement | None:
+        if self._mode.explains and not reasons.fits:
+            return None  # only the queue has refused
+        statement = self._backtracking.place(job, pending, nodes, wanted)
+        if statement is not None:
+            reasons.clear()
+            for sub in job.subjobs.values():
+                self._pods.forget(sub)
+            tasks.clear()
+            tasks.extend([task for task in pending if task.status == PENDING])
         return statement
 
     def _rows_of_job(self) -> list[int]:
@@ -246,6 +264,26 @@ def pods_wanted(ssn: Session, unit: Job | SubJob) -> int:
     if not ssn.job_ready:
         return 1  # no plugin enforces minima
     return max(1, unit.min_available - readiness.counted(unit.counts) - readiness.waiting(unit.counts))
+
+
+def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:
+    """Return the sub-jobs that the minimum numbers of sub-groups need; they are placed first (spec 04 §4.1 rule 8)."""
+    minimums = job.group_minimums()
+    count = dict.fromkeys(minimums, 0)
+    unready: LiveQueue[SubJob] = LiveQueue(lambda a, b: orders.sub_job_less(ssn, a, b))
+    for sub in job.subjobs.values():
+        if sub.is_ready():
+            if sub.policy in count:
+                count[sub.policy] += 1
+        else:
+            unready.push(sub)
+    required: dict[str, int] = {}
+    while unready:
+        sub = unready.pop()
+        if sub.policy in count and count[sub.policy] < minimums[sub.policy]:
+            count[sub.policy] += 1
+            required[sub.key] = len(required)
+    return required
 
 
 def _size(part: Part) -> tuple[int, list[float]]:

@@ -1,13 +1,21 @@
-"""Checks whether a task fits one node: free resources, the queue's limits and all filters."""
+"""Checks whether a task fits one node: free resources, the queue's limits and all filters, also as they will be once
+the node's terminating pods are gone."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
+import numpy as np
+
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.columns.space import PODS
+from vcsched.model.status import RELEASING
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import IntArray
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
@@ -59,3 +67,66 @@ def fit_test(ssn: Session, ask: Ask, node: Node, queue: Queue) -> Test:
         return not search.reasons_at(ask, row, room=False, skip_pods=frozen)
 
     return fits
+
+
+def nominated_node(ssn: Session, task: Task) -> Node | None:
+    """Return the nominated node of a pending task, or None if it has none or the node is gone."""
+    name = nominated_node_name(task)
+    return ssn.nodes.get(name) if name else None
+
+
+class WithoutLeaving:
+    """A context in which filters see a node without its terminating pods, and without what its former pods still
+    hold."""
+
+    def __init__(self, ssn: Session, node: Node) -> None:
+        self._accounting, self._node = ssn.accounting, node
+        self._leaving: list[Task] = []
+        self._kinds = ssn.cluster_state.held.in_use if ssn.eviction_policy.keeps_nominations else []
+        if ssn.eviction_policy.keeps_nominations and ssn.node_table.cells.releasing[PODS][node.row] > 0:
+            self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)]
+
+    def __enter__(self) -> None:
+        for task in self._leaving:
+            self._accounting.place(task, RELEASING, self._node, hidden=True)
+        if self._kinds:
+            self._kinds = [kind for kind in self._kinds if kind.hide_leftovers(self._node)]
+
+    def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
+        for kind in self._kinds:
+            kind.show_leftovers(self._node)
+        for task in self._leaving:
+            self._accounting.place(task, RELEASING, self._node, hidden=False)
+
+
+def takes(ssn: Session, ask: Ask, node: Node) -> bool:
+    """Return whether the task fits the node without a further eviction, once its terminating pods are gone."""
+    if not has_room(ssn, ask.task, node):
+        return False
+    if not ssn.search.reasons_at(ask, node.row, room=False):
+        return True
+    with WithoutLeaving(ssn, node):
+        return not ssn.search.reasons_at(ask, node.row, room=False)
+
+
+def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: NodeSet = ALL_NODES) -> Node | None:
+    """Return a node of `within` that the task fits without an eviction, or None, also if its queue has no share for it.
+    The nominated node is tried first. `rows` may list the rows that have free resources, to shorten the search."""
+    if ask.queue is None or not may_hold(ssn, ask.queue, ask.task):
+        return None
+    nominated = nominated_node(ssn, ask.task)
+    if nominated is not None and nominated.row in within and takes(ssn, ask, nominated):
+        return nominated
+    choice = ssn.search.choose(ask, within.rows if rows is None else within.among(rows))
+    if choice is not None:
+        return ssn.cluster_state.node_at[choice.row]
+    nodes = ssn.node_table
+    state = ssn.search.state(ask)
+    leaving = state.future_ok & ~state.node.refused & (nodes.releasing[PODS, : nodes.n] > 0)
+    if not np.count_nonzero(leaving):
+        return None
+    for row in ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0])).tolist():
+        node = ssn.cluster_state.node_at[row]
+        if node is not None and takes(ssn, ask, node):
+            return node
+    return None

@@ -6,15 +6,20 @@ All of it is undone before the session goes on.
 
 from __future__ import annotations
 
+from collections import deque
 from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import EVICT, Op
-from vcsched.framework.statement import Statement
 from vcsched.model.status import RELEASING
-from vcsched.placement.nominations import WithoutLeaving, takes
+from vcsched.placement.fit import WithoutLeaving, takes
+from vcsched.placement.placer import GangPlacer
+from vcsched.placement.pod_run import AFTER_EVICTIONS
+from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
+    from vcsched.columns.node_set import NodeSet
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
@@ -24,7 +29,7 @@ class Trial:
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
-        self._statement = Statement(ssn, is_trial=True)
+        self._statement = ssn.trial()
         self._journal_length = len(ssn.journal)
         self._was_quiet = ssn.accounting.quiet
         ssn.accounting.quiet = True  # no job changes for good, so no status has to be computed again
@@ -56,16 +61,25 @@ class Trial:
             return not self._statement.allocate(task, node)
         return self.fits(task, node) and self.place(task, node)
 
+    def place_gang(self, job: Job, tasks: list[Task], nodes: NodeSet) -> list[tuple[Task, Node]]:
+        """Place all these tasks of a job on some nodes by the gang placer, and return where; nothing if it fails."""
+        parts = GangPlacer(self._ssn, AFTER_EVICTIONS).parts
+        statement = parts.place_pods(
+            job, tasks[0].subjob or job.subjobs[job.key], deque(tasks), nodes, Reasons(), wanted=len(tasks)
+        )
+        if statement is None:
+            return []
+        places = [(op.task, op.node) for op in statement.ops]
+        self._statement.absorb(statement)
+        return places
+
     def mark(self) -> int:
         """Return a position for `rollback`."""
         return self._statement.mark()
 
     def rollback(self, mark: int) -> None:
-        """Undo everything after the mark. Pods keep the record of their last real attempt, which autoscalers read."""
-        attempts = [(op.task, op.task.attempt) for op in self._statement.ops[mark:]]
+        """Undo everything after the mark."""
         self._statement.rollback(mark)
-        for task, attempt in attempts:
-            task.attempt = attempt
 
     def close(self) -> None:
         """Undo the whole trial."""

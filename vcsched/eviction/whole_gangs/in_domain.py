@@ -72,7 +72,7 @@ class InDomain:
         return Slots(self._ssn, self._shapes, self._minimum, self._nodes)
 
     def _greedy(self, offers: list[Offer]) -> GangPlan | None:
-        statement, slots = self._ssn.statement(), self._slots()
+        statement, slots = self._ssn.trial(), self._slots()
         taken = set(Greedy(self._ctx, slots, offers).evict(statement))
         placed = None if slots.lacking() else self._place()
         if placed is None:
@@ -143,7 +143,7 @@ class InDomain:
         return best
 
     def _dry_run(self, offers: list[Offer]) -> GangPlan | None:
-        statement = self._ssn.statement()
+        statement = self._ssn.trial()
         are_allowed = all(offer.evict(self._ctx, statement) for offer in offers)
         return self._conclude(statement, self._place() if are_allowed else None)
 

@@ -21,9 +21,11 @@ from vcsched.eviction.whole_gangs.plans import GangPlan, concluded
 from vcsched.eviction.whole_gangs.selection import Enumeration
 from vcsched.eviction.whole_gangs.slots import PendingPods, wanted_pods
 from vcsched.model.status import PENDING
-from vcsched.placement.backtracking import Backtracking
-from vcsched.placement.domain_search import DomainSearch, pods_wanted
-from vcsched.placement.pipeline_run import PipelineRun
+from vcsched.placement.domain_choice import open_domains
+from vcsched.placement.domain_search import pods_wanted
+from vcsched.placement.placer import GangPlacer
+from vcsched.placement.pod_run import AFTER_EVICTIONS
+from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
@@ -94,15 +96,12 @@ class GangPlanner:
         is found."""
         ssn, statement = self._ssn, self._ssn.statement()
         self._job, self.evictions = job, 0
-        self._search = DomainSearch(ssn, PipelineRun(ssn), Backtracking(ssn, pipelines=True))
+        self._search = GangPlacer(ssn, AFTER_EVICTIONS).parts
         self._enumeration = Enumeration(budget := min(JOB_BUDGET, self._budget))
         layout, minimum = ssn.topology.layout(job) or ssn.topology.plain(job), pods_wanted(ssn, job)
-        attempts = [task.attempt for task in tasks]
-        self._search.begin(job, tasks)
+        self._search.begin(job, tasks, ALL_NODES, Reasons())
         best = self._best(layout.gang, tasks, minimum, None, None) if len(tasks) >= minimum else None
         self._budget -= budget - self._enumeration.budget
-        for task, attempt in zip(tasks, attempts, strict=True):
-            task.attempt = attempt
         if best is not None:
             statement.replay(best.ops)
         return statement
@@ -118,21 +117,12 @@ class GangPlanner:
             is_possible = possible[0 if inside is None else inside.index]
             return self._in_domain(part, tasks, minimum, inside, outer, prospects, None) if is_possible else None
         tree, home = constraint.tree, part.home()
-        bound: Domain | None = inside or tree.root
-        if home is not None and bound is not None:
-            widest = constraint.widest(home)
-            bound = None if widest is None else widest if bound.contains(widest) else bound
-        if bound is None:
-            return None
-        allowed = np.zeros(len(first), dtype=np.bool_)
-        allowed[bound.index : bound.end] = constraint.allowed[bound.index : bound.end]
-        is_widest = allowed & ~allowed[tree.parent_of]
-        is_widest[0] = allowed[0]
+        allowed, is_widest = open_domains(part, inside)
         order = np.lexsort((-prospects.fitting(prospects.now, constraint), first))
         domains = [tree.domains[index] for index in order[(possible & allowed)[order]].tolist()]
 
         best: GangPlan | None = None
-        where, plans = bound, 0
+        where, plans = tree.root, 0
         for domain in [domain for domain in domains if is_widest[domain.index]][: 4 * self._most_domains]:
             plan = self._in_domain(part, tasks, minimum, domain, constraint, prospects, best)
             plans += plan is not None or best is not None
@@ -161,7 +151,7 @@ class GangPlanner:
         prospects: Prospects,
         rival: GangPlan | None,
     ) -> GangPlan | None:
-        if any(inner.constraint is not None for each in part.parts for inner in each.walk()):
+        if part.has_inner_constraints():
             return self._part_by_part(part, tasks, minimum, domain, constraint)
         ssn, nodes = self._ssn, ALL_NODES if domain is None else domain.nodes
         ctx = self._rules.context(prospects.shapes[0].ask)
@@ -191,7 +181,7 @@ class GangPlanner:
 
     def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
         """Return whether the job's queue may not hold its minimum. Pods outside the domain are then victims too."""
-        ssn, statement = self._ssn, self._ssn.statement()
+        ssn, statement = self._ssn, self._ssn.trial()
         anywhere = next(iter(ssn.nodes.values()))
         try:
             for task in tasks[:minimum]:
@@ -204,7 +194,7 @@ class GangPlanner:
     def _part_by_part(
         self, part: Part, tasks: list[Task], minimum: int, domain: Domain | None, constraint: Constraint | None
     ) -> GangPlan | None:
-        ssn, statement, wanted = self._ssn, self._ssn.statement(), set(tasks)
+        ssn, statement, wanted = self._ssn, self._ssn.trial(), set(tasks)
         placed = 0
         for inner in self._search.in_order(part):
             pending = [task for task in inner.tasks if task in wanted and task.status == PENDING]

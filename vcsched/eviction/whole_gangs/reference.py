@@ -21,9 +21,9 @@ from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
 from vcsched.model.status import EVICTABLE, RUNNING
-from vcsched.placement.hypernodes import required_sub_jobs
+from vcsched.placement.domain_search import required_sub_jobs
+from vcsched.placement.pod_run import is_pipelined, is_ready
 from vcsched.placement.role_errors import RoleErrors
-from vcsched.placement.sub_job import is_pipelined, is_ready
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:

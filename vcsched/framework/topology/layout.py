@@ -93,6 +93,10 @@ class Part:
         for part in self.parts:
             yield from part.walk()
 
+    def has_inner_constraints(self) -> bool:
+        """Return whether a part inside this one has a constraint."""
+        return any(inner.constraint is not None for part in self.parts for inner in part.walk())
+
     def rows(self) -> list[int]:
         """Return the node rows of the pods that are placed."""
         return [task.node.row for task in self.tasks if task.node is not None and task.status in _PLACED]

@@ -62,6 +62,14 @@ class Topology:
         listing = self._ssn.gradient_for_job.registered
         return self._ssn.compat.volcano_topology or (bool(listing) and listing[0].plugin != PLUGIN)
 
+    def is_searched_as_in_volcano(self, job: Job) -> bool:
+        """Return whether a job is placed by Volcano's search through the HyperNodes, and not by the gang placer."""
+        if not (job.policies or job.topology is not None) or not self.follows_gradients or self.layout(job) is not None:
+            return False
+        if job.policies:
+            return self._ssn.compat.volcano_topology or has_network_topology(job)
+        return self.tier_limit(job, job.topology) is not None
+
     # ------------------------------------------------------------------ layouts
 
     def layout(self, job: Job) -> GangLayout | None:

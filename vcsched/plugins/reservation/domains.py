@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.placement.domain_choice import open_domains
 from vcsched.plugins.reservation.plan import DOMAINS, EndsOf, Plan, make_plan
 from vcsched.search.slots import slots_in
 
@@ -60,15 +61,13 @@ def _domains(
     constraint, table = part.constraint, ssn.node_table
     if constraint is None or not constraint.is_hard:
         return [among]
-    tree, home = constraint.tree, part.home()
+    tree = constraint.tree
     usable = np.ones(table.n) if among is None else np.isin(np.arange(table.n), among).astype(np.float64)
     usable[[ssn.nodes[name].row for name in taken if name in ssn.nodes]] = 0.0
-    possible, free = constraint.allowed & ~constraint.allowed[tree.parent_of], np.zeros(len(tree.domains))
+    possible, free = open_domains(part, None)[1], np.zeros(len(tree.domains))
     for request in {task.request: None for task in tasks}:
         count = sum([task.request is request for task in tasks])
         possible &= tree.sums(slots_in(table.alloc[:, : table.n], request.items) * usable) >= count
         free += np.minimum(tree.sums(slots_in(table.future[:, : table.n], request.items) * usable), count)
     domains = [tree.domains[index] for index in np.argsort(-free, kind="stable").tolist() if possible[index]]
-    return [
-        domain.rows[usable[domain.rows] > 0].tolist() for domain in domains if home is None or domain.contains(home)
-    ]
+    return [domain.rows[usable[domain.rows] > 0].tolist() for domain in domains]

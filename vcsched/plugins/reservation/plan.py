@@ -4,7 +4,7 @@ Each node has a timeline: its idle resources, and what each of its pods releases
 tasks take the earliest slots, the largest tasks first. Every slot is confirmed in a `Trial`, with the pods that have to
 end removed and the gang's earlier tasks placed, so host ports, affinity, spread and volumes all count. The choice is
 greedy: a task's node is not revised when a later task finds none, except that a gang which pod affinity ties to one
-topology domain is tried in further domains.
+topology domain is tried in further domains. If that fails, the gang placer decides on the drained candidate nodes.
 """
 
 from __future__ import annotations
@@ -12,14 +12,17 @@ from __future__ import annotations
 import heapq
 import math
 from collections.abc import Callable, Collection, Container, Iterable
+from contextlib import closing
 from operator import itemgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from vcsched.columns.node_set import NodeSet
 from vcsched.model import readiness
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
+from vcsched.placement.backtracking import order_matters
 from vcsched.placement.trial import Trial
 from vcsched.plugins.reservation.trial import total_request
 from vcsched.search.summary import EPSILON
@@ -156,19 +159,22 @@ def make_plan(
             return None
         by_form.setdefault(task.form, []).append(task)
     groups = sorted(by_form.values(), key=lambda alike: _size(ssn, alike[0].request), reverse=True)
+    closed = taken
     for _ in range(DOMAINS):
-        trial = Trial(ssn)
-        try:
-            planner = _Planner(ssn, trial, taken, ends_of, among)
+        with closing(Trial(ssn)) as trial:
+            planner = _Planner(ssn, trial, closed, ends_of, among)
             if all(planner.place_all(alike) for alike in groups):
                 return planner.plan()
-        finally:
-            trial.close()
         if not planner.domain:
             break
         domain = planner.domain.items()
-        taken = {*taken, *[name for name, node in ssn.nodes.items() if domain <= node.labels.items()]}
-    return None
+        closed = {*closed, *[name for name, node in ssn.nodes.items() if domain <= node.labels.items()]}
+    tasks = [task for alike in groups for task in alike]
+    if len(tasks) < 2 or ssn.compat.first_choice_stands or not order_matters(ssn, tasks):
+        return None
+    with closing(Trial(ssn)) as trial:
+        planner = _Planner(ssn, trial, taken, ends_of, among)
+        return planner.plan() if planner.place_together(tasks) else None
 
 
 class _Planner:
@@ -215,6 +221,26 @@ class _Planner:
             if spreads:
                 _move(refused, slots)
         return True
+
+    def place_together(self, tasks: list[Task]) -> bool:
+        """Have the gang placer find nodes for all tasks among the drained candidates, and then take those slots."""
+        ssn, trial, job = self._ssn, self._trial, tasks[0].job
+        assert job is not None
+        for ask in {ask.shape: ask for ask in map(ssn.search.ask, tasks)}.values():
+            self._slots(
+                np.flatnonzero(~ssn.search.state(ask).node.refused), ask.request, max(LOOKED_AT, 2 * len(tasks))
+            )
+        ending = [task for timeline in self._timelines.values() for _, task in timeline.ends()]
+        for task in ending:
+            trial.remove(task)
+        places = trial.place_gang(job, tasks, NodeSet(sorted(self._timelines)))
+        trial.rollback(0)
+        return bool(places) and all(
+            self._place(
+                task, [(self._timelines[node.row].when(task.request, ssn.now), node.row)], [], skips_refusing=False
+            )
+            for task, node in places
+        )
 
     def _slots(self, rows: IntArray, request: Request, count: int) -> list[tuple[float, int]]:
         """Return a heap of the first slots of up to `count` of these nodes, leaving out nodes that never have one."""

@@ -1,24 +1,27 @@
 """Places the tasks of one sub-job on a node set until its minimum is reached (spec 04 §4.4).
 
 The result is a statement if the sub-job is ready or pipelined; otherwise everything is undone. For each task that is
-refused, the reason and a retry condition are recorded with its job.
+refused, the reason and a retry condition are added to `Reasons`.
 """
 
 from __future__ import annotations
 
 import logging
 from collections import deque
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.columns.node_set import NodeSet
 from vcsched.model import readiness
+from vcsched.model.task import Attempt
 from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.placement.choice_log import log_choice
+from vcsched.placement.fit import free_node, may_hold
 from vcsched.placement.role_errors import RoleErrors
 from vcsched.search.failures import only
+from vcsched.search.rules import Choice
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray
@@ -29,21 +32,41 @@ if TYPE_CHECKING:
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.placement.packing import Packer
-    from vcsched.search.rules import Ask, Choice
+    from vcsched.placement.reasons import Reasons
+    from vcsched.search.rules import Ask
 
 log = logging.getLogger(__name__)
 
 REFUSED = "node(s) to which the API server refused binds"
 
 
-class PlacementRun:
+class Mode(NamedTuple):
+    """Which resources the placer gives out: idle ones to bind on, those that are being freed to wait for, or both."""
+
+    allocates: bool
+    pipelines: bool
+
+    @property
+    def explains(self) -> bool:
+        """Whether a failure is the job's reason to wait. The other modes serve dry runs."""
+        return self.allocates and self.pipelines
+
+
+ALLOCATE_OR_WAIT: Final = Mode(allocates=True, pipelines=True)
+ALLOCATE_NOW: Final = Mode(allocates=True, pipelines=False)
+AFTER_EVICTIONS: Final = Mode(allocates=False, pipelines=True)
+"""Every pod is pipelined, and terminating pods count as gone for all filters."""
+
+
+class PodRun:
     """Places sub-jobs during one action, and remembers across their turns which roles have failed."""
 
-    def __init__(self, ssn: Session) -> None:
+    def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
+        self._allocates, self._pipelines, self._explains = mode.allocates, mode.pipelines, mode.explains
         self._failed_roles: dict[str, dict[str, set[Shape]]] = {}  # sub-job -> role -> shapes that found no node
-        self._keeps_errors = RoleErrors.are_kept(ssn, "allocate")
-        if ssn.compat.role_skip:  # also for what an earlier action could not place
+        self._keeps_errors = mode.explains and RoleErrors.are_kept(ssn, "allocate")
+        if mode.explains and ssn.compat.role_skip:  # also for what an earlier action could not place
             for uid in ssn.refusals.fits:
                 self._note_role(ssn.cluster_state.tasks[uid])
 
@@ -56,7 +79,9 @@ class PlacementRun:
         job: Job,
         sub: SubJob,
         tasks: deque[Task],
-        nodes: NodeSet = ALL_NODES,
+        nodes: NodeSet,
+        reasons: Reasons,
+        *,
         hypernode: str = "",
         packer: Packer | None = None,
         wanted: int = 0,
@@ -66,80 +91,83 @@ class PlacementRun:
         Returns the statement if the sub-job is ready or pipelined afterwards, otherwise None, and nothing has changed.
         With `wanted`, that number of placed tasks is the condition instead. A `packer` is asked first for each node.
         """
-        ssn = self._ssn
-        search = ssn.search
-        given = nodes
-        if ssn.cache.binder.refusing:
+        ssn, given, queue = self._ssn, nodes, job.queue
+        assert queue is not None
+        if self._allocates and ssn.cache.binder.refusing:
             rows = taking_rows(ssn, job, nodes.rows)
             if rows is not nodes.rows:
                 nodes, packer = NodeSet(rows), None
-        statement = ssn.statement()
-        queue = job.queue
+        statement = ssn.trial()
         pipelined: set[Shape] = set()
+        full: set[Shape] = set()
         errors = RoleErrors() if self._keeps_errors else None
         refused_share: set[Form] = set()
         is_scored = sub.topology is not None and ssn.topology.follows_gradients
         while tasks:
-            task = tasks.popleft()
-            if not ssn.allocatable(queue, task):
-                if task.form not in refused_share:
+            task, placed = tasks.popleft(), len(statement.ops)
+            if not (ssn.allocatable(queue, task) if self._allocates else may_hold(ssn, queue, task)):
+                if self._explains and task.form not in refused_share:
                     refused_share.add(task.form)
-                    ssn.retry_on(job, self._share_condition(job, task, len(statement.ops)))
-                    ssn.refusals.by_share(job, task)
+                    self._over_share(job, task, placed, reasons)
                 continue
             if task.gated:
-                ssn.refusals.by_queue_gate(task)
-                ssn.retry_on(job, None)
+                reasons.gated = task
+                reasons.conditions.append(None)
                 continue
-            if task.role and self._skips_role(sub, task):
+            if task.role and self._explains and self._skips_role(sub, task, reasons):
                 continue
-            refused = ssn.pre_predicate(task)
-            if refused is not None:
-                ssn.retry_on_hint(job, STANDS if refused.stands else None)
-                self._failed(task, everywhere(refused.reason, len(ssn.nodes)))
-                if not self._goes_on(job, sub, wanted, len(statement.ops) + len(tasks)):
-                    break
-                continue
-            ask = search.ask(task)
-            if (
-                pipelined
-                and ask.shape in pipelined
-                and len(statement.ops) >= wanted
-                and self._has_enough_pipelined(job, sub)
-            ):
-                continue
-            if is_scored:
-                task.hypernode = ssn.topology.running_domain(sub)
-            choice = self._nominated(ask, task, nodes, errors) if task.nominated else None
-            if choice is None and packer is not None:
-                choice = packer.choose(ask)
-            if choice is None:
-                choice = self._choose(ask, nodes, errors)
-            if choice is None:
+            if (refused := ssn.pre_predicate(task)) is not None:
+                reasons.conditions.append(ssn.blocked_jobs.shared(STANDS) if refused.stands else None)
+                self._failed(task, everywhere(refused.reason, len(ssn.nodes)), reasons)
+            else:
+                ask = ssn.search.ask(task)
+                if ask.shape in full or (ask.shape in pipelined and placed >= wanted and self._has_enough(job, sub)):
+                    continue
+                if is_scored:
+                    task.hypernode = ssn.topology.running_domain(sub)
+                if (choice := self._find(ask, nodes, packer, errors)) is not None:
+                    self._take(statement, task, choice)
+                    if not choice.idle:
+                        pipelined.add(ask.shape)
+                    if self._is_done(job, sub) and len(statement.ops) >= wanted:
+                        return statement
+                    continue
                 task.hypernode = ""
-                ssn.retry_on(job, self._capacity_condition(job, ask, nodes, len(statement.ops)))
-                record = search.failure_in(ask, nodes, room=True)
-                if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
-                    ssn.retry_on(job, ssn.blocked_jobs.other_nodes())
-                if nodes is not given and nodes.rows is not None:
-                    ssn.retry_on(job, None)  # no bound tracks which nodes refuse binds
-                    examined = len(ssn.nodes) if given.rows is None else len(given.rows)
-                    record = record.and_also(REFUSED, examined - len(nodes.rows))
-                self._failed(task, record.within(hypernode) if hypernode else record)
-                if not self._goes_on(job, sub, wanted, len(statement.ops) + len(tasks)):
-                    break
-                continue
-            self._take(statement, task, choice)
-            if not choice.idle:
-                pipelined.add(ask.shape)
-            if is_ready(ssn, job, sub) and len(statement.ops) >= wanted:
-                return statement
-        if len(statement.ops) >= wanted if wanted else is_ready(ssn, job, sub) or is_pipelined(ssn, job, sub):
+                if not self._explains:
+                    full.add(ask.shape)
+                    continue
+                record = self._no_node(job, ask, nodes, given, placed, reasons)
+                self._failed(task, record.within(hypernode) if hypernode else record, reasons)
+            if not self._goes_on(job, sub, wanted, placed + len(tasks)):
+                break
+        if len(statement.ops) >= wanted if wanted else self._is_done(job, sub) or self._may_wait(job, sub):
             return statement
-        statement.rollback()
+        give_up(statement, reasons)
         return None
 
+    def _is_done(self, job: Job, sub: SubJob) -> bool:
+        """Return whether a sub-job has its minimum, so that no further task is tried."""
+        if self._allocates:
+            return is_ready(self._ssn, job, sub)
+        return sub.is_pipelined() if job.policies else job.is_pipelined() and self._ssn.job_pipelined(job)
+
+    def _may_wait(self, job: Job, sub: SubJob) -> bool:
+        return self._explains and is_pipelined(self._ssn, job, sub)
+
     # ------------------------------------------------------------------ one task
+
+    def _find(self, ask: Ask, nodes: NodeSet, packer: Packer | None, errors: RoleErrors | None) -> Choice | None:
+        """Return the task's nominated node, or else the packer's choice, or else the best node."""
+        if not self._allocates:
+            choice = packer.choose(ask) if packer is not None else None
+            node = free_node(self._ssn, ask, None, nodes) if choice is None else None
+            return Choice(node.row, False) if node is not None else choice
+        choice = self._nominated(ask, ask.task, nodes, errors) if ask.task.nominated else None
+        if choice is None and packer is not None:
+            choice = packer.choose(ask)
+        if choice is None:
+            choice = self._choose(ask, nodes, errors)
+        return choice if choice is None or choice.idle or self._pipelines else None
 
     def _nominated(self, ask: Ask, task: Task, nodes: NodeSet, errors: RoleErrors | None) -> Choice | None:
         """Return the task's nominated node if it is in `nodes` and still takes the task. A search through all nodes
@@ -150,9 +178,9 @@ class PlacementRun:
             rows = np.array([node.row])
             left = self._open_to_role(ask, rows, errors)
             choice = ssn.search.choose(ask, rows if left is None else left)
-            if choice is not None:
+            if choice is not None and (choice.idle or self._pipelines):
                 return choice
-        if nodes.rows is None:
+        if nodes.rows is None and self._explains:
             ssn.cache.status_writer.clear_nomination(task)
         return None
 
@@ -178,6 +206,9 @@ class PlacementRun:
         ssn = self._ssn
         node = ssn.cluster_state.node_at[choice.row]
         assert node is not None
+        if not self._allocates:
+            statement.pipeline(task, node)
+            return
         log_choice(ssn, task, choice)
         is_now = choice.idle and task.job not in ssn.cache.successors.expected
         refusal = statement.allocate(task, node) if is_now else statement.pipeline(task, node)
@@ -187,12 +218,31 @@ class PlacementRun:
         assert task.job is not None
         ssn.observe_placed(task.job)
 
-    def _has_enough_pipelined(self, job: Job, sub: SubJob) -> bool:
+    def _has_enough(self, job: Job, sub: SubJob) -> bool:
         """Return whether to stop pipelining tasks. Resources that are being released are held for a gang's minimum
         only, not for all its pods."""
-        return not self._ssn.compat.reserve_all_replicas and is_pipelined(self._ssn, job, sub)
+        return not self._ssn.compat.reserve_all_replicas and self._may_wait(job, sub)
 
     # ------------------------------------------------------------------ failures
+
+    def _over_share(self, job: Job, task: Task, placed: int, reasons: Reasons) -> None:
+        ssn = self._ssn
+        reasons.conditions.append(self._share_condition(job, task, placed))
+        if not reasons.is_over_share:
+            reasons.is_over_share = True
+            reasons.share_speaker = ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue)
+
+    def _no_node(self, job: Job, ask: Ask, nodes: NodeSet, given: NodeSet, placed: int, reasons: Reasons) -> FitRecord:
+        """Return why none of `nodes` takes a task. They are those of `given` that do not refuse binds."""
+        ssn = self._ssn
+        reasons.conditions.append(self._capacity_condition(job, ask, nodes, placed))
+        record = ssn.search.failure_in(ask, nodes, room=True)
+        if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
+            reasons.conditions.append(ssn.blocked_jobs.other_nodes())
+        if nodes is given or nodes.rows is None:
+            return record
+        reasons.conditions.append(None)  # no bound tracks which nodes refuse binds
+        return record.and_also(REFUSED, (len(ssn.nodes) if given.rows is None else len(given.rows)) - len(nodes.rows))
 
     def _share_condition(self, job: Job, task: Task, placed: int) -> RetryCondition | None:
         """Return the retry condition for a task that its queue refused: the queue has enough left for all missing
@@ -225,8 +275,8 @@ class PlacementRun:
             hint = blocked_jobs.after_change(hint)
         return blocked_jobs.shared(hint, missing)
 
-    def _failed(self, task: Task, record: FitRecord) -> None:
-        self._ssn.refusals.of_task(task, record)
+    def _failed(self, task: Task, record: FitRecord, reasons: Reasons) -> None:
+        reasons.fits[task] = record
         if task.job is not None and len(task.job.tasks) > 1:  # a job's only task has no others to skip
             self._note_role(task)
 
@@ -235,7 +285,7 @@ class PlacementRun:
         failed = self._failed_roles.setdefault(task.subjob.key, {})
         failed.setdefault(task.role, set()).add(self._ssn.search.shapes.of(task))
 
-    def _skips_role(self, sub: SubJob, task: Task) -> bool:
+    def _skips_role(self, sub: SubJob, task: Task, reasons: Reasons) -> bool:
         """Return whether to skip a task because one of the same role has failed, and record that as its reason (rule
         4)."""
         failed = self._failed_roles.get(sub.key, {}).get(task.role)
@@ -244,7 +294,7 @@ class PlacementRun:
         if not self._ssn.compat.role_skip and self._ssn.search.shapes.of(task) not in failed:
             return False
         text = f"Task {task.name} with role spec {task.role} has already predicated failed, skip"
-        self._ssn.refusals.of_task(task, FitRecord(base=text))
+        reasons.fits[task] = FitRecord(base=text)
         return True
 
     def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:
@@ -263,6 +313,13 @@ class PlacementRun:
         return not any(
             job.role_minimum.get(role, 0) > 0 and job.role_ready_count(role) < job.role_minimum[role] for role in failed
         )
+
+
+def give_up(statement: Statement, reasons: Reasons) -> None:
+    """Undo the placements of a gang that does not reach its minimum, and note where its pods would have fitted."""
+    for op in statement.ops:
+        reasons.attempts[op.task] = Attempt(op.task.status, op.node, False)
+    statement.rollback()
 
 
 def taking_rows(ssn: Session, job: Job, rows: IntArray | None) -> IntArray | None:

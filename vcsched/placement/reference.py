@@ -2,8 +2,8 @@
 
 Each trial places the tasks in the cluster state, saves the result as a plan and undoes it; then the best plan is
 replayed. Placed sub-jobs stay until the job is ready or pipelined, and all are undone if it fails. Plugins list the
-domains to try (gradients). Without such a plugin the root is the only one. By default only sub-groups without a
-topology are placed here, and the others by `domain_search`.
+domains to try (gradients). Without such a plugin the root is the only one. It is used with `volcanoTopology`, and
+with a custom plugin that lists domains.
 """
 
 from __future__ import annotations
@@ -14,7 +14,9 @@ from typing import TYPE_CHECKING, NamedTuple
 from vcsched.columns.live import LiveQueue
 from vcsched.framework import orders
 from vcsched.model.hypernode import ROOT
-from vcsched.placement.sub_job import PlacementRun
+from vcsched.placement.domain_search import required_sub_jobs
+from vcsched.placement.pod_run import ALLOCATE_OR_WAIT, PodRun
+from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -38,17 +40,21 @@ class Solution(NamedTuple):
 
 
 class DomainTrials:
-    """Places jobs that have sub-groups. It chooses the domains, and `PlacementRun` places each sub-job inside one."""
+    """Places jobs that have sub-groups. It chooses the domains, and `PodRun` places each sub-job inside one."""
 
-    def __init__(self, ssn: Session, placement: PlacementRun) -> None:
+    def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
-        self._placement = placement
+        self._placement = PodRun(ssn, ALLOCATE_OR_WAIT)
         self._required_of: dict[str, dict[str, int]] = {}  # job -> sub-jobs that are placed first
 
-    def run(self, job: Job, work: Work) -> Statement | None:
+    def run(self, job: Job, tasks: deque[Task]) -> Statement | None:
         """Place a job in its best domain and return the open statement, or None if it fits none. Tasks that were
-        placed, or whose sub-job failed, are removed from `work`."""
+        placed, or whose sub-job failed, are removed from `tasks`. Reasons are recorded on the job."""
         ssn = self._ssn
+        work: Work = {}
+        for task in tasks:
+            assert task.subjob is not None
+            work.setdefault(task.subjob.key, deque()).append(task)
         ssn.topology.locate(job)
         required = self._required_of.get(job.key)
         if required is None:  # computed once per session, even if turns have changed it (spec 04 §4.1 rule 8)
@@ -62,8 +68,8 @@ class DomainTrials:
             statement = ssn.statement()
             if statement.replay(chosen.plan):
                 return None
-            work.clear()
-            work.update(chosen.left)
+            tasks.clear()
+            tasks.extend([task for left in chosen.left.values() for task in left])
             self._decide(job, chosen)
             return statement
         return None
@@ -122,9 +128,12 @@ class DomainTrials:
                 for uid in sub.tasks:
                     job.fit_errors.pop(uid, None)
                 self._placement.forget(sub)
-                left = deque(tasks)
-                statement = self._placement.run(job, sub, left, ssn.nodes_of(name), "" if name == ROOT else name)
-                if statement is not None and statement:
+                left, reasons, statement = deque(tasks), Reasons(), ssn.statement()
+                nodes, named = ssn.nodes_of(name), "" if name == ROOT else name
+                placed = self._placement.run(job, sub, left, nodes, reasons, hypernode=named)
+                reasons.record(ssn, job)
+                if placed is not None and placed:
+                    statement.absorb(placed)
                     found[name] = (statement.plan(), left)
             if not found:
                 continue
@@ -162,23 +171,3 @@ class DomainTrials:
 
     def _above(self, a: str, b: str) -> str:
         return (a or b) if not a or not b or a == b else self._ssn.topology.tree.common_ancestor(a, b)
-
-
-def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:
-    """Return the sub-jobs that the minimum numbers of sub-groups need; they are placed first (spec 04 §4.1 rule 8)."""
-    minimums = job.group_minimums()
-    count = dict.fromkeys(minimums, 0)
-    unready: LiveQueue[SubJob] = LiveQueue(lambda a, b: orders.sub_job_less(ssn, a, b))
-    for sub in job.subjobs.values():
-        if sub.is_ready():
-            if sub.policy in count:
-                count[sub.policy] += 1
-        else:
-            unready.push(sub)
-    required: dict[str, int] = {}
-    while unready:
-        sub = unready.pop()
-        if sub.policy in count and count[sub.policy] < minimums[sub.policy]:
-            count[sub.policy] += 1
-            required[sub.key] = len(required)
-    return required

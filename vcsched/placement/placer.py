@@ -1,0 +1,72 @@
+"""The gang placer: a job, its tasks and a node set in; a statement or the reasons against it out.
+
+A job is a layout of parts. `domain_search` finds a domain for each part with a constraint, `pod_run` gives the pods of
+a part their nodes, and `backtracking` revises its choices. A plain gang is one part without a constraint.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.columns.node_set import ALL_NODES, NodeSet
+from vcsched.model.status import PENDING
+from vcsched.placement.domain_refusals import explain_miss
+from vcsched.placement.domain_search import DomainSearch, pods_wanted
+from vcsched.placement.pod_run import ALLOCATE_OR_WAIT, Mode
+from vcsched.placement.reasons import Reasons
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.framework.topology.layout import GangLayout
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class Placement(NamedTuple):
+    """The open statement of a gang that has its minimum, or None if nothing has changed. A gang that is placed has
+    `reasons` too, if some of its pods were left out."""
+
+    statement: Statement | None
+    reasons: Reasons
+
+
+class GangPlacer:
+    """The placer of one action. A caller that chooses the domains itself uses `parts`."""
+
+    def __init__(self, ssn: Session, mode: Mode = ALLOCATE_OR_WAIT) -> None:
+        self._ssn, self._mode = ssn, mode
+        self.parts = DomainSearch(ssn, mode)
+
+    def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
+        """Place a job's minimum, or one more pod, segment or sub-group of a job that has it. `tasks` are in task order;
+        afterwards they are those that are worth a further call."""
+        topology, reasons = self._ssn.topology, Reasons()
+        layout = topology.layout(job)
+        statement = None if layout is None else self._place_layout(job, layout, tasks, nodes, reasons)
+        if layout is not None and (statement is not None or not layout.is_implied):
+            return Placement(statement, reasons)
+        if layout is not None:  # the pod affinity that implies it may also select pods of other jobs, in other domains
+            reasons.fits, reasons.attempts = {}, {}
+        if job.policies:
+            statement = self._place_layout(job, topology.plain(job), tasks, nodes, reasons)
+        else:
+            statement = self.parts.place_pods(job, job.subjobs[job.key], tasks, nodes, reasons)
+        if statement is not None:
+            reasons.topology = None
+        return Placement(statement, reasons)
+
+    def _place_layout(
+        self, job: Job, layout: GangLayout, tasks: deque[Task], nodes: NodeSet, reasons: Reasons
+    ) -> Statement | None:
+        ssn, pending = self._ssn, list(tasks)
+        self.parts.begin(job, pending, nodes, reasons)
+        statement = self.parts.place_part(layout.gang, pending, pods_wanted(ssn, job), None, None)
+        if statement is None and layout.constrains and self._mode.explains:
+            explain_miss(ssn, reasons, pending, self.parts.miss)
+        elif statement is not None:
+            reasons.clear()  # they are of other domains
+            tasks.clear()
+            tasks.extend([task for task in pending if task.status == PENDING])
+        return statement

@@ -115,7 +115,7 @@ def test_the_schemas_defaults_are_filled_in(registry: Registry) -> None:
     group = registry.create(
         PODGROUPS, "default", {"metadata": {"name": "x"}, "spec": {"networkTopology": {}, "subGroupPolicy": [{}]}}
     ).obj
-    assert queue["spec"] == {"weight": 1, "dequeueStrategy": "traverse"}
+    assert queue["spec"] == {"weight": 1, "reclaimable": True, "dequeueStrategy": "traverse"}
     assert group["spec"]["queue"] == "default"
     assert group["spec"]["networkTopology"] == {"mode": "hard"}
     assert group["spec"]["subGroupPolicy"] == [{"subGroupSize": 1, "minSubGroups": 0}]

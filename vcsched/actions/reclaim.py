@@ -19,7 +19,6 @@ from vcsched.eviction.search import Cost, VictimRules, VictimSearch
 from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues
-from vcsched.model import readiness
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
@@ -119,7 +118,7 @@ class BetweenQueues(VictimRules):
 
     def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
         """A queue's share does not grow by evictions, so it must cover all the equal pods that a gang lacks."""
-        missing = job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts)
+        missing = job.missing_pods()
         if missing < 2 or not self._predictors or not self.ssn.job_pipelined:
             return True
         return len({task.request for task in tasks}) > 1 or self.ssn.preemptive(job.queue, tasks[:missing])

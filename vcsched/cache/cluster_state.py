@@ -131,6 +131,7 @@ class ClusterState:
         self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows
 
         self.budgets_version = 0  # counts changes of PodDisruptionBudgets
+        self.expects_lost_pods = True  # a gang that loses pods keeps its minimum in the sums
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
         self.numa = NumaNodes(self)
@@ -142,6 +143,11 @@ class ClusterState:
     def upheavals(self) -> int:
         """Alias of `global_version`."""
         return self.global_version
+
+    @property
+    def is_loading(self) -> bool:
+        """Whether the pods of some kind of held resource cannot be placed yet."""
+        return any(kind.is_loading() for kind in self.held.kinds)
 
     def who_waits(self) -> Mapping[str, Job]:
         """Alias of `pending_jobs`."""
@@ -239,6 +245,7 @@ class ClusterState:
         waiting = {key: job for key, job in self.attached.items() if job.is_waiting()}
         self.settled = deque([job for key, job in self.attached.items() if key not in waiting])
         self.touched.update(waiting)
+        self.stale_contributions.update(waiting)
         self._is_renewed = True
 
     def news(self) -> dict[str, Job]:

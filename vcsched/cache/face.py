@@ -89,6 +89,10 @@ class ClusterView(Cluster, Protocol):
         """The cards of shared devices, and their use."""
 
     @property
+    def is_loading(self) -> bool:
+        """Whether the pods of some kind of held resource cannot be placed yet, after a start or reload."""
+
+    @property
     def quotas(self) -> Mapping[str, Mapping[str, ResourceQuota]]:
         """By namespace and name."""
 

@@ -35,9 +35,11 @@ class Holds:
         self._cluster_state = cluster_state
         self._nodes: list[tuple[Hold, list[float], list[float]]] = []  # with what is unused and what is available
         self._found: dict[Request, list[Hold]] = {}
+        self._told: dict[Hold, set[str]] = {}  # keys of the jobs whose reason has named a hold
 
     def record(self, journal: Iterable[Op], replacing: Container[Job], held_binds: Iterable[Task]) -> None:
-        """Note the holds of a session that is about to close. `replacing` are the jobs that expect replacement pods."""
+        """Note the holds of a session that is about to close. `replacing` are the jobs that expect replacement pods.
+        Jobs that were told of a hold which has ended are touched, so that their reasons are written again."""
         self._found = {}
         holds: dict[Node, Hold] = {}
         unbound: dict[Node, list[Request]] = {}
@@ -49,7 +51,10 @@ class Holds:
             if task.node is not None:
                 holds.setdefault(task.node, Hold(task.node.name, task.job_key, "volumes"))
                 unbound.setdefault(task.node, []).append(task.request)
-        table = self._cluster_state.nodes
+        state, current = self._cluster_state, set(holds.values())
+        for ended in [hold for hold in self._told if hold not in current]:
+            state.touched.update({key: state.jobs[key] for key in self._told.pop(ended) if key in state.jobs})
+        table = state.nodes
         self._nodes = []
         for node, hold in holds.items():
             unused: list[float] = table.idle[:, node.row].tolist()
@@ -67,6 +72,7 @@ class Holds:
             ]
         for hold in self._found.get(request, ()):
             if hold.job_key != task.job_key:
+                self._told.setdefault(hold, set()).add(task.job_key)
                 return hold
         return None
 

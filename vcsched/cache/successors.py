@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.cache.handlers import pods
+from vcsched.cache.lingering import AT_MOST_S
 from vcsched.kube.keys import TASK_SPEC
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
@@ -62,10 +63,10 @@ class Successors:
             return
         if podflags.makes_way(pod):
             return
-        until = self._cache.steady() + _within_s(job)
+        within_s = _within_s(job)
         if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
-            until += podflags.ends_in_s(pod, self._cache.clock())
-        self._lost.setdefault(job, {})[task.uid] = Lost(pod, task.role, until)
+            within_s = min(within_s + podflags.ends_in_s(pod, self._cache.clock()), AT_MOST_S)
+        self._lost.setdefault(job, {})[task.uid] = Lost(pod, task.role, self._cache.steady() + within_s)
 
     def find_partially_bound(self) -> list[Job]:
         """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once

@@ -63,8 +63,9 @@ class Compatibility:
         False,
         True,
         "Preempt picks the node with the least important victims and spares those that are not needed. At a queue's "
-        "limit it looks for victims on all nodes. Within a job it evicts only if the gang can then start. With "
-        "`true`, it evicts on the node with the best score, looks at one node at a time, and spares no victim.",
+        "limit, also in a node group, it looks for victims on all nodes. Within a job it evicts only if the gang can "
+        "then start. With `true`, it evicts on the node with the best score, looks at one node at a time, and spares "
+        "no victim.",
     )
     equal_nodes: Literal["first", "chance"] = _switch(
         "equalNodes",
@@ -211,8 +212,8 @@ class Compatibility:
         False,
         True,
         "When only part of a gang can be placed, it is tried with its most constrained pods first, in other domains, "
-        "and by a bounded exhaustive search; gangs with sub-groups are not. A nominated gang starts on other nodes if "
-        "they become free first. With `true`, a pod's first node is never reconsidered.",
+        "and by a bounded exhaustive search, also for evictions and reservations. A nominated gang starts on other "
+        "nodes if they become free first. With `true`, a pod's first node is never reconsidered.",
     )
     awaits_terminating_pods: bool = _switch(
         "awaitsTerminatingPods",
@@ -347,6 +348,13 @@ class Compatibility:
         "A queue is charged for the devices and the card memory that its pods take, under every name that these have. "
         "With `true`, only the amounts that a request names count: `firstAvailable`, `allocationMode: All` and a "
         "percentage of a card are free, and every partition counts as one device.",
+    )
+    ignores_missing_drivers: bool = _switch(
+        "ignoresMissingDrivers",
+        False,
+        True,
+        "A node takes no volumes of a CSI driver that its CSINode lacks and that of another node lists. With `true`, "
+        "such a pod is bound there, and never starts.",
     )
     whole_texts: bool = _switch(
         "wholeTexts",

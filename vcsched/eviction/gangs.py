@@ -13,6 +13,9 @@ from vcsched.model import readiness
 from vcsched.model.status import HOLDING
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -46,6 +49,28 @@ def others(task: Task) -> list[Task]:
     """Return the other pods of the task's gang that hold resources."""
     assert task.job is not None
     return [other for other in task.job.tasks.values() if other is not task and other.status in HOLDING]
+
+
+def partition_of(ssn: Session, task: Task) -> Sequence[Task]:
+    """Return the pods of the task's segment or sub-group, which are of no use once one of them is gone. There are none
+    if the job can only go as a whole, or has no such parts."""
+    job, sub = task.job, task.subjob
+    if job is None or job.min_available >= len(job.tasks) or len(job.tasks) < 3:
+        return ()
+    layout = ssn.topology.request(job)
+    segments = [part for part in layout.parts_of(task) if part.is_segment] if layout is not None else []
+    return segments[-1].tasks if segments else list(sub.tasks.values()) if sub is not None and sub.policy else ()
+
+
+def count_partitions(ssn: Session, tasks: Iterable[Task]) -> int:
+    """Return how many segments and sub-groups these pods belong to."""
+    return len({members[0] for task in tasks if (members := partition_of(ssn, task))})
+
+
+def rows_of_partners(ssn: Session, victims: Iterable[Task]) -> set[int]:
+    """Return the node rows of the pods that still run in the segments and sub-groups of these victims."""
+    partners = [other for task in victims for other in partition_of(ssn, task) if other.status in HOLDING]
+    return {other.node.row for other in partners if other.node is not None}
 
 
 def loss(task: Task) -> int:

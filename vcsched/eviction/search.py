@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
+from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
 from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
@@ -54,6 +55,9 @@ ENOUGH_NODES = 16
 
 MANY_DRY_RUNS = 2_000
 """A gang whose dry runs have evicted this many pods without a plan is not tried again for a while."""
+
+PARTNER_SCORE = 1e9
+"""Added to the score of a node with further pods of a segment or sub-group that has lost one to the same job."""
 
 Cost = tuple[float, ...]
 
@@ -122,6 +126,7 @@ class VictimSearch:
         self._failed = FailedAttempts()
         self._free: dict[Shape, IntArray] = {}
         self._free_at = -1, -1
+        self._partner_rows: set[int] = set()
 
     def begin(self, rules: VictimRules) -> None:
         """Start the action's turn in a session."""
@@ -154,19 +159,24 @@ class VictimSearch:
             return
         statement = ssn.statement()
         failed: set[Hashable] = set()  # since the last success, which may have freed more than it needed
+        self._partner_rows = set()
         for task in tasks:
             if not ssn.job_starving(job):
                 break
             like = task_signature(ssn, task)
             if like in failed or not self.rules.may_evict_for(task):
                 continue
+            mark = statement.mark()
             if self.place(task, statement):
                 failed.clear()
+                victims = [op.task for op in statement.ops[mark:] if op.kind == EVICT]
+                self._partner_rows |= gangs.rows_of_partners(ssn, victims) if job.min_available > 1 else set()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
         if self._outcome.settle(statement, job):
             return
-        if not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks):
+        is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
+        if is_intricate or self._is_limited_by_node(tasks[0]):
             self._for_whole_gang(job, tasks, signature)
         else:
             self._failed.add(ssn, signature)
@@ -180,6 +190,10 @@ class VictimSearch:
             self._failed.pause(self.ssn, signature)
         else:
             self._failed.add(self.ssn, signature)
+
+    def _is_limited_by_node(self, task: Task) -> bool:
+        """Return whether the task's queue is at a limit on some nodes, which victims on any of them relieve."""
+        return self.ssn.limited_by_node is not None and self.ssn.limited_by_node(task)
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
         """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""
@@ -208,7 +222,7 @@ class VictimSearch:
             return False
         if not len(self.free_rows(ask)):
             return False
-        if rules.limit_victims(ask) is not None:
+        if rules.limit_victims(ask) is not None or self._is_limited_by_node(task):
             return True
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
 
@@ -229,6 +243,7 @@ class VictimSearch:
             return not parent.pipeline(task, node)
 
         ctx, limit = self.rules.context(ask), self.rules.limit_victims(ask)
+        ctx.partner_rows = self._partner_rows
         if limit is not None:
             found = self._at_limit(ctx, limit, parent)
             if not found and key is not None:
@@ -404,4 +419,6 @@ def _scores(ctx: PreemptionContext) -> FloatArray:
     ssn = ctx.ssn
     rows, scores = ssn.search.openable(ctx.ask), np.full(ssn.node_table.n, -np.inf)
     scores[rows] = np.fmax(ssn.search.scores(ctx.ask, rows), -np.inf)  # NaN comes last
+    if ctx.partner_rows:
+        scores[list(ctx.partner_rows)] += PARTNER_SCORE
     return scores

@@ -74,6 +74,7 @@ class PreemptionContext:
         self._evictor: Any = ask.task
         if self._is_for_gangs and ask.job is not None:
             self._evictor = EvictionContext("gangreclaim" if between_queues else "gangpreempt", ask.job, None, ROOT)
+        self.partner_rows: set[int] = set()  # preferred among equal nodes: the job has broken a partition there
         self._excluded: set[tuple[Queue | None, Request]] = set()
 
     def exclude_pods_like(self, task: Task) -> None:

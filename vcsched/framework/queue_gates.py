@@ -10,12 +10,13 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from copy import copy
-from functools import cmp_to_key
+from functools import cmp_to_key, partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.columns.change_log import Cursor
 from vcsched.framework import orders
 from vcsched.framework.plugin import EVICT, Ledger, Op, Plugin
+from vcsched.framework.queues.relief import could_evict_for
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model import readiness
 from vcsched.model.amounts.algebra import add_into
@@ -85,6 +86,7 @@ class QueueGates(Plugin):
         self._reservations = _Reservations()
         self._judged_at = -1  # `ClusterState.changes` when all gated jobs were last judged
         self._retry_at = math.inf
+        self._beyond_help: set[object] = set()  # queue, priority and requests that no eviction helps in this round
 
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -176,6 +178,7 @@ class QueueGates(Plugin):
         ssn = self._ssn
         # A pod that fits no node counts against its queue's limit, but is not part of its share.
         starting: dict[Queue, dict[str, float]] = {}
+        self._beyond_help.clear()
         for task in self._reservations.tasks.values():
             job = task.job
             if task.status == PENDING and job is not None and job.queue is not None and not job.fit_errors:
@@ -204,7 +207,7 @@ class QueueGates(Plugin):
         size, start = max(missing, 1), 0
         while start + size <= len(tasks):
             unit = tasks[start : start + size]
-            if not self._can_hold(queue, unit, starting):
+            if not (self._can_hold(queue, unit, starting) or self._could_evict(job, queue, unit, starting)):
                 pods = "its next pod" if size == 1 else f"the {size} pods that it needs"
                 way_out = "wait for other jobs to end, or raise the queue's limits"
                 self._refuse(job, f"queue {queue.name} cannot hold {pods} yet, so the gate stays; {way_out}")
@@ -221,6 +224,17 @@ class QueueGates(Plugin):
         stand_in = self._as_one(tasks, starting)
         others = [entry.function for entry in self._ssn.allocatable.registered if entry.plugin != self.name]
         return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
+
+    def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
+        """Return whether the queue could hold these tasks after evictions for them."""
+        signature = queue, job.priority, tuple([task.request for task in tasks])
+        if signature in self._beyond_help:
+            return False
+        can_hold = partial(self._can_hold, queue, tasks, starting)
+        if could_evict_for(self._ssn, tasks, self._as_one(tasks, starting), can_hold):
+            return True
+        self._beyond_help.add(signature)
+        return False
 
     def _refuse(self, job: Job, sentence: str) -> None:
         """Record the reason, unless the job has it already or has pods without gates, which have reasons of their

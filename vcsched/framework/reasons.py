@@ -20,7 +20,7 @@ from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
-from vcsched.model.waiting.notes import ANY, INCOMPLETE, NO_ROOM, RESERVED, SHARE, UNFIT, UNMET, WAITS, Why
+from vcsched.model.waiting.notes import ANY, INCOMPLETE, LIMIT, NO_ROOM, RESERVED, SHARE, UNFIT, UNMET, WAITS, Why
 from vcsched.model.waiting.texts import first_unfit
 
 if TYPE_CHECKING:
@@ -36,8 +36,13 @@ FLAW = " pre-predicates failed "
 def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """Return the first obstacle of a job that is not ready, or None. Between sessions it is that of the last
     session."""
-    found = _with_hold(cache, job, with_devices(cache, job, _with_cards(cache, job, _obstacle(cache, compat, job))))
-    return _with_pause(cache, compat, job, in_shard(cache, found))
+    found = with_devices(cache, job, _with_cards(cache, job, _obstacle(cache, compat, job)))
+    held = _with_hold(cache, job, found)
+    context = " (held)" if held is not found else " (not admitted)" if job.pending_phase else ""
+    found = _with_pause(cache, compat, job, in_shard(cache, held))
+    if found is None or not context or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT):
+        return found
+    return Why(found.stage, found.sentence, found.cause, found.text, context)
 
 
 def _with_cards(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:

@@ -194,6 +194,10 @@ class Job:
         """Alias of `is_partial_gang`."""
         return self.is_partial_gang()
 
+    def missing_pods(self) -> int:
+        """Return how many more pods have to be placed or pipelined for `min_available`."""
+        return self.min_available - readiness.counted(self.counts) - readiness.waiting(self.counts)
+
     def is_partial_gang(self) -> bool:
         """Whether the gang holds room that is of no use, since it lacks one of its minima."""
         return readiness.holding(self.counts) > 0 and not self.is_whole()

@@ -58,6 +58,10 @@ class SubJob:
     def is_pipelined(self) -> bool:
         return self._counted() + readiness.waiting(self.counts) >= self.min_available
 
+    def missing_pods(self) -> int:
+        """Return how many more pods have to be placed or pipelined for the minimum."""
+        return self.min_available - self._counted() - readiness.waiting(self.counts)
+
     def _counted(self) -> int:
         """Return how many pods count for the minimum. Pods that it lacks altogether may be among those that succeeded
         before a restart, whose sub-groups are not known."""

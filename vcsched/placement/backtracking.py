@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from vcsched.columns.node_set import ALL_NODES, NodeSet
-from vcsched.model import readiness
 from vcsched.placement.fit import may_hold
 from vcsched.search.slots import slots_in
 
@@ -45,7 +44,7 @@ def order_matters(ssn: Session, tasks: list[Task]) -> bool:
 
 
 class Backtracking:
-    """The second attempts of one action. They give out idle resources, or after evictions those that are being freed."""
+    """The second attempts of one action. They give out idle resources, or after evictions those being freed."""
 
     def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
@@ -63,7 +62,7 @@ class Backtracking:
         if not self._pipelines and (ssn.cache.binder.refusing or job in ssn.cache.successors.expected):
             return None
         self._nodes, self._wanted = nodes, wanted
-        missing = wanted or job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts)
+        missing = wanted or job.missing_pods()
         tasks = [task for task in tasks if not task.gated and ssn.pre_predicate(task) is None]
         if self._budget <= 0 or not order_matters(ssn, tasks):
             return None

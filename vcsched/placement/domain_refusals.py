@@ -9,6 +9,7 @@ import numpy as np
 
 from vcsched.kube.keys import PODS
 from vcsched.model.amounts.resources import human, rank
+from vcsched.model.status import RELEASING
 from vcsched.model.waiting.blocked import RetryCondition, RetryHint
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.model.waiting.notes import NO_ROOM, TOPOLOGY, Why
@@ -26,8 +27,8 @@ if TYPE_CHECKING:
 
 
 def explain_miss(ssn: Session, reasons: Reasons, tasks: list[Task], miss: Miss | None) -> None:
-    """Say why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue has
-    refused the job, the reasons of the last domain stay."""
+    """Say why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue
+    has refused the job, the reasons of the last domain stay."""
     reasons.conditions.append(_retry_condition(ssn, miss))
     if miss is None or reasons.is_of_queue:
         return
@@ -97,8 +98,22 @@ def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
     else:
         needs, verb = _needs(ssn, pods.ask.request, count, best)
     if miss.home is not None:
-        return f"needs {needs} in {constraint.name_of(best)}, where its other pods run; it {verb} {has:,}"
+        sentence = f"needs {needs} in {constraint.name_of(best)}, where its other pods run; it {verb} {has:,}"
+        if _could_hold(ssn, miss, pods, best):
+            return sentence
+        return f"{sentence} and is too small even when empty: add nodes to it, or delete the job's pods to start again"
     return f"needs {needs} in one {level}; the best, {best.label}, {verb} {has:,}"
+
+
+def _could_hold(ssn: Session, miss: Miss, pods: EqualPods, domain: Domain) -> bool:
+    """Return whether a domain would have slots for these pods beside the part's own if all other pods ended."""
+    left = ssn.node_table.alloc[:, : ssn.node_table.n].copy()
+    for task in miss.part.tasks:
+        for column, amount in task.request.items if task.node is not None and task.status != RELEASING else ():
+            assert task.node is not None
+            left[column, task.node.row] -= amount
+    slots = slots_in(left, pods.ask.request.items) * ~ssn.search.state(pods.ask).node.refused
+    return bool(slots[domain.rows].sum() >= min(pods.count, miss.wanted))
 
 
 def _shortfall(domain: Domain, pods: EqualPods) -> float:

@@ -21,7 +21,6 @@ from vcsched.columns.journal import ALLOCATE
 from vcsched.columns.live import LiveQueue
 from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework import orders
-from vcsched.model import readiness
 from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.backtracking import Backtracking
 from vcsched.placement.demand import Demand
@@ -263,7 +262,7 @@ def pods_wanted(ssn: Session, unit: Job | SubJob) -> int:
     """Return how many more pods a job or sub-job needs for its minimum, at least 1."""
     if not ssn.job_ready:
         return 1  # no plugin enforces minima
-    return max(1, unit.min_available - readiness.counted(unit.counts) - readiness.waiting(unit.counts))
+    return max(1, unit.missing_pods())
 
 
 def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:

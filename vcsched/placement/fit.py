@@ -125,7 +125,8 @@ def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: Node
     leaving = state.future_ok & ~state.node.refused & (nodes.releasing[PODS, : nodes.n] > 0)
     if not np.count_nonzero(leaving):
         return None
-    for row in ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0])).tolist():
+    candidates: list[int] = ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0])).tolist()
+    for row in candidates:
         node = ssn.cluster_state.node_at[row]
         if node is not None and takes(ssn, ask, node):
             return node

@@ -351,4 +351,4 @@ def _missing(job: Job, placed: int) -> int:
     one number cannot say that: its pods differ, or it has roles or sub-groups with minima."""
     if job.policies or job.role_minimum or len({task.form for task in job.pending.values()}) > 1:
         return 0
-    return max(1, job.min_available - readiness.counted(job.counts) - readiness.waiting(job.counts) + placed)
+    return max(1, job.missing_pods() + placed)

@@ -43,7 +43,7 @@ def test_a_card_is_held_from_the_bind_on_through_reload_and_restart() -> None:
     world.run()
 
     assert list(world.binds()) == ["default/first-0"]
-    assert "too few GPUs with a large enough free share" in world.why("second")
+    assert "no volcano.sh/vgpu-memory is free: first uses 16000 of 16000" in world.why("second")
 
 
 def test_a_refused_bind_frees_its_card() -> None:

@@ -296,7 +296,7 @@ def test_metrics_and_the_queue_show_what_was_granted() -> None:
         f'core_allocation_for_a_certain_pod{{{card},podName="serve-0"}} 20.0',
     ]
     allocated = world.of_type(QueueStatus)[-1].allocated
-    assert (allocated[keys.VGPU_MEMORY], allocated[keys.VGPU_CORES]) == ("6000", "40")
+    assert (allocated[keys.VGPU_MEMORY], allocated[keys.VGPU_CORES]) == ("6k", "40")
 
     world.delete(node)
     world.run()

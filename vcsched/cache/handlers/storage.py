@@ -72,14 +72,22 @@ def delete_capacity(cache: SchedulerCache, key: str, uid: str) -> None:
 
 def upsert_csi_node(cache: SchedulerCache, obj: CSINode) -> None:
     storage = cache.cluster_state.storage
-    storage.topologies.came(obj)
-    if storage.attachments.limits_came(obj):
+    is_partial = storage.topologies.came(obj)
+    _drivers_changed(cache, obj.metadata.name)
+    if storage.attachments.limits_came(obj) or is_partial:
         _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
 
 
 def delete_csi_node(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.storage.attachments.limits_gone(key)
     cache.cluster_state.storage.topologies.gone(key)
+    _drivers_changed(cache, key)
+
+
+def _drivers_changed(cache: SchedulerCache, name: str) -> None:
+    node = cache.cluster_state.nodes_by_name.get(name)
+    if node is not None and cache.cluster_state.storage.topologies.partial:
+        cache.accounting.touch_nodes([node.row])
 
 
 def upsert_attachment(cache: SchedulerCache, obj: VolumeAttachment) -> None:

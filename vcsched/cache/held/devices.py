@@ -35,7 +35,6 @@ class HeldDevices(HeldResource):
         ResourceClaim: Handler(devices.upsert_claim, devices.delete_claim),
         ResourceClaimTemplate: Handler(devices.upsert_template, devices.delete_template),
     }
-    gate = "DynamicResourceAllocation"
     recorded = tuple(handlers)
 
     def applies(self, task: Task) -> bool:

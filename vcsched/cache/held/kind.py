@@ -27,8 +27,6 @@ class HeldResource:
     name: ClassVar[str]
     handlers: ClassVar[Mapping[type[Object], Handler]] = {}
     """The API objects that are watched for this kind."""
-    gate: ClassVar[str] = ""
-    """A feature gate without which they are not watched."""
     recorded: ClassVar[tuple[type[Object], ...]] = ()
     """The objects whose events go into a recording."""
 

@@ -79,7 +79,8 @@ def hypernode_tree(hypernodes: Mapping[str, Members], nodes: Mapping[str, Node],
         left_out.update(cycle)
         conflicts.append(f"HyperNodes {', '.join(sorted(cycle))} are members of each other and are ignored")
 
-    domains = {name: Domain(name, hypernodes[name].obj.spec.tier) for name in names if name not in left_out}
+    specs = {name: hypernodes[name].obj.spec for name in names if name not in left_out}
+    domains = {name: Domain(name, spec.tier, tier_name=spec.tier_name) for name, spec in specs.items()}
     tier_names: dict[str, int] = {}
     for name in names:
         spec = hypernodes[name].obj.spec

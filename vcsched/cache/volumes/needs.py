@@ -6,6 +6,7 @@ from collections.abc import Hashable
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
+from vcsched.cache.volumes.attachments import resource_of
 from vcsched.cache.volumes.offers import WAITS
 from vcsched.model.rules.volumes.needs import Need
 
@@ -80,7 +81,9 @@ class Needs:
         wishes.sort(key=_size)
         may_match = any(wish.kept is not None or wish.class_name in storage.pools for wish in wishes)
         everything = (*wishes, *made)
-        counted = (tuple(sorted(volumes.items())), tuple(shared), exclusive)
+        handles = {claim.handle[0] for claim in task.volume_claims if claim.handle is not None}
+        drivers = tuple(sorted(driver for driver in storage.topologies.partial if resource_of(driver) in handles))
+        counted = (tuple(sorted(volumes.items())), tuple(shared), exclusive, drivers)
         key = (problem, frozenset(reaches), frozenset(nodes), everything, len(made), may_match, counted)
         need = self._needs.get(key)
         if need is None:

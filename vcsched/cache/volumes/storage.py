@@ -99,8 +99,8 @@ class Storage:
 
     @property
     def limited(self) -> int:
-        """Grows when a driver gets its first limit."""
-        return self.attachments.limited
+        """Grows when a driver gets its first limit, or is first seen to be missing on a node."""
+        return self.attachments.limited + len(self.topologies.partial)
 
     def need(self, task: Task) -> Need:
         """What the claims of a pod require."""

@@ -7,6 +7,7 @@ driver that does otherwise is found out before the bind.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.model.rules.node_affinity import NodeRule, Term
@@ -22,19 +23,30 @@ if TYPE_CHECKING:
 
 
 class Topologies:
-    """By node and driver."""
+    """By node and driver. `partial` has the drivers that have been seen on some CSINodes and not on others."""
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:
         self._nodes = nodes
         self._reading = reading
         self._keys: dict[str, dict[str, tuple[str, ...]]] = {}
+        self._listed: Counter[str] = Counter()  # by driver, how many CSINodes list it
+        self.partial: set[str] = set()
 
-    def came(self, obj: CSINode) -> None:
-        """What the drivers of a node say."""
+    def came(self, obj: CSINode) -> bool:
+        """Take in what the drivers of a node say. Returns whether a driver has become `partial`."""
+        self.gone(obj.metadata.name)
         self._keys[obj.metadata.name] = {driver.name: driver.topology_keys for driver in obj.spec.drivers}
+        self._listed.update(self._keys[obj.metadata.name].keys())
+        new = {driver for driver, count in self._listed.items() if count < len(self._keys)} - self.partial
+        self.partial |= new
+        return bool(new)
 
     def gone(self, name: str) -> None:
-        self._keys.pop(name, None)
+        self._listed -= Counter(self._keys.pop(name, {}).keys())
+
+    def lacks(self, name: str, driver: str) -> bool:
+        """Return whether a node's CSINode lacks a driver. Nothing is known of a node without a CSINode."""
+        return name in self._keys and driver not in self._keys[name]
 
     def around(self, name: str, driver: str) -> Reach | None:
         """The reach of a volume that is made for a node; None if no other node is known to be in it."""

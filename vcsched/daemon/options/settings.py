@@ -9,6 +9,7 @@ import logging
 from collections.abc import Iterable
 from dataclasses import replace
 
+from vcsched.cache.held.devices import HeldDevices
 from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import Options
@@ -51,7 +52,7 @@ def gates_of(options: Options, git_version: str) -> FeatureGates:
 
 def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
     """The kinds to follow."""
-    held = [each for each in HELD_KINDS if not each.gate or gates.is_on(each.gate)]
+    held = [each for each in HELD_KINDS if each is not HeldDevices or gates.is_on("DynamicResourceAllocation")]
     kinds = [*_ALWAYS, *[kind for each in held for kind in each.handlers if kind not in _OPTIONAL]]
     if options.priority_class and gates.is_on("PriorityClass"):
         kinds.append(PriorityClass)

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.eviction.dry_run import Eviction
+from vcsched.eviction.gangs import count_partitions
 from vcsched.eviction.give_back import give_back_needless
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded, stranded
 from vcsched.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
@@ -125,9 +126,9 @@ class InDomain:
         """Try sets of victims by the number of gangs that they break, and return the cheapest plan."""
         is_stranded = {task: stranded(self._ssn, [task]) for offer in offers for task in offer.tasks[:FEW_OFFERS]}
 
-        def estimate(chosen: list[Offer]) -> tuple[int, int]:
+        def estimate(chosen: list[Offer]) -> tuple[int, int, int]:
             tasks = [task for offer in chosen for task in offer.tasks]
-            return sum([is_stranded.get(task, 1) for task in tasks]), len(tasks)
+            return sum([is_stranded.get(task, 1) for task in tasks]), len(tasks), count_partitions(self._ssn, tasks)
 
         extra = 0 if self._slots_decide and len(self._shapes) == 1 else 2
         for count in range(sum([offer.breaks for offer in offers]) + 1):

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.journal import EVICT
+from vcsched.eviction.gangs import count_partitions
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -25,6 +26,7 @@ class Cost(NamedTuple):
     gangs: int  # jobs that fall below their minimum
     stranded: int  # victims for which no node has free resources
     pods: int
+    partitions: int  # segments and sub-groups that lose a pod
 
 
 class GangPlan(NamedTuple):
@@ -43,7 +45,7 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
     ops = tuple(sorted(statement.plan(), key=lambda op: op.kind != EVICT))  # the reprieve has mixed them
     broken = sum([job.is_whole() and not is_whole for job, is_whole in jobs.items()])
     highest = float(max([job.priority for job in jobs])) if jobs else -np.inf
-    return GangPlan(Cost(highest, broken, without_node, len(victims)), ops)
+    return GangPlan(Cost(highest, broken, without_node, len(victims), count_partitions(ssn, victims)), ops)
 
 
 def stranded(ssn: Session, victims: list[Task]) -> int:

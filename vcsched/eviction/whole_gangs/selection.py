@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 FEW_OFFERS: Final = 40
 """Sets of victims are enumerated only among this many offers."""
 
-_Step = tuple[tuple[float, float], list[Offer]]  # the gangs and the pods lost for each slot gained, and the offers
+_Step = tuple[tuple[float, float, bool], list[Offer]]
+"""The gangs and the pods lost for each slot gained, whether no partition on the node has lost a pod yet; the offers."""
 
 
 class Greedy:
@@ -38,6 +39,7 @@ class Greedy:
         self._evicted: dict[Offer, None] = {}
         self._gone: set[Job] = set()
         self._shrunk: set[Job] = set()  # have lost surplus pods
+        self._partner_rows: set[int] = set()
         self._gains: dict[tuple[Offer, ...], float] = {}  # since the last eviction
 
     def evict(self, statement: Statement) -> list[Offer]:
@@ -68,7 +70,9 @@ class Greedy:
         self._shrunk.update([offer.job for offer in offers if not offer.is_whole])
         self._slots.update(rows)
         self._gains.clear()
-        return rows
+        partners = gangs.rows_of_partners(self._ctx.ssn, [task for offer in offers for task in offer.tasks])
+        self._partner_rows |= partners
+        return [*rows, *partners]
 
     def _step(self, row: int) -> _Step | None:
         """Return the cheapest way to open one more slot on a node."""
@@ -83,7 +87,7 @@ class Greedy:
                 freed = freed_by({task: None for offer in offers for task in offer.tasks})
                 self._gains[key] = self._slots.lacking() - self._slots.lacking(freed)
             if (gain := self._gains[key]) > 0:
-                cost = sum([offer.breaks for offer in offers]) / gain, pods / gain
+                cost = sum([offer.breaks for offer in offers]) / gain, pods / gain, row not in self._partner_rows
                 if best is None or cost < best[0]:
                     best = cost, offers
         return best

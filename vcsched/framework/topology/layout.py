@@ -25,12 +25,22 @@ class Constraint:
     """Some pods must share a domain of a tier up to `limit`. Tiers are tried from `first` upwards.
 
     A preference alone has the root's tier as its limit. `label` is the node label of a required level. `by_label`
-    tells a request by annotation from one by `networkTopology`.
+    tells a request by annotation from one by `networkTopology`. With a `tier_name`, that selects the domains, and
+    `limit` is the highest tier among them.
     """
 
     def __init__(
-        self, key: TreeKey, tree: DomainTree, limit: int, first: int = 0, *, label: str = "", by_label: bool = False
+        self,
+        key: TreeKey,
+        tree: DomainTree,
+        limit: int,
+        first: int = 0,
+        *,
+        label: str = "",
+        by_label: bool = False,
+        tier_name: str = "",
     ) -> None:
+        self.tier_name = tier_name
         self.key = key
         self.tree = tree
         self.limit = limit
@@ -46,21 +56,23 @@ class Constraint:
     @property
     def allowed(self) -> BoolArray:
         """A mask of the tree's domains that satisfy the constraint."""
+        if self.tier_name:
+            return self.tree.within_named(self.tier_name)
         return self.tree.within(self.limit, is_exact=bool(self.label))
 
     @property
     def signature(self) -> Hashable:
         """A key that is equal for constraints that allow the same domains."""
-        return self.key, self.limit, bool(self.label)
+        return self.key, self.limit, bool(self.label), self.tier_name
 
     @property
     def level(self) -> str:
         """What messages call a domain at the limit, such as "rack"."""
-        return self.tree.tier_name(self.limit) or f"HyperNode of tier {self.limit}"
+        return self.tier_name or self.tree.tier_name(self.limit) or f"HyperNode of tier {self.limit}"
 
     def name_of(self, domain: Domain) -> str:
         """Return what messages call one domain, such as "rack r14"."""
-        return f"{self.tree.tier_name(domain.tier) or 'HyperNode'} {domain.label}"
+        return f"{domain.tier_name or self.tree.tier_name(domain.tier) or 'HyperNode'} {domain.label}"
 
     def widest(self, domain: Domain) -> Domain | None:
         """Return the widest allowed domain that contains this one, or None if this one is not allowed."""

@@ -118,7 +118,8 @@ class Topology:
             asked = job.topology if part.sub is None else part.sub.topology if part.sub.policy else None
             limit = self.tier_limit(job, asked) if self._ssn.gradient_for_job else None
             if limit is not None:
-                part.constraint = Constraint(self.key, self.tree, limit)
+                part.constraint = self._constraint(job, asked, limit)
+                unresolved = unresolved or self._why_without_effect(asked)
             elif asked is not None and asked.mode != "soft":
                 unresolved = unresolved or self._why_unresolved(asked)
         if self._ssn.compat.volcano_topology and not self._ssn.cluster_state.domains.is_proper():
@@ -126,6 +127,21 @@ class Topology:
         if self._ssn.compat.unresolved_topology == "pend":
             return GangLayout(gang, flaw=unresolved)
         return GangLayout(gang, ignored=unresolved)
+
+    def _constraint(self, job: Job, asked: NetworkTopology | None, limit: int) -> Constraint:
+        """Return the constraint for a `networkTopology` with this limit. A soft one has that of its job."""
+        hard = job.topology if asked is not None and asked.mode == "soft" else asked
+        is_by_name = hard is not None and hard.mode != "soft" and hard.highest_tier_allowed is None
+        name = hard.highest_tier_name if hard is not None and is_by_name else ""
+        if name not in self.tree.tier_names or self._ssn.compat.volcano_topology:
+            return Constraint(self.key, self.tree, limit)
+        highest = int(self.tree.tier_of[self.tree.within_named(name)].max(initial=limit))
+        return Constraint(self.key, self.tree, highest, tier_name=name)
+
+    def _why_without_effect(self, asked: NetworkTopology | None) -> str:
+        if asked is None or asked.mode == "soft" or not self.tree.is_flat or self._ssn.compat.volcano_topology:
+            return ""
+        return f"a hard networkTopology needs HyperNodes, or nodes with the labels in {PLUGIN}'s levels; there are none"
 
     def tier_limit(self, job: Job, asked: NetworkTopology | None) -> int | None:
         """Return the highest tier that a `networkTopology` of a job or of one of its sub-groups allows, or None if it

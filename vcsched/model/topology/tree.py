@@ -23,9 +23,10 @@ class Domain:
     after its last descendant).
     """
 
-    def __init__(self, name: str, tier: int, label: str = "") -> None:
+    def __init__(self, name: str, tier: int, label: str = "", tier_name: str = "") -> None:
         self.name = name
         self.tier = tier
+        self.tier_name = tier_name  # of a HyperNode
         self.label = label or name
         self.parent: Domain | None = None
         self.children: list[Domain] = []
@@ -101,6 +102,7 @@ class DomainTree:
         exists[self.root.rows] = 1.0
         self._overlaps = bool((self.sums(exists) != self.sizes).any())
         self._within: dict[tuple[int, bool], BoolArray] = {}
+        self._named: dict[str, BoolArray] = {}
 
     @property
     def is_flat(self) -> bool:
@@ -126,6 +128,19 @@ class DomainTree:
                 if domain.tier == tier:
                     mask[domain.index : domain.end] = True
             self._within[tier, is_exact] = mask
+        return mask
+
+    def within_named(self, name: str) -> BoolArray:
+        """Return a mask of the domains that a tier's name allows. Branches of different depth may give it to different
+        tiers, so it selects the domains that carry it and those inside them. Lower domains count too, and unnamed ones
+        of its lowest tier."""
+        mask = self._named.get(name)
+        if mask is None:
+            lowest = self.tier_names[name]
+            mask = self._named[name] = self.tier_of < lowest
+            for domain in self.domains[1:]:
+                if domain.tier_name == name or (domain.tier == lowest and not domain.tier_name):
+                    mask[domain.index : domain.end] = True
         return mask
 
     def containing(self, rows: Iterable[int]) -> Domain | None:

@@ -38,19 +38,21 @@ class Why:
     """The main obstacle of a job: a short stage name and a sentence for users, both empty if there is none.
 
     `cause` identifies the obstacle within its stage where the sentence is too variable for that. `text` is Volcano's
-    message for this case, if it has one.
+    message for this case, if it has one. `context` tells apart equal obstacles whose sentences would be stale in
+    each other's place, as before and after admission.
     """
 
     stage: str = ""
     sentence: str = ""
     cause: str = ""
     text: str = ""
+    context: str = ""
 
     @property
     def obstacle(self) -> str:
         """A key that identifies the obstacle and ignores the numbers in its sentence. Reports are repeated when it
         changes."""
-        return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}"
+        return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}{self.context}"
 
     @property
     def is_lack_of_nodes(self) -> bool:

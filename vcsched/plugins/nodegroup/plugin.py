@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.framework.plugin import UNRESOLVABLE, Ask, Nodes, Plugin, Verdict
+from vcsched.framework.plugin import UNRESOLVABLE, UNSCHEDULABLE, Ask, Nodes, Plugin, Verdict
 from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS
 from vcsched.kube.objects import NodeGroupAffinity
 from vcsched.model.amounts import resources
@@ -65,6 +65,9 @@ class NodeGroup(Plugin):
         if self._limits:
             self._usage.begin(ssn)
             ssn.ledgers.add(self, self._usage)
+        self._full_code = UNSCHEDULABLE if ssn.eviction_policy.preempt_spares else UNRESOLVABLE
+        if self._limits and ssn.eviction_policy.preempt_spares:
+            ssn.limited_by_node = lambda task: bool(self.full(ssn.search.ask(task)))
 
     def queue_key(self, queue: Queue) -> Hashable:
         return self._rules.get(queue.name)
@@ -100,7 +103,7 @@ class NodeGroup(Plugin):
         rule = self._rule(ask)
         full = [group for group in self.full(ask) if rule.allows(group)]
         refused = nodes.label(NODE_GROUP).where(lambda group: group in full)
-        verdict.fail(refused, "node group resource limit exceeded", UNRESOLVABLE)
+        verdict.fail(refused, "node group resource limit exceeded", self._full_code)
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         return nodes.label(NODE_GROUP).map(partial(self._rule(ask).score, in_order=self._in_order))

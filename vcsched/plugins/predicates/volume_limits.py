@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import Ask, Nodes, OneNode, Plugin
-from vcsched.model.status import UNSCHEDULABLE
+from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -26,6 +26,22 @@ class VolumeLimitsFilter:
         self._attachments = ssn.cluster.storage.attachments
         ssn.predicate.add(plugin, vector=self.refuse, reads="room", applies=self.applies)
         ssn.predicate.add(plugin, vector=self.refuse_shared, reads="room", applies=self.has_shared)
+        self._topologies = ssn.cluster.storage.topologies
+        if self._topologies.partial and not ssn.compat.ignores_missing_drivers:
+            ssn.predicate.add(plugin, vector=self.refuse_without_driver, reads="room", applies=self.has_drivers)
+
+    def has_drivers(self, ask: Ask) -> bool:
+        need = ask.shape.need
+        return need is not None and bool(need.drivers)
+
+    def refuse_without_driver(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        """Refuse the nodes on which the driver of a volume is not installed."""
+        need = ask.shape.need
+        assert need is not None
+        for driver in need.drivers:
+            lacks = [node is not None and self._topologies.lacks(node.name, driver) for node in nodes.objects()]
+            mask = lacks[0] if isinstance(nodes, OneNode) else np.array(lacks, dtype=np.bool_)
+            verdict.fail(mask, f"node(s) without the CSI driver {driver}", UNRESOLVABLE)
 
     def applies(self, ask: Ask) -> bool:
         need = ask.shape.need

@@ -86,7 +86,7 @@ class Reservation(Plugin):
         rules.begin(ssn)
         lost = self._upkeep.begin(ssn)
         self._unplanned = self._selection.find_unplanned() if self._is_new else lost
-        self._is_new = self._is_new and any(kind.is_loading() for kind in ssn.cluster_state.held.kinds)
+        self._is_new = self._is_new and ssn.cluster.is_loading
         if not ssn.compat.fixed_reservations:
             order.begin(ssn)
             ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)

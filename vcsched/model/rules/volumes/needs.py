@@ -23,7 +23,7 @@ class Need:
     last `made` of them get a new one in any case. `may_match`: there are free volumes that others could get.
     `volumes`: how many volumes come to a node with the pod, by the resource that counts them, without those that are
     `shared` with other pods, and so may be there already. `exclusive`: claims that other pods have as well, though only
-    one may use them.
+    one may use them. `drivers`: those of its volumes that some nodes lack.
     """
 
     problem: str
@@ -35,6 +35,7 @@ class Need:
     volumes: tuple[tuple[str, int], ...]
     shared: tuple[tuple[str, str], ...]
     exclusive: tuple[Claim, ...]
+    drivers: tuple[str, ...] = ()
 
     @property
     def offered(self) -> int:

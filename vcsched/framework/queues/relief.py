@@ -1,0 +1,58 @@
+"""Whether evictions could bring a queue within its limits for some pending pods.
+
+`preempt` and `reclaim` act only for pods without gates. So the gate of a queue has to go for a pod that they could
+serve, or priority and shares would not count for it. The actions decide later which pods are evicted.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.status import EVICTABLE
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+def could_evict_for(ssn: Session, tasks: list[Task], together: Task, is_within: Callable[[], bool]) -> bool:
+    """Return whether `is_within` holds without the pods that these tasks of one job may evict. `together` stands for
+    them with the sum of their requests. Nothing changes."""
+    if ssn.compat.admission_ignores_evictions or any(task.never_preempts for task in tasks):
+        return False
+    trial, was_quiet = ssn.trial(), ssn.accounting.quiet
+    ssn.accounting.quiet = True
+    try:
+        for victims in _victims(ssn, tasks, together):
+            for victim in victims:
+                trial.evict(victim, "")
+            if victims and is_within():
+                return True
+        return False
+    finally:
+        trial.rollback()
+        ssn.accounting.quiet = was_quiet
+
+
+def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[Task]]:
+    """Yield the pods that the plugins allow as victims, job by job."""
+    job, actions = tasks[0].job, ssn.configuration.actions
+    if job is None or job.queue is None:
+        return
+    if ("preempt" in actions or "gangpreempt" in actions) and job.priority > min(ssn.cluster_state.priorities.counts):
+        for pods in _evictable(other for other in job.queue.jobs.values() if other.priority < job.priority):
+            yield ssn.preemptable(tasks[0], pods)
+    if ("reclaim" in actions or "gangreclaim" in actions) and ssn.preemptive(job.queue, tasks):
+        for limit in ssn.reclaimable.limits(job.queue, together):
+            others = [queue for queue in limit.queues if queue is not job.queue and queue.reclaimable]
+            for pods in _evictable(other for queue in others for other in queue.jobs.values()):
+                yield ssn.reclaimable(tasks[0], pods)
+
+
+def _evictable(jobs: Iterable[Job]) -> Iterator[list[Task]]:
+    for job in jobs:
+        if pods := [task for task in job.tasks.values() if task.status in EVICTABLE and task.preemptable and task.node]:
+            yield pods

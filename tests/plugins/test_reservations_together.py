@@ -13,7 +13,7 @@ from tests.plugins.test_reservation import START
 from tests.plugins.test_reservations_remembered import made_now
 from vcsched.model.task import Task
 from vcsched.plugins.reservation import Reservation
-from vcsched.plugins.reservation.kept import Kept
+from vcsched.plugins.reservation.kept import ActiveReservation
 from vcsched.search.summary import EPSILON
 
 CONF = """
@@ -46,7 +46,7 @@ def cluster(seed: int) -> SessionWorld:
     return world
 
 
-def respected(task: Task, made: list[Kept], now: float) -> list[Kept]:
+def respected(task: Task, made: list[ActiveReservation], now: float) -> list[ActiveReservation]:
     """What the task must respect, said plainly."""
     earlier = list(takewhile(lambda kept: kept.job is not task.job, made))
     assert task.job is not None

@@ -26,8 +26,8 @@ from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, loads, pods
 from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.held.resources import HeldResources
-from vcsched.cache.holdings import Holdings
-from vcsched.cache.holds import Holds
+from vcsched.cache.holdings import ResourceUsage
+from vcsched.cache.holds import IdleResourceHolds
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
@@ -92,8 +92,8 @@ class SchedulerCache:
             self.cluster_state, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
         )
         self.shapes = Shapes(self.cluster_state)
-        self.holdings = Holdings(self.cluster_state)
-        self.holds = Holds(self.cluster_state)
+        self.holdings = ResourceUsage(self.cluster_state)
+        self.holds = IdleResourceHolds(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)

@@ -1,4 +1,4 @@
-"""Holdings: how much of a resource the cluster has, how much is free, and who has the rest.
+"""Resource usage: how much of a resource the cluster has, how much is free, and who has the rest.
 
 Users are told this when their pods wait for room, thousands of them at the close of one session. So it is read off the
 tables when the first one asks, and holds until the room of a node changes.
@@ -23,7 +23,7 @@ REQUESTS = 1_000
 """Of so many it is kept whether a node is large enough."""
 
 
-class Held(NamedTuple):
+class ResourceHolders(NamedTuple):
     """Who holds a resource: `jobs` of ours, of which `largest` holds `most`. Of what is `used` pods of other schedulers
     may have a part."""
 
@@ -33,7 +33,7 @@ class Held(NamedTuple):
     most: float
 
 
-class Holdings:
+class ResourceUsage:
     """Answers from the present cluster state. Amounts are in the unit of the resource; an unknown one is 0."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
@@ -41,7 +41,7 @@ class Holdings:
         self._largest: dict[int, Job] = {}  # by column, as last found
         self._totals: dict[str, float] = {}
         self._used: dict[str, float] = {}
-        self._held_by: dict[str, Held] = {}
+        self._held_by: dict[str, ResourceHolders] = {}
         self._offered: dict[Request, bool] = {}
         self._at = self._nodes_at = -1  # where the logs of changed room and nodes were when these were found
 
@@ -54,7 +54,7 @@ class Holdings:
         """What all nodes offer beyond what pods on them ask; less than 0 where they are overfilled."""
         return self.total(name) - self._in_use(name)
 
-    def held(self, name: str) -> Held:
+    def held(self, name: str) -> ResourceHolders:
         """Who has what is not free."""
         self._refresh()
         if name not in self._held_by:
@@ -93,14 +93,14 @@ class Holdings:
             self._used[name] = 0.0 if column is None else float(np.add.reduce(nodes.used[column, : nodes.n]))
         return self._used[name]
 
-    def _held(self, name: str) -> Held:
+    def _held(self, name: str) -> ResourceHolders:
         cluster_state, column = self._cluster_state, self._cluster_state.space.index[name]
         amounts = cluster_state.job_table.alloc[column, : cluster_state.job_table.n].copy()  # its cells lie far apart
         used, jobs = self._in_use(name), int(np.count_nonzero(amounts))
         if not jobs:
-            return Held(used, 0, None, 0.0)
+            return ResourceHolders(used, 0, None, 0.0)
         row = int(amounts.argmax())
-        return Held(used, jobs, self._job_at(row, column), float(amounts[row]))
+        return ResourceHolders(used, jobs, self._job_at(row, column), float(amounts[row]))
 
     def _is_offered(self, request: Request) -> bool:
         nodes = self._cluster_state.nodes

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 
-class Hold(NamedTuple):
+class IdleResourceHold(NamedTuple):
     """A node with resources that are held for a job, and what that job waits for."""
 
     node_name: str
@@ -28,28 +28,30 @@ class Hold(NamedTuple):
     waits_for: str
 
 
-class Holds:
+class IdleResourceHolds:
     """The holds of the last session, by node. Answers are cached by request until the next `record`."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
-        self._nodes: list[tuple[Hold, list[float], list[float]]] = []  # with what is unused and what is available
-        self._found: dict[Request, list[Hold]] = {}
-        self._told: dict[Hold, set[str]] = {}  # keys of the jobs whose reason has named a hold
+        self._nodes: list[
+            tuple[IdleResourceHold, list[float], list[float]]
+        ] = []  # with what is unused and what is available
+        self._found: dict[Request, list[IdleResourceHold]] = {}
+        self._told: dict[IdleResourceHold, set[str]] = {}  # keys of the jobs whose reason has named a hold
 
     def record(self, journal: Iterable[Op], replacing: Container[Job], held_binds: Iterable[Task]) -> None:
         """Note the holds of a session that is about to close. `replacing` are the jobs that expect replacement pods.
         Jobs that were told of a hold which has ended are touched, so that their reasons are written again."""
         self._found = {}
-        holds: dict[Node, Hold] = {}
+        holds: dict[Node, IdleResourceHold] = {}
         unbound: dict[Node, list[Request]] = {}
         for op in journal:
             if op.kind == PIPELINE and op.state != UNDONE and op.node is not None and op.node not in holds:
                 waits_for = "replacement pods" if op.task.job in replacing else "pods to terminate"
-                holds[op.node] = Hold(op.node.name, op.task.job_key, waits_for)
+                holds[op.node] = IdleResourceHold(op.node.name, op.task.job_key, waits_for)
         for task in held_binds:
             if task.node is not None:
-                holds.setdefault(task.node, Hold(task.node.name, task.job_key, "volumes"))
+                holds.setdefault(task.node, IdleResourceHold(task.node.name, task.job_key, "volumes"))
                 unbound.setdefault(task.node, []).append(task.request)
         state, current = self._cluster_state, set(holds.values())
         for ended in [hold for hold in self._told if hold not in current]:
@@ -63,7 +65,7 @@ class Holds:
                     unused[column] += amount
             self._nodes.append((hold, unused, table.future[:, node.row].tolist()))
 
-    def against(self, task: Task) -> Hold | None:
+    def against(self, task: Task) -> IdleResourceHold | None:
         """Return a hold of another job without which a node would have the resources for a pending task, or None."""
         request = task.request
         if self._nodes and request not in self._found:

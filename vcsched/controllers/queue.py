@@ -23,7 +23,7 @@ OPEN_QUEUE, CLOSE_QUEUE = "OpenQueue", "CloseQueue"
 _GATHER_S = 1.0  # changes of PodGroups within this time share one write of the counts
 
 
-class Outcome(NamedTuple):
+class QueueTransition(NamedTuple):
     """The next state of a queue, whether its parent is the reason that it is closed, and the event to record."""
 
     state: str
@@ -31,7 +31,7 @@ class Outcome(NamedTuple):
     note: Note | None = None
 
 
-def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = "") -> Outcome:
+def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = "") -> QueueTransition:
     """Return the state of a queue with so many unfinished PodGroups, after a Command's action if there is one."""
     name = name_of(queue)
     state = at(queue, "status", "state") or OPEN
@@ -42,9 +42,9 @@ def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = ""
     opened = Note(OPEN_QUEUE, "Open queue succeed", NORMAL)
     refusal = None
     if action == CLOSE_QUEUE and name != admission.ROOT:
-        return Outcome(shut, False, closed)
+        return QueueTransition(shut, False, closed)
     if action == OPEN_QUEUE and not parent_is_shut:
-        return Outcome(OPEN, False, opened)
+        return QueueTransition(OPEN, False, opened)
     if action == CLOSE_QUEUE:
         refusal = Note(CLOSE_QUEUE, "Root queue cannot be closed")
     elif action == OPEN_QUEUE:
@@ -53,10 +53,12 @@ def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = ""
     elif action not in ("", "SyncQueue"):
         refusal = Note("InvalidCommand", f"action is {action!r}; use {OPEN_QUEUE} or {CLOSE_QUEUE}")
     if state not in (CLOSING, CLOSED):
-        return Outcome(shut, True, refusal or closed) if parent_is_shut else Outcome(state, False, refusal)
+        return (
+            QueueTransition(shut, True, refusal or closed) if parent_is_shut else QueueTransition(state, False, refusal)
+        )
     if by_parent and not parent_is_shut:
-        return Outcome(OPEN, False, refusal or opened)
-    return Outcome(shut, by_parent, refusal)
+        return QueueTransition(OPEN, False, refusal or opened)
+    return QueueTransition(shut, by_parent, refusal)
 
 
 class QueueController:

@@ -63,7 +63,7 @@ class _Reference(VictimSearch):
         self._settle(statement, job)
 
     def _settle(self, statement: Statement, job: Job) -> None:
-        self._outcome.settle(statement, job)
+        self._committer.settle(statement, job)
 
     def _without_reprieve(
         self, ctx: PreemptionContext, node: Node, allowed: Sequence[Task], parent: Statement, enough: Test
@@ -100,7 +100,7 @@ class ReferencePreempt(_Reference):
         statement = self._place_under(task, rules)
         if not statement:
             return False
-        self._outcome.commit(statement, task.job)
+        self._committer.commit(statement, task.job)
         return True
 
     def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:

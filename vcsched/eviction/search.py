@@ -25,9 +25,9 @@ import numpy as np
 
 from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
+from vcsched.eviction.committer import EvictionCommitter
 from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
-from vcsched.eviction.outcome import Outcome
 from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
@@ -131,13 +131,13 @@ class VictimSearch:
     def begin(self, rules: VictimRules) -> None:
         """Start the action's turn in a session."""
         self.ssn, self.rules = rules.ssn, rules
-        self._outcome = Outcome(rules.ssn, rules.action, reprieves=self.reprieves())
+        self._committer = EvictionCommitter(rules.ssn, rules.action, reprieves=self.reprieves())
         self._failed.begin(rules.ssn)
         self._planner: GangPlanner | None = None
 
     def end(self) -> None:
         """End the action's turn."""
-        self._outcome.close()
+        self._committer.close()
 
     def reprieves(self) -> bool:
         """Return whether victims that turn out to be unnecessary are spared."""
@@ -173,7 +173,7 @@ class VictimSearch:
                 self._partner_rows |= gangs.rows_of_partners(ssn, victims) if job.min_available > 1 else set()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
-        if self._outcome.settle(statement, job):
+        if self._committer.settle(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
         if is_intricate or self._is_limited_by_node(tasks[0]):
@@ -184,7 +184,7 @@ class VictimSearch:
     def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
         planner = self._planner = self._planner or GangPlanner(self.rules)
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
-        if self._outcome.settle(planner.plan(job, tasks), job, is_reprieved=True):
+        if self._committer.settle(planner.plan(job, tasks), job, is_reprieved=True):
             return
         if planner.evictions > MANY_DRY_RUNS:
             self._failed.pause(self.ssn, signature)
@@ -198,7 +198,7 @@ class VictimSearch:
     def exchange(self, task: Task, rules: VictimRules) -> bool:
         """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""
         assert task.job is not None
-        return self._outcome.settle(self._place_under(task, rules), task.job)
+        return self._committer.settle(self._place_under(task, rules), task.job)
 
     def _place_under(self, task: Task, rules: VictimRules) -> Statement:
         statement, usual, self.rules = self.ssn.statement(), self.rules, rules

@@ -1,8 +1,8 @@
 """What plugins may use of the shared devices in the cluster state, which is `ssn.cluster.shared`."""
 
-from vcsched.cache.sharing.chooser import Need, Outcome
+from vcsched.cache.sharing.chooser import CardChoice, Need
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.reporting import about_cards
 from vcsched.cache.sharing.states import Board, State
 
-__all__ = ["Board", "Need", "Outcome", "SharedDevices", "State", "about_cards"]
+__all__ = ["Board", "CardChoice", "Need", "SharedDevices", "State", "about_cards"]

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.claims import PodClaims
     from vcsched.model.rules.pinned_cpus import Chosen
-    from vcsched.model.rules.sharing.cards import Holding
+    from vcsched.model.rules.sharing.cards import CardAssignment
     from vcsched.model.rules.volumes.objects import Claim
     from vcsched.model.subjob import SubJob
     from vcsched.model.waiting.notes import Mark
@@ -157,7 +157,7 @@ class Task:
         self.assumed = False  # status is ours, not yet the API server's
         self.held: tuple[HeldResource, ...] = ()  # the kinds of things that it holds besides plain amounts
         self.cpus: Chosen | None = None  # that the kubelet will pin for it on its node; `cache.numa` chooses them
-        self.cards: Holding | None = None  # its parts of shared devices; `cache.sharing` follows them
+        self.cards: CardAssignment | None = None  # its parts of shared devices; `cache.sharing` follows them
         self.volume_claims: tuple[Claim, ...] = ()  # of its volumes; `cache.volumes` finds them
         self.disks: tuple[tuple[str, str], ...] = ()  # that it names itself, as `Claim.handle`
         self.devices: PodClaims | None = None  # its resource claims; `cache.devices` finds them

@@ -13,13 +13,13 @@ from vcsched.placement.packing import fill_order
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Constraint, Part
+    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import Demand
 
 
-def open_domains(part: Part, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
+def open_domains(part: GangPart, inside: Domain | None) -> tuple[BoolArray, BoolArray]:
     """Return masks of the domains inside `inside` that a part's constraint allows, and of the widest among them. If the
     part has placed pods, they are inside the widest domain around these. Every search for a domain starts from this."""
     constraint = part.constraint
@@ -40,7 +40,7 @@ def open_domains(part: Part, inside: Domain | None) -> tuple[BoolArray, BoolArra
 
 
 def candidates(
-    ssn: Session, job: Job, part: Part, demand: Demand, wanted: int, inside: Domain, home: Domain | None
+    ssn: Session, job: Job, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None
 ) -> Iterator[Domain]:
     """Yield the domains inside `inside` that may hold `wanted` of the part's pending pods, the best first.
 
@@ -84,7 +84,7 @@ def _around(constraint: Constraint, home: Domain, inside: Domain) -> list[Domain
     return around or ([inside] if widest.contains(inside) else [])
 
 
-def _ranked(ssn: Session, job: Job, part: Part, demand: Demand, indexes: IntArray, count: int) -> IntArray:
+def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: IntArray, count: int) -> IntArray:
     """Sort domains of one tier for `count` pods. The one with the fewest free slots comes first, so that large domains
     stay whole.
 

@@ -31,7 +31,7 @@ from vcsched.placement.pod_run import Mode, PodRun, give_up
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Plan, Statement
-    from vcsched.framework.topology.layout import Constraint, Part
+    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
@@ -44,7 +44,7 @@ class Miss:
     """The first part of a job that found no domain for a hard constraint. `tried` is the best domain whose slots
     sufficed, if there is one, and `fit` the reasons of its nodes."""
 
-    def __init__(self, part: Part, demand: Demand, wanted: int, inside: Domain, home: Domain | None) -> None:
+    def __init__(self, part: GangPart, demand: Demand, wanted: int, inside: Domain, home: Domain | None) -> None:
         self.part = part
         self.demand = demand
         self.wanted = wanted
@@ -70,7 +70,7 @@ class DomainSearch:
         self.miss = None
 
     def place_part(
-        self, part: Part, tasks: list[Task], wanted: int, inside: Domain | None, outer: Constraint | None
+        self, part: GangPart, tasks: list[Task], wanted: int, inside: Domain | None, outer: Constraint | None
     ) -> Statement | None:
         """Place at least `wanted` of a part's pending pods inside a domain of the enclosing constraint, `outer`."""
         constraint = part.constraint
@@ -111,7 +111,7 @@ class DomainSearch:
 
     def _in_domain(
         self,
-        part: Part,
+        part: GangPart,
         tasks: list[Task],
         wanted: int,
         domain: Domain | None,
@@ -133,13 +133,13 @@ class DomainSearch:
 
     # ------------------------------------------------------------------ the inner parts
 
-    def in_order(self, part: Part) -> list[Part]:
+    def in_order(self, part: GangPart) -> list[GangPart]:
         """Return the inner parts in placement order. The sub-groups that the job's minimum needs come first."""
         if part.parts[0].sub is None:
             return part.parts
         required = required_sub_jobs(self._ssn, self._job)
 
-        def compare(a: Part, b: Part) -> int:
+        def compare(a: GangPart, b: GangPart) -> int:
             assert a.sub is not None
             assert b.sub is not None
             if (a.sub.key in required) != (b.sub.key in required):
@@ -149,7 +149,7 @@ class DomainSearch:
         return sorted(part.parts, key=cmp_to_key(compare))
 
     def _place_parts(
-        self, part: Part, inner: list[Part], wanted: int, domain: Domain | None, constraint: Constraint | None
+        self, part: GangPart, inner: list[GangPart], wanted: int, domain: Domain | None, constraint: Constraint | None
     ) -> Statement | None:
         """Place inner parts one after another, until the job has its minimum."""
         statement = self._ssn.trial()
@@ -175,7 +175,7 @@ class DomainSearch:
         give_up(statement, self._reasons)
         return None
 
-    def _pending(self, part: Part) -> list[Task]:
+    def _pending(self, part: GangPart) -> list[Task]:
         order = self._order
         return sorted([task for task in part.tasks if task.status == PENDING and task in order], key=order.__getitem__)
 
@@ -187,7 +187,7 @@ class DomainSearch:
 
     def _place_pods(
         self,
-        part: Part,
+        part: GangPart,
         tasks: list[Task],
         wanted: int,
         domain: Domain | None,
@@ -285,5 +285,5 @@ def required_sub_jobs(ssn: Session, job: Job) -> dict[str, int]:
     return required
 
 
-def _size(part: Part) -> tuple[int, list[float]]:
+def _size(part: GangPart) -> tuple[int, list[float]]:
     return len(part.tasks), [amount for task in part.tasks[:1] for _, amount in task.request.items]

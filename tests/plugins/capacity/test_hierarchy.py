@@ -12,7 +12,7 @@ from tests.plugins.asking import tasks
 from tests.plugins.capacity.worlds import GPU, firm, world_of
 from vcsched.columns.space import CPU
 from vcsched.plugins.capacity.plugin import Capacity
-from vcsched.plugins.capacity.sums import Held
+from vcsched.plugins.capacity.sums import TreeUsage
 from vcsched.plugins.capacity.tree import grow
 
 
@@ -198,7 +198,7 @@ def test_kept_sums_equal_fresh_ones_after_any_doing_and_undoing(seed: int) -> No
     ssn = world.open()
     table, n, rng = ssn.queue_table, ssn.queue_table.n, random.Random(seed)
     tree = grow(ssn.queues)
-    held = next(ledger for ledger in ssn.ledgers.active if isinstance(ledger, Held))
+    held = next(ledger for ledger in ssn.ledgers.active if isinstance(ledger, TreeUsage))
     waiting = [t for q in "abc" for t in tasks(world, f"waits-{q}")]
     running = [t for q in "abc" for t in tasks(world, f"runs-{q}")]
     rng.shuffle(waiting)

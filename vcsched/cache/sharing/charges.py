@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from vcsched.cache.sharing.chooser import Need
     from vcsched.cache.sharing.states import Pool
     from vcsched.model.amounts.resources import Amounts
-    from vcsched.model.rules.sharing.cards import Card, Part, Request
+    from vcsched.model.rules.sharing.cards import Card, ContainerRequest, Request
     from vcsched.model.rules.sharing.kind import Kind
     from vcsched.model.task import Task
 
@@ -72,7 +72,7 @@ class CardSizes:
             found = self._bounds[need] = all_of([self._of_part(*each) for each in parts])
         return found
 
-    def _of_part(self, kind: Kind, request: Request, part: Part) -> Charge:
+    def _of_part(self, kind: Kind, request: Request, part: ContainerRequest) -> Charge:
         possible = []
         for other, card, is_counted in self._cards:
             if other is kind and kind.accepts(card, request) and (grant := kind.grant(card, UNUSED, 0, part, request)):

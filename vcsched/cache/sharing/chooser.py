@@ -49,7 +49,7 @@ class Need:
         return tuple(found)
 
 
-class Outcome(NamedTuple):
+class CardChoice(NamedTuple):
     """The picks of a pod with the places of their pools in the node's state, or why it gets none. `cpus` are the CPUs
     beside these cards, if the pod's CPUs are pinned and the node says where its cards are."""
 
@@ -81,8 +81,8 @@ class Chooser:
         self._costs: dict[str, Cost] = {}
         self._needs: dict[Limits, Need | None] = {}
         self._interned: dict[Hashable, Need] = {}
-        self._outcomes: dict[Hashable, Outcome] = {}
-        self._refusals: dict[Hashable, Outcome] = {}
+        self._outcomes: dict[Hashable, CardChoice] = {}
+        self._refusals: dict[Hashable, CardChoice] = {}
 
     def rank_cards(self, kind: str, cost: Cost) -> None:
         """Choose the cards of a kind by this cost from now on, unless the configuration names a policy."""
@@ -110,7 +110,7 @@ class Chooser:
             return Need((), str(error))
         return self._interned.setdefault(requests, Need(requests, "")) if requests else None
 
-    def outcome(self, need: Need, number: float, barred: Barred = ()) -> Outcome:
+    def outcome(self, need: Need, number: float, barred: Barred = ()) -> CardChoice:
         """Return what a pod would get on nodes with this state number."""
         key = need, number, barred
         found = self._outcomes.get(key)
@@ -121,9 +121,9 @@ class Chooser:
             found = self._outcomes[key] = self._choose(need, self._states[number], barred)
         return found
 
-    def _choose(self, need: Need, state: State, barred: Barred) -> Outcome:
+    def _choose(self, need: Need, state: State, barred: Barred) -> CardChoice:
         if need.problem:
-            return Outcome(Fit(UNRESOLVABLE, need.problem))
+            return CardChoice(Fit(UNRESOLVABLE, need.problem))
         places = {each.board.kind.name: place for place, each in enumerate(state)}
         chosen, score = [], 0.0
         for request in need.requests:
@@ -131,16 +131,16 @@ class Chooser:
             if place is None:
                 if request.is_optional:
                     continue
-                return Outcome(Fit(UNRESOLVABLE, f"node(s) had no registered {kind.name} device"))
+                return CardChoice(Fit(UNRESOLVABLE, f"node(s) had no registered {kind.name} device"))
             (board, uses), without = state[place], barred[place] if barred else _NONE
             picks = kind.choose(request, board.cards, uses, self._policy, self._costs.get(kind.name), without)
             if picks is None:
                 return self._refusal(request, board, without)
             chosen.append((place, picks))
             score += kind.score(request, board.cards, uses, picks, self._policy)
-        return Outcome(None, tuple(chosen), score)
+        return CardChoice(None, tuple(chosen), score)
 
-    def _refusal(self, request: Request, board: Board, barred: frozenset[int]) -> Outcome:
+    def _refusal(self, request: Request, board: Board, barred: frozenset[int]) -> CardChoice:
         """Return why a board does not serve a request. Evictions can help only if its empty cards would."""
         key = request, board, barred
         if key not in self._refusals:
@@ -151,10 +151,10 @@ class Chooser:
                 fit = Fit(UNRESOLVABLE, f"node(s) had too few healthy {kind.noun}s of the requested type, UUID or size")
             else:
                 fit = Fit(UNSCHEDULABLE, f"node(s) had too few {kind.noun}s with a large enough free share")
-            self._refusals[key] = Outcome(fit)
+            self._refusals[key] = CardChoice(fit)
         return self._refusals[key]
 
-    def beside_cpus(self, need: Need, number: float, barred: Barred, wanted: Wanted, numa_number: float) -> Outcome:
+    def beside_cpus(self, need: Need, number: float, barred: Barred, wanted: Wanted, numa_number: float) -> CardChoice:
         """Return the outcome for a pod with pinned CPUs: cards and CPUs of one NUMA node, or else of one socket. If
         neither has both, only the policy single-numa-node refuses the pod."""
         anywhere, state = self.outcome(need, number, barred), self._states[number]
@@ -170,5 +170,5 @@ class Chooser:
             if found.refusal is None and (given := self._numa.given_within(numa_number, wanted, within)):
                 return found._replace(cpus=given)
         if cpus.policy == SINGLE:
-            return Outcome(Fit(UNSCHEDULABLE, "node(s) had no NUMA node with both the CPUs and the devices"))
+            return CardChoice(Fit(UNSCHEDULABLE, "node(s) had no NUMA node with both the CPUs and the devices"))
         return anywhere

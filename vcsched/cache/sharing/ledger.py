@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
 from vcsched.cache.sharing.charges import CardSizes, amounts_of, at_least_asked, taken
-from vcsched.cache.sharing.chooser import Chooser, Outcome
+from vcsched.cache.sharing.chooser import CardChoice, Chooser
 from vcsched.cache.sharing.states import Board, BoardUse, Pool, States
 from vcsched.model.amounts.charge import Charge, exactly
-from vcsched.model.rules.sharing.cards import UNUSED, Holding, SharingError
+from vcsched.model.rules.sharing.cards import UNUSED, CardAssignment, SharingError
 from vcsched.model.rules.sharing.config import CONFIG_KEY, DEFAULT_CONFIG, parse_config
 from vcsched.model.rules.sharing.kind import NS, amount_of
 from vcsched.model.rules.sharing.kinds import enabled_kinds, not_enabled
@@ -286,10 +286,10 @@ class SharedDevices:
                 cards = pools[request.kind].by_id() if request.kind in pools else {}
                 if found := self.chooser.kinds[request.kind].shares(task.pod, request, cards):
                     shares[request.kind] = found
-            holding = Holding(node.name, shares) if shares else holding
+            holding = CardAssignment(node.name, shares) if shares else holding
         self._hold(task, holding)
 
-    def _hold(self, task: Task, holding: Holding | None) -> None:
+    def _hold(self, task: Task, holding: CardAssignment | None) -> None:
         task.cards = holding
         if not self.counts_requests:
             self._cluster_state.held.outdated[task] = None
@@ -354,20 +354,20 @@ class SharedDevices:
             for place, picks in outcome.picks
         }
         if shares:
-            self._hold(task, Holding(node.name, shares))
+            self._hold(task, CardAssignment(node.name, shares))
             cells.cards[node.row] = self.states.number(outcome.applied_to(self.states[visible]))
             self._cluster_state.room_log.rows.append(node.row)
             self.changed.add(node.name)
         return ""
 
-    def _choose(self, task: Task, need: Need, node: Node, number: float) -> Outcome:
+    def _choose(self, task: Task, need: Need, node: Node, number: float) -> CardChoice:
         """Choose cards on a node whose cards are in the state with this number."""
         outcome = self.chooser.outcome(need, number, need.barred(self.pools.get(node.name, ())))
         if task.form.pinned is not None and task.cpus is not None and outcome.refusal is None:
             return self._with_cpus(task, need, node, number)
         return outcome
 
-    def _with_cpus(self, task: Task, need: Need, node: Node, number: float) -> Outcome:
+    def _with_cpus(self, task: Task, need: Need, node: Node, number: float) -> CardChoice:
         """Choose cards together with the pod's pinned CPUs, which move to the cards if necessary."""
         numa, chosen, wanted = self._cluster_state.numa, task.cpus, task.form.pinned
         assert chosen is not None

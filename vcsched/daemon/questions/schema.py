@@ -102,7 +102,7 @@ class QueueUsage(Answer, omit_defaults=True):
     history: list[History] = []
 
 
-class Outcome(Answer):
+class Prediction(Answer):
     """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found.
     `domain`: the topology domain in which it starts, if any."""
 
@@ -115,7 +115,7 @@ class Outcome(Answer):
     domain: str = ""
 
 
-class Help(Outcome, kw_only=True):
+class Help(Prediction, kw_only=True):
     """A change that lets the job start, and how."""
 
     change: str
@@ -285,7 +285,7 @@ class Queues(Versioned):
 # ------------------------------------------------------------------ what if, and when
 
 
-class Planned(Outcome, tag_field="formatVersion", tag=ANSWER, kw_only=True):
+class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
     """`plan -f`: what would become of one job of the manifest."""
 
     job: str

@@ -18,7 +18,7 @@ from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSel
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import FloatArray
-    from vcsched.framework.topology.layout import Constraint, Part
+    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.kube.objects import Object
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -32,7 +32,7 @@ MOST_JOBS = 4
 class DomainIdeas:
     """Ideas about the domains that have most free slots for the pods of a part with a hard constraint."""
 
-    def __init__(self, state: ClusterState, job: Job, part: Part, needed: list[Task]) -> None:
+    def __init__(self, state: ClusterState, job: Job, part: GangPart, needed: list[Task]) -> None:
         assert part.constraint is not None
         self._state, self._job, self._needed = state, job, needed
         self._constraint: Constraint = part.constraint

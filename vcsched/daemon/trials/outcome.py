@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.columns.space import PODS
 from vcsched.daemon.questions.domains import asks_for_topology, domain_of
-from vcsched.daemon.questions.schema import Help, Helps, Outcome, Reason
+from vcsched.daemon.questions.schema import Help, Helps, Prediction, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, stop_after
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
@@ -39,7 +39,7 @@ ALL_S = 3.0
 """So long ideas are tried: real time, so that nobody waits for longer."""
 
 
-def outcome(life: Life, key: str) -> Outcome:
+def outcome(life: Life, key: str) -> Prediction:
     """Let the cluster go on until a job has started, or some sessions have not helped."""
     cluster_state = life.cache.cluster_state
     for _ in range(SESSIONS):
@@ -48,7 +48,7 @@ def outcome(life: Life, key: str) -> Outcome:
             break
     job = cluster_state.jobs[key]
     starts = job.has_started()
-    return Outcome(
+    return Prediction(
         starts=starts,
         stopped=False,
         pods=len(job.tasks),
@@ -59,13 +59,13 @@ def outcome(life: Life, key: str) -> Outcome:
     )
 
 
-def unfinished(life: Life, key: str) -> Outcome:
+def unfinished(life: Life, key: str) -> Prediction:
     """The same in the middle of a session, when there is no more time."""
     job = life.cache.cluster_state.jobs[key]
     nodes, gone = _places(job), life.evicted.total()
     placed = f"{sum(pods for _, pods in nodes):,} of {len(job.tasks):,} pods have a place"
     sentence = f"the trial was stopped early; so far {placed}" + (f", and {gone:,} would be evicted" if gone else "")
-    return Outcome(False, True, len(job.tasks), nodes, sorted(life.evicted.items()), Reason("stopped", sentence))
+    return Prediction(False, True, len(job.tasks), nodes, sorted(life.evicted.items()), Reason("stopped", sentence))
 
 
 def _places(job: Job) -> list[tuple[str, int]]:
@@ -149,7 +149,7 @@ class _Tries:
         return None
 
 
-def _tried(life: Life, news: list[Inbound], key: str) -> Outcome:
+def _tried(life: Life, news: list[Inbound], key: str) -> Prediction:
     stop_after(TRIAL_S, partial(unfinished, life, key))
     life.happen(news)
     return outcome(life, key)

@@ -12,7 +12,7 @@ from msgspec import structs
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import called, shown
-from vcsched.daemon.questions.schema import Compared, Outcome, Planned, Reason
+from vcsched.daemon.questions.schema import Compared, Planned, Prediction, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.apply import apply
 from vcsched.daemon.trials.branch import Branch, ForbiddenError, TookTooLongError, UnusableError, stop_after
@@ -68,7 +68,7 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     keys = list(names)
     planned: list[Planned] = []
 
-    def told(key: str, found: Outcome) -> Planned:
+    def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
         return Planned(**structs.asdict(found), job=names[key] or called(job), queue=job.queue_name)
 
@@ -80,7 +80,7 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     return planned + idle
 
 
-def _outcome(life: Life, key: str) -> Outcome:
+def _outcome(life: Life, key: str) -> Prediction:
     """The outcome of one job. It starts only if a pod has a node, also where its minimum is 0 or unknown."""
     job = life.cache.cluster_state.jobs[key]
     runs = bool(job.tasks) and not job.pending and not any(task.assumed for task in job.tasks.values())

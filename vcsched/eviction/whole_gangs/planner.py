@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
     from vcsched.eviction.search import VictimRules
     from vcsched.framework.statement import Statement
-    from vcsched.framework.topology.layout import Constraint, Part
+    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.topology.tree import Domain
@@ -107,7 +107,7 @@ class GangPlanner:
         return statement
 
     def _best(
-        self, part: Part, tasks: list[Task], minimum: int, inside: Domain | None, outer: Constraint | None
+        self, part: GangPart, tasks: list[Task], minimum: int, inside: Domain | None, outer: Constraint | None
     ) -> GangPlan | None:
         """Return the cheapest plan for `minimum` pending pods of a part, inside a domain of the enclosing part."""
         prospects, constraint = Prospects(self._rules, tasks), part.constraint
@@ -143,7 +143,7 @@ class GangPlanner:
 
     def _in_domain(
         self,
-        part: Part,
+        part: GangPart,
         tasks: list[Task],
         minimum: int,
         domain: Domain | None,
@@ -192,7 +192,7 @@ class GangPlanner:
             statement.rollback()
 
     def _part_by_part(
-        self, part: Part, tasks: list[Task], minimum: int, domain: Domain | None, constraint: Constraint | None
+        self, part: GangPart, tasks: list[Task], minimum: int, domain: Domain | None, constraint: Constraint | None
     ) -> GangPlan | None:
         ssn, statement, wanted = self._ssn, self._ssn.trial(), set(tasks)
         placed = 0

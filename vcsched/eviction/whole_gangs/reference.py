@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.eviction import gangs
-from vcsched.eviction.outcome import Outcome
+from vcsched.eviction.committer import EvictionCommitter
 from vcsched.eviction.preemptors import is_starving, pending_jobs
 from vcsched.eviction.victims import closed_for_good
 from vcsched.framework import orders
@@ -56,7 +56,7 @@ class ReferenceGangSearch:
 
     def run(self) -> None:
         """Evict for each starving job, in queue order and job order."""
-        ssn, outcome = self._ssn, Outcome(self._ssn, self._action, reprieves=False)
+        ssn, outcome = self._ssn, EvictionCommitter(self._ssn, self._action, reprieves=False)
         queues, jobs_of = orders.by_queue(ssn, [job for job in pending_jobs(ssn) if is_starving(ssn, job)])
         while queues:
             queue = queues.pop()

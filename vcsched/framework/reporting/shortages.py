@@ -17,7 +17,7 @@ from vcsched.model.amounts.resources import CPU, human, in_order, rank
 from vcsched.model.waiting.notes import ANY, LIMIT, NO_ROOM, SHARE, UNFIT, Why
 
 if TYPE_CHECKING:
-    from vcsched.cache.holdings import Holdings
+    from vcsched.cache.holdings import ResourceUsage
     from vcsched.model.amounts.limits import Excess
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -104,13 +104,13 @@ def dearest(found: Iterable[Excess]) -> Excess:
     return max(found, key=lambda excess: rank(excess.name))
 
 
-def lack_of_nodes(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
+def lack_of_nodes(holdings: ResourceUsage, job: Job, needs: Needs) -> Why | None:
     """Explain that the nodes lack a resource, are too small, or together have too little free. Returns None if none of
     these is the case."""
     return _nowhere(holdings, needs) or _too_large(holdings, job) or _no_room(holdings, job, needs)
 
 
-def only_unusable(holdings: Holdings, needs: Needs, unusable: Mapping[str, float]) -> Why | None:
+def only_unusable(holdings: ResourceUsage, needs: Needs, unusable: Mapping[str, float]) -> Why | None:
     """Explain that too little is free apart from the `unusable` amounts on tainted nodes, or return None."""
     for name in _dearest_first(needs.amounts):
         asked, idle = needs.amounts[name], unusable.get(name, 0.0)
@@ -120,7 +120,7 @@ def only_unusable(holdings: Holdings, needs: Needs, unusable: Mapping[str, float
     return None
 
 
-def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
+def _nowhere(holdings: ResourceUsage, needs: Needs) -> Why | None:
     """Explain that no node offers a needed resource, or return None."""
     missing = [name for name, amount in needs.amounts.items() if amount and not holdings.total(name)]
     if not missing:
@@ -130,7 +130,7 @@ def _nowhere(holdings: Holdings, needs: Needs) -> Why | None:
     return Why(UNFIT, f"no node offers {', '.join(missing)}; add one that does")
 
 
-def _too_large(holdings: Holdings, job: Job) -> Why | None:
+def _too_large(holdings: ResourceUsage, job: Job) -> Why | None:
     """Explain that a pod requests more than any one node has, or return None."""
     requests: dict[Request, str] = {}
     for task in job.pending.values():
@@ -148,7 +148,7 @@ def _too_large(holdings: Holdings, job: Job) -> Why | None:
     return None
 
 
-def _no_room(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
+def _no_room(holdings: ResourceUsage, job: Job, needs: Needs) -> Why | None:
     """Explain that all nodes together have too little of a resource, in total or free, or return None."""
     short = [name for name, asked in needs.amounts.items() if asked > holdings.free(name) and name != PODS]
     if not short:
@@ -165,7 +165,7 @@ def _no_room(holdings: Holdings, job: Job, needs: Needs) -> Why | None:
     return Why(NO_ROOM, f"{head}: {_users(holdings, job, name, total)}; {need}", ANY)
 
 
-def _users(holdings: Holdings, job: Job, name: str, total: float) -> str:
+def _users(holdings: ResourceUsage, job: Job, name: str, total: float) -> str:
     """Say who uses a resource: the job that holds at least half of what is used, or else the number of jobs."""
     held = holdings.held(name)
     if held.largest is not None and 2 * held.most >= held.used:

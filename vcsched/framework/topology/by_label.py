@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import TYPE_CHECKING
 
-from vcsched.framework.topology.layout import Constraint, GangLayout, Part
+from vcsched.framework.topology.layout import Constraint, GangLayout, GangPart
 from vcsched.kube import keys
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.topology.requests import Levels, PodRequest, request_of
@@ -37,7 +37,7 @@ class LabelLayouts:
         try:
             return GangLayout(self._gang(requests))
         except _Unusable as flaw:
-            return GangLayout(Part("", list(requests), None), flaw=str(flaw))
+            return GangLayout(GangPart("", list(requests), None), flaw=str(flaw))
 
     def implied(self, job: Job) -> GangLayout | None:
         """Return a layout if every pod has required pod affinity to the gang's own pods over one label, else None."""
@@ -54,16 +54,16 @@ class LabelLayouts:
             return None
         levels = Levels(max(sorted(shared), key=self._width))
         constraint = self._constraint(levels, self._tree_key([levels]))
-        return GangLayout(Part("", list(job.tasks.values()), constraint), is_implied=True)
+        return GangLayout(GangPart("", list(job.tasks.values()), constraint), is_implied=True)
 
-    def _gang(self, requests: Requests) -> Part:
+    def _gang(self, requests: Requests) -> GangPart:
         distinct = list(dict.fromkeys(requests.values()))
         if flaw := next((request.flaw for request in distinct if request.flaw), ""):
             raise _Unusable(flaw)
         asked = list(dict.fromkeys([request.gang for request in distinct if request.gang.is_set]))
         levels = Levels(_agreed([each.required for each in asked]), _agreed([each.preferred for each in asked]))
         key = self._tree_key([levels, *_inner(distinct)]) if levels.is_set else None
-        gang = Part("", list(requests), self._constraint(levels, key))
+        gang = GangPart("", list(requests), self._constraint(levels, key))
         podsets: dict[Hashable, Requests] = {}
         for task, request in requests.items():
             name = (request.podset_group or task.role, request.podset) if request.podset.is_set else None
@@ -75,14 +75,16 @@ class LabelLayouts:
             gang.parts, gang.constraint = parts[0].parts, gang.constraint or parts[0].constraint
         return gang
 
-    def _podset(self, requests: Requests, key: TreeKey | None) -> Part:
+    def _podset(self, requests: Requests, key: TreeKey | None) -> GangPart:
         """Return the part of the pods that share one of Kueue's requests, or that have none."""
         first, request = next(iter(requests.items()))
         key = key or self._tree_key(_inner(list(dict.fromkeys(requests.values()))))
         name = request.podset_group or first.role
-        podset = Part(f"role {name}" if name else "a pod set", list(requests), self._constraint(request.podset, key))
-        segments: dict[Hashable, Part] = {}
-        others = Part(podset.title, [], None)
+        podset = GangPart(
+            f"role {name}" if name else "a pod set", list(requests), self._constraint(request.podset, key)
+        )
+        segments: dict[Hashable, GangPart] = {}
+        others = GangPart(podset.title, [], None)
         for task, own in requests.items():
             if not own.segment.is_set:
                 others.tasks.append(task)
@@ -93,7 +95,7 @@ class LabelLayouts:
             number = rank[1] // own.segment_size
             if (task.role, rank[0], number) not in segments:
                 title = f"segment {number} of role {task.role}" if task.role else f"segment {number}"
-                segment = segments[task.role, rank[0], number] = Part(title, [], self._constraint(own.segment, key))
+                segment = segments[task.role, rank[0], number] = GangPart(title, [], self._constraint(own.segment, key))
                 segment.is_segment = True
             segments[task.role, rank[0], number].tasks.append(task)
         if segments:
@@ -134,6 +136,6 @@ def _agreed(labels: list[str]) -> str:
     return named[0] if named else ""
 
 
-def _first_rank(segment: Part) -> tuple[str, tuple[int, int]]:
+def _first_rank(segment: GangPart) -> tuple[str, tuple[int, int]]:
     task = segment.tasks[0]
     return task.role, rank_of(task.pod.metadata) or (0, 0)

@@ -1,6 +1,6 @@
 """Layouts: the groups of a job's pods that each belong in one domain.
 
-Every way to ask for a topology ends in the same value. The whole gang is a `Part`. It may consist of sub-groups or of
+Every way to ask for a topology ends in the same value. The whole gang is a `GangPart`. It may consist of sub-groups or of
 Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
 """
 
@@ -84,7 +84,7 @@ class Constraint:
         return widest
 
 
-class Part:
+class GangPart:
     """Some pods of a job, of any status, and their constraint. `title` names them in messages; it is "" for the gang.
 
     `parts` divide the pods further. `sub` is set for a sub-group, which has a minimum of its own. The pending pods of
@@ -95,11 +95,11 @@ class Part:
         self.title = title
         self.tasks = tasks
         self.constraint = constraint
-        self.parts: list[Part] = []
+        self.parts: list[GangPart] = []
         self.sub: SubJob | None = None
         self.is_segment = False
 
-    def walk(self) -> Iterator[Part]:
+    def walk(self) -> Iterator[GangPart]:
         """Yield this part and all parts inside it."""
         yield self
         for part in self.parts:
@@ -135,15 +135,15 @@ class GangLayout:
     A layout that `is_implied` follows from pod affinity to the job's own pods, which the filters enforce anyway.
     """
 
-    def __init__(self, gang: Part, *, flaw: str = "", ignored: str = "", is_implied: bool = False) -> None:
+    def __init__(self, gang: GangPart, *, flaw: str = "", ignored: str = "", is_implied: bool = False) -> None:
         self.gang = gang
         self.flaw = flaw
         self.ignored = ignored
         self.is_implied = is_implied
         self.constrains = any(part.constraint is not None for part in gang.walk())
-        self._paths: dict[Task, list[Part]] = {}
+        self._paths: dict[Task, list[GangPart]] = {}
 
-    def parts_of(self, task: Task) -> list[Part]:
+    def parts_of(self, task: Task) -> list[GangPart]:
         """Return the parts that contain a pod, the widest first."""
         if not self._paths:
             for part in self.gang.walk():

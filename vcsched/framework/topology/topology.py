@@ -10,7 +10,7 @@ import numpy as np
 from vcsched.cache.topology.domains import HYPERNODES, TreeKey
 from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.framework.topology.by_label import LabelLayouts
-from vcsched.framework.topology.layout import Constraint, GangLayout, Part
+from vcsched.framework.topology.layout import Constraint, GangLayout, GangPart
 from vcsched.model.status import ALLOCATED, HOLDING, PIPELINED
 from vcsched.model.topology.requests import ANNOTATIONS
 
@@ -104,10 +104,10 @@ class Topology:
 
     def plain(self, job: Job) -> GangLayout:
         """Return the layout of a job without constraints: the gang and its sub-groups."""
-        gang = Part("", list(job.tasks.values()), None)
+        gang = GangPart("", list(job.tasks.values()), None)
         for sub in list(job.subjobs.values()) if job.policies else []:
             title = f"sub-group {sub.key.removeprefix(job.key + '/')}" if sub.policy else "the pods of no sub-group"
-            gang.parts.append(Part(title, list(sub.tasks.values()), None))
+            gang.parts.append(GangPart(title, list(sub.tasks.values()), None))
             gang.parts[-1].sub = sub
         return GangLayout(gang)
 

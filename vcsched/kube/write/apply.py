@@ -49,7 +49,7 @@ class _Written(NamedTuple):
     was_sent: bool = True
 
 
-class Outcome(NamedTuple):
+class WriteResult(NamedTuple):
     """How a write ended; the fields of `Wrote`."""
 
     ok: bool
@@ -84,7 +84,7 @@ class Applier:
         self._podgroups = KINDS[PodGroup]
         self._queues = KINDS[Queue]
 
-    async def apply(self, job: PendingWrite) -> Outcome:
+    async def apply(self, job: PendingWrite) -> WriteResult:
         """Try once. Raises `ApiError` and `FencedError`."""
         message = job.message
         if isinstance(message, Bind):
@@ -97,21 +97,21 @@ class Applier:
             return await self._podgroup_status(job, message)
         if isinstance(message, GroupConditions):
             await group_conditions.write(self._client, message, self._try_s)
-            return Outcome(True, 200)
+            return WriteResult(True, 200)
         if isinstance(message, StorageWrite):
             return await self._storage(message)
         if isinstance(message, ReserveClaim | ReleaseClaim):
             return await self._claim(message)
         if isinstance(message, FeatureWrite):
             try:
-                return Outcome(True, 200, "", await self._features.apply(message))
+                return WriteResult(True, 200, "", await self._features.apply(message))
             except Conflict as conflict:
-                return Outcome(False, 409, str(conflict))
+                return WriteResult(False, 409, str(conflict))
         return await self._queue_status(job, message)
 
     # ---------------------------------------------------------------- pods
 
-    async def _bind(self, job: PendingWrite, bind: Bind) -> Outcome:
+    async def _bind(self, job: PendingWrite, bind: Bind) -> WriteResult:
         if job.unsure:
             outcome = await self.whether_bound(bind)
             if outcome is not None:
@@ -129,31 +129,31 @@ class Applier:
             raise
         return self._bound(bind, 201)
 
-    async def whether_bound(self, bind: Bind) -> Outcome | None:
+    async def whether_bound(self, bind: Bind) -> WriteResult | None:
         """The result of a bind that got no answer; None if the pod is still unbound."""
         try:
             pod = decode(Pod, await self._client.get(self._pods.path(bind.namespace, bind.name)))
         except ApiError as error:
             if error.status == 404:
-                return Outcome(False, 404, f"pod {bind.namespace}/{bind.name} is gone")
+                return WriteResult(False, 404, f"pod {bind.namespace}/{bind.name} is gone")
             raise
         name = f"pod {bind.namespace}/{bind.name}"
         if pod.metadata.uid != bind.uid:
-            return Outcome(False, 409, f"{name} was replaced by another pod of the same name")
+            return WriteResult(False, 409, f"{name} was replaced by another pod of the same name")
         if pod.spec.node_name == bind.node:
             return self._bound(bind, 200)
         if pod.spec.node_name:
-            return Outcome(False, 409, f"{name} is already assigned to node {pod.spec.node_name}")
+            return WriteResult(False, 409, f"{name} is already assigned to node {pod.spec.node_name}")
         if pod.metadata.deletion_timestamp is not None:
-            return Outcome(False, 409, f"{name} is being deleted")
+            return WriteResult(False, 409, f"{name} is being deleted")
         return None
 
-    def _bound(self, bind: Bind, status: int) -> Outcome:
+    def _bound(self, bind: Bind, status: int) -> WriteResult:
         text = f"Successfully assigned {bind.namespace}/{bind.name} to {bind.node}"
         self._record(Event(_pod(bind), "Normal", keys.REASON_SCHEDULED, text))
-        return Outcome(True, status)
+        return WriteResult(True, status)
 
-    async def _evict(self, job: PendingWrite, evict: Evict) -> Outcome:
+    async def _evict(self, job: PendingWrite, evict: Evict) -> WriteResult:
         """Write the conditions, then delete; a pod that is gone was evicted. Without `DisruptionTarget` nothing is
         deleted, since a Job would count the pod as failed by its own fault."""
         if not job.marked:
@@ -161,7 +161,7 @@ class Applier:
                 await self._write_pod_status(job, evict)
             except ApiError as error:
                 if error.status == 404:
-                    return Outcome(True, 404)
+                    return WriteResult(True, 404)
                 raise
             job.marked = True
         path = self._pods.path(evict.namespace, evict.name)
@@ -169,10 +169,10 @@ class Applier:
             await self._client.delete(path, bodies.deletion(evict.uid), self._try_s)
         except ApiError as error:
             if error.status == 404 or (error.status == 409 and await self._replaced(evict)):
-                return Outcome(True, error.status)
+                return WriteResult(True, error.status)
             raise
         self._record(Event(_pod(evict), "Warning", keys.REASON_EVICT, evict.message))
-        return Outcome(True, 200)
+        return WriteResult(True, 200)
 
     async def _replaced(self, evict: Evict) -> bool:
         """Whether our pod has been replaced by another one of the same name."""
@@ -184,7 +184,7 @@ class Applier:
             raise
         return pod.metadata.uid != evict.uid
 
-    async def _pod_status(self, job: PendingWrite, write: PodStatus) -> Outcome:
+    async def _pod_status(self, job: PendingWrite, write: PodStatus) -> WriteResult:
         return self._news(Pod, await self._write_pod_status(job, write))
 
     async def _write_pod_status(self, job: PendingWrite, write: PodStatus | Evict) -> bytes:
@@ -214,7 +214,7 @@ class Applier:
 
     # ---------------------------------------------------------------- PodGroups and Queues
 
-    async def _podgroup_status(self, job: PendingWrite, write: PodGroupStatus) -> Outcome:
+    async def _podgroup_status(self, job: PendingWrite, write: PodGroupStatus) -> WriteResult:
         """The status of a PodGroup lives in the main resource. A conflict means news: read, lay in, guard."""
         path = self._podgroups.path(write.namespace, write.name)
         status = bodies.podgroup_status(write)
@@ -241,7 +241,7 @@ class Applier:
 
         return self._news(PodGroup, await self._patch_or_put(PATCH_PODGROUP, patch, put))
 
-    async def _queue_status(self, job: PendingWrite, write: QueueStatus) -> Outcome:
+    async def _queue_status(self, job: PendingWrite, write: QueueStatus) -> WriteResult:
         path = self._queues.path("", write.name, "status")
 
         async def patch() -> _Written:
@@ -261,21 +261,21 @@ class Applier:
 
     # ---------------------------------------------------------------- claims and volumes
 
-    async def _storage(self, write: StorageWrite) -> Outcome:
+    async def _storage(self, write: StorageWrite) -> WriteResult:
         kind, namespace = storage.kind_of(write)
         raw = await self._fresh(kind, namespace, write.name, write.uid)
         if refusal := storage.lay_into(raw, write):
-            return Outcome(False, 409, refusal)
+            return WriteResult(False, 409, refusal)
         path = KINDS[kind].path(namespace, write.name)
         return self._news(kind, await self._client.put(path, bodies.whole(raw), self._try_s))
 
-    async def _claim(self, write: ReserveClaim | ReleaseClaim) -> Outcome:
+    async def _claim(self, write: ReserveClaim | ReleaseClaim) -> WriteResult:
         try:
             if isinstance(write, ReserveClaim):
                 return self._news(ResourceClaim, await claims.reserve(self._client, write, self._try_s))
             return self._news(ResourceClaim, await claims.release(self._client, write, self._try_s))
         except claims.ObsoleteError as error:
-            return Outcome(False, 409, str(error))
+            return WriteResult(False, 409, str(error))
 
     # ---------------------------------------------------------------- parts
 
@@ -309,16 +309,16 @@ class Applier:
             return write.resource_version
         return known.newest(f"{write.namespace}/{write.name}", write.uid, write.resource_version)
 
-    def _news(self, kind: type[O], raw: bytes) -> Outcome:
+    def _news(self, kind: type[O], raw: bytes) -> WriteResult:
         """A write that went well, with the object of the reply if it is news."""
         try:
             obj = decode(kind, raw)
         except msgspec.DecodeError:
-            return Outcome(True, 200)
+            return WriteResult(True, 200)
         known: Known[O] | None = self._known.get(kind)
         if known is None or not key_of(obj):
-            return Outcome(True, 200, "", obj)
-        return Outcome(True, 200, "", known.saw(obj))
+            return WriteResult(True, 200, "", obj)
+        return WriteResult(True, 200, "", known.saw(obj))
 
 
 def _pod(write: Bind | Evict) -> Reference:

@@ -8,7 +8,7 @@ import time
 
 from vcsched.kube.http.tally import Tally
 from vcsched.kube.link import LockNode, SwapIntents
-from vcsched.kube.write.apply import Outcome
+from vcsched.kube.write.apply import WriteResult
 from vcsched.kube.write.lanes import PendingWrite
 
 log = logging.getLogger(__name__)
@@ -23,7 +23,7 @@ class Failures:
         self._tally = tally
         self._logged_at: dict[tuple[str, int], float] = {}
 
-    def add(self, job: PendingWrite, outcome: Outcome) -> None:
+    def add(self, job: PendingWrite, outcome: WriteResult) -> None:
         """Report a write that is given up. An object that was deleted meanwhile is no failure."""
         if outcome.ok or outcome.status == 404:
             return

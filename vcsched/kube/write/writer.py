@@ -22,7 +22,7 @@ from vcsched.kube.http.errors import ApiError, FencedError
 from vcsched.kube.http.fence import Fence
 from vcsched.kube.link import Bind, Event, Link, Wrote
 from vcsched.kube.settings import Patience
-from vcsched.kube.write.apply import Applier, Outcome
+from vcsched.kube.write.apply import Applier, WriteResult
 from vcsched.kube.write.events import Recorder
 from vcsched.kube.write.failures import Failures
 from vcsched.kube.write.lanes import Lanes, PendingWrite
@@ -90,11 +90,11 @@ class Writer:
         """End every write that is not under way; none of them leaves any more."""
         for handle, job in self._paused.values():
             handle.cancel()
-            self._report(job, Outcome(False, 0, why))
+            self._report(job, WriteResult(False, 0, why))
             self._lanes.done(job)
         self._paused.clear()
         for job in self._lanes.clear():
-            self._report(job, Outcome(False, 0, why))
+            self._report(job, WriteResult(False, 0, why))
         self._recorder.clear()
         self._mark_quiet()
 
@@ -135,7 +135,7 @@ class Writer:
                 self._recorder.record(message)
                 continue
             for overtaken in self._lanes.add(message):
-                self._report(overtaken, Outcome(False, 0, _OVERTAKEN))
+                self._report(overtaken, WriteResult(False, 0, _OVERTAKEN))
 
     def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         task = self._loop.create_task(work)
@@ -173,14 +173,14 @@ class Writer:
         try:
             outcome = await self._applier.apply(job)
         except FencedError as error:
-            self._finish(job, Outcome(False, 0, f"fenced: {error}"))
+            self._finish(job, WriteResult(False, 0, f"fenced: {error}"))
         except ApiError as error:
             if error.status in (429, 504) or error.reason == "Timeout":
                 self.parallelism.overloaded()
             await self._failed(job, error)
         except Exception as error:
             log.exception("a write of %s failed unexpectedly", job.key)
-            self._end(job, Outcome(False, 0, f"internal error: {error}"))
+            self._end(job, WriteResult(False, 0, f"internal error: {error}"))
         else:
             self.parallelism.answered(time.monotonic() - began, busy)
             self._end(job, outcome)
@@ -188,7 +188,7 @@ class Writer:
     async def _failed(self, job: PendingWrite, error: ApiError) -> None:
         """Pause and try again, leave it to a newer write, or end it."""
         if not error.worth_a_retry:
-            self._end(job, Outcome(False, error.status, str(error)))
+            self._end(job, WriteResult(False, error.status, str(error)))
             return
         rival = self._lanes.rival(job)
         if rival is not None:
@@ -196,7 +196,7 @@ class Writer:
                 self._lanes.absorb(job, rival)
                 self._lanes.done(job)
             else:
-                self._finish(job, Outcome(False, 0, _OVERTAKEN))
+                self._finish(job, WriteResult(False, 0, _OVERTAKEN))
             return
         pause_s = delay_s(job.tries, self._patience.pause_s, self._patience.pause_most_s)
         pause_s = max(error.retry_after_s, pause_s)
@@ -208,16 +208,16 @@ class Writer:
         handle = self._loop.call_later(pause_s, self._resume, job)
         self._paused[id(job)] = (handle, job)
 
-    async def _last_word(self, job: PendingWrite, error: ApiError) -> Outcome:
+    async def _last_word(self, job: PendingWrite, error: ApiError) -> WriteResult:
         """End a write whose time is over. For a bind that may have succeeded, the pod is checked once more."""
         if isinstance(job.message, Bind) and job.unsure:
             try:
                 outcome = await self._applier.whether_bound(job.message)
             except (ApiError, FencedError):
-                return Outcome(False, 0, f"outcome unknown: {error}")
+                return WriteResult(False, 0, f"outcome unknown: {error}")
             if outcome is not None:
                 return outcome
-        return Outcome(False, error.status, f"given up after {job.tries + 1} tries: {error}")
+        return WriteResult(False, error.status, f"given up after {job.tries + 1} tries: {error}")
 
     def _resume(self, job: PendingWrite) -> None:
         del self._paused[id(job)]
@@ -226,22 +226,22 @@ class Writer:
 
     # ---------------------------------------------------------------- results
 
-    def _end(self, job: PendingWrite, outcome: Outcome) -> None:
+    def _end(self, job: PendingWrite, outcome: WriteResult) -> None:
         """Finish a write with what the API server made of it, as opposed to one that we withdraw."""
         self._failures.add(job, outcome)
         self._finish(job, outcome)
 
-    def _finish(self, job: PendingWrite, outcome: Outcome) -> None:
+    def _finish(self, job: PendingWrite, outcome: WriteResult) -> None:
         message = job.message
         if isinstance(message, Bind) and message.gang and not outcome.ok:
             self._collect()  # what is still on the link was decided before the failure was known
             text = f"held: the bind of {message.namespace}/{message.name} failed"
             for held in self._lanes.hold(message.gang):
-                self._report(held, Outcome(False, 0, text))
+                self._report(held, WriteResult(False, 0, text))
         self._lanes.done(job)
         self._report(job, outcome)
 
-    def _report(self, job: PendingWrite, outcome: Outcome) -> None:
+    def _report(self, job: PendingWrite, outcome: WriteResult) -> None:
         spent_s, ended = (time.monotonic() - job.began, time.time()) if job.began else (0.0, 0.0)
         for number in job.numbers:
             self._link.put(Wrote(number, outcome.ok, outcome.status, outcome.reason, outcome.obj, spent_s, ended))

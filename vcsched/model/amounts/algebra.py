@@ -12,7 +12,7 @@ from functools import lru_cache
 from vcsched.kube.keys import CPU, MEMORY, PODS
 from vcsched.model.amounts.resources import Amounts, scale
 
-Held = Mapping[str, float]
+AmountsView = Mapping[str, float]
 
 
 @lru_cache(maxsize=4096)
@@ -21,20 +21,20 @@ def tolerance(name: str) -> float:
     return 0.1 / scale(name)
 
 
-def add(left: Held, right: Held) -> Amounts:
+def add(left: AmountsView, right: AmountsView) -> Amounts:
     """Sum; has every resource of either."""
     total = dict(left)
     add_into(total, right)
     return total
 
 
-def add_into(total: Amounts, more: Held) -> None:
+def add_into(total: Amounts, more: AmountsView) -> None:
     """Add `more` to `total` in place."""
     for name, amount in more.items():
         total[name] = total.get(name, 0.0) + amount
 
 
-def set_max(left: Held, right: Held) -> Amounts:
+def set_max(left: AmountsView, right: AmountsView) -> Amounts:
     """The larger of each; a scalar that only one side has keeps its value."""
     top = dict(left)
     for name, amount in right.items():
@@ -45,6 +45,6 @@ def set_max(left: Held, right: Held) -> Amounts:
     return top
 
 
-def is_empty(held: Held) -> bool:
+def is_empty(held: AmountsView) -> bool:
     """Whether all amounts except pods are 0."""
     return all(name == PODS or amount < tolerance(name) for name, amount in held.items())

@@ -14,7 +14,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
-from vcsched.plugins.capacity.sums import UNKNOWN, Held
+from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
 from vcsched.plugins.capacity.tree import Path, Tree
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ class Books:
         self,
         ssn: Session,
         tree: Tree,
-        held: Held | None,
+        held: TreeUsage | None,
         limits: Limits,
         limit_cells: LimitCells,
         tolerance: FloatArray,

@@ -34,7 +34,7 @@ from vcsched.plugins.capacity.gauges import numbers_of
 from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
-from vcsched.plugins.capacity.sums import Held
+from vcsched.plugins.capacity.sums import TreeUsage
 from vcsched.plugins.capacity.tree import Tree, flat, grow
 from vcsched.plugins.capacity.tree_queue import TreeQueue
 from vcsched.plugins.capacity.victims import Reclaim
@@ -65,7 +65,7 @@ class Capacity(Plugin):
     _tolerance: FloatArray
     _limit_cells: LimitCells
     _books: Books
-    _held: Held | None  # None: without a hierarchy the queue table has it
+    _held: TreeUsage | None  # None: without a hierarchy the queue table has it
 
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
@@ -148,7 +148,7 @@ class Capacity(Plugin):
         if grown_for != self._grown_for:
             self._grown_for = grown_for
             self._tree = grow(queues) if is_tree else flat(queues)
-            self._held = Held(ssn, self._tree) if self._tree.levels else None
+            self._held = TreeUsage(ssn, self._tree) if self._tree.levels else None
         if is_tree:
             self._written = tree_limits(ssn, self._tree, queues.values(), self._tolerance)
         else:

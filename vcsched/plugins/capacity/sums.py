@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 UNKNOWN = -1.0
 
 
-class Held(Ledger):
+class TreeUsage(Ledger):
     """What queues and their descendants are charged and claim: `cells` and `claims`, [column][row]. Lives as long as
     the tree."""
 

@@ -10,7 +10,7 @@ import numpy as np
 from vcsched.framework.plugin import ALLOCATE, EVICT, Ask, Ledger, Nodes, OneNode, Op, Refused
 
 if TYPE_CHECKING:
-    from vcsched.framework.sharing import Outcome, SharedDevices
+    from vcsched.framework.sharing import CardChoice, SharedDevices
 
 
 class CardRules:
@@ -37,7 +37,7 @@ class CardRules:
         scores = [float(math.floor(outcome.score + 0.5) * self._weight) for outcome in self._outcomes(ask, nodes)]
         return scores[0] if isinstance(nodes, OneNode) else np.array(scores)
 
-    def _outcomes(self, ask: Ask, nodes: Nodes) -> list[Outcome]:
+    def _outcomes(self, ask: Ask, nodes: Nodes) -> list[CardChoice]:
         """Return the outcome on each node. Only pods that name UUIDs need more of a node than its cells."""
         chooser, need, wanted = self.chooser, self._shared.need(ask.form), ask.form.pinned
         assert need is not None

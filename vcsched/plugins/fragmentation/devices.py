@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from vcsched.framework.plugin import Form, Node, Nodes
     from vcsched.framework.sharing import Board, SharedDevices
-    from vcsched.model.rules.sharing.cards import Card, Part, Request, Use
+    from vcsched.model.rules.sharing.cards import Card, ContainerRequest, Request, Use
 
 ONE = 1000  # a whole device: amounts are in thousandths
 
@@ -68,7 +68,7 @@ class SharedCards(Devices):
         need = self._shared.need(form)
         return next((each for each in need.requests if each.kind == self.name), None) if need is not None else None
 
-    def size(self, request: Request, part: Part, card: Card) -> int:
+    def size(self, request: Request, part: ContainerRequest, card: Card) -> int:
         """Return the thousandths of an empty card that a container takes; 0 if it does not fit."""
         grant = self._kind.grant(card, UNUSED, 0, part, request)
         return 0 if grant is None else max(1, ONE - rest(card, UNUSED.plus(grant)))

@@ -13,9 +13,9 @@ from vcsched.model import readiness
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.plugins.reservation.kept import Kept
+    from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.plugins.reservation.plan import Plan
-    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.together import ReservationTable
 
 MOST: Final = 0.5
 """The fraction of all nodes that may be reserved after adding a queue's first reservation."""
@@ -28,7 +28,7 @@ def is_gang(ssn: Session, job: Job) -> bool:
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
 
 
-def allows(ssn: Session, table: Together, job: Job, more: int) -> bool:
+def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
     """Return whether the budget allows a job this many nodes, in place of any that it has."""
     of_gang = is_gang(ssn, job)
     nodes, is_alone, is_first = 0, True, True
@@ -41,7 +41,7 @@ def allows(ssn: Session, table: Together, job: Job, more: int) -> bool:
     return is_alone or _is_within(ssn, nodes + more, is_first)
 
 
-def closed_to(ssn: Session, table: Together, job: Job) -> set[str]:
+def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
     """Return the names of the reserved nodes that a job's plan must leave out."""
     of_gang = is_gang(ssn, job)
     return {
@@ -52,7 +52,7 @@ def closed_to(ssn: Session, table: Together, job: Job) -> set[str]:
     }
 
 
-def displaced_by(ssn: Session, table: Together, job: Job, plan: Plan) -> list[Kept]:
+def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) -> list[ActiveReservation]:
     """Return the reservations that must end for a job's new plan: those that share a node with it, and those of a lower
     priority that exceed the budget once it is added."""
     nodes, queues = len(plan.parts), {job.queue}
@@ -67,7 +67,7 @@ def displaced_by(ssn: Session, table: Together, job: Job, plan: Plan) -> list[Ke
     return displaced
 
 
-def _yields(kept: Kept, job: Job, of_gang: bool) -> bool:
+def _yields(kept: ActiveReservation, job: Job, of_gang: bool) -> bool:
     """Return whether a job may take a reservation's nodes. A single pod yields only to older gangs of its priority, so
     neither can delay the other for ever."""
     if kept.priority != job.priority:

@@ -13,12 +13,12 @@ from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Part
+    from vcsched.framework.topology.layout import GangPart
     from vcsched.model.task import Task
 
 
 def plan_in_domains(
-    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None
+    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None
 ) -> Plan | None:
     """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does. Up to `DOMAINS`
     plans are compared, in the domains that have the most free slots now."""
@@ -35,7 +35,7 @@ def plan_in_domains(
 
 
 def _plan_parts(
-    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, rows: list[int] | None
+    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, rows: list[int] | None
 ) -> Plan | None:
     """Plan the inner parts one after another, on different nodes."""
     if not any(
@@ -55,7 +55,7 @@ def _plan_parts(
 
 
 def _domains(
-    ssn: Session, part: Part, tasks: list[Task], taken: Collection[str], among: list[int] | None
+    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], among: list[int] | None
 ) -> list[list[int] | None]:
     """Return the rows of each widest allowed domain whose empty nodes would hold the tasks, within `among`."""
     constraint, table = part.constraint, ssn.node_table

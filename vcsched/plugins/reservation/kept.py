@@ -29,7 +29,7 @@ KnownEnd = Callable[["Task", float], "float | None"]
 """Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
 
 
-class Kept:
+class ActiveReservation:
     """The reservation of one gang. `tasks` are those that it needs to start. Older reservations have a lower `number`.
 
     `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
@@ -100,7 +100,7 @@ class Kept:
         return end is not None and end <= self.plan.at
 
 
-def with_all(request: Request, kept: Sequence[Kept]) -> Request:
+def with_all(request: Request, kept: Sequence[ActiveReservation]) -> Request:
     """Return a request increased by what these reservations miss of their queue's share.
 
     Only resources that the request asks for are increased, so a pod without GPUs never waits for a gang that lacks only

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from vcsched.model.form import Shape
     from vcsched.model.node import Node
     from vcsched.model.task import Task
-    from vcsched.plugins.reservation.kept import Kept
+    from vcsched.plugins.reservation.kept import ActiveReservation
 
 ANY_POD: Final = "any pod"
 """Stands among the kinds of a pod that can conflict with every other, through anti-affinity or spread constraints."""
@@ -52,15 +52,15 @@ class PlacementChecks:
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
-        self._results: dict[tuple[Shape, int], tuple[Kept, frozenset[str], bool]] = {}
+        self._results: dict[tuple[Shape, int], tuple[ActiveReservation, frozenset[str], bool]] = {}
         self.version = 0
 
-    def is_cleared(self, shape: Shape, kept: Kept, node: Node) -> bool | None:
+    def is_cleared(self, shape: Shape, kept: ActiveReservation, node: Node) -> bool | None:
         """Return whether a pod of this shape leaves the gang its place on a node; None if that is not known."""
         known = self._results.get((shape, node.row))
         return known[2] if known is not None and known[0] is kept and known[1] == node.tasks.keys() else None
 
-    def examine(self, task: Task, reserved: Iterable[tuple[Kept, Node]]) -> None:
+    def examine(self, task: Task, reserved: Iterable[tuple[ActiveReservation, Node]]) -> None:
         """Make the dry runs for a pending task on those of the nodes that have the resources for it. Reservations must
         not apply meanwhile."""
         ssn = self._ssn
@@ -74,7 +74,7 @@ class PlacementChecks:
                 self._results[shape, node.row] = kept, pods, bool(is_harmless)
                 self.version += 1
 
-    def _gang_fits(self, kept: Kept, node: Node, newcomer: Task | None) -> bool | None:
+    def _gang_fits(self, kept: ActiveReservation, node: Node, newcomer: Task | None) -> bool | None:
         """Return whether the gang's pods fit a node beside a newcomer; None if that does not fit itself."""
         leaving, trial = kept.leaving_from(node, self._ssn.now), Trial(self._ssn)
         try:

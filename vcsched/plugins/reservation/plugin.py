@@ -27,7 +27,7 @@ from vcsched.plugins.reservation.order import SizeOrder
 from vcsched.plugins.reservation.rules import Rules
 from vcsched.plugins.reservation.selection import Selection
 from vcsched.plugins.reservation.stalls import Stalls
-from vcsched.plugins.reservation.together import Together
+from vcsched.plugins.reservation.together import ReservationTable
 from vcsched.plugins.reservation.upkeep import Upkeep
 
 if TYPE_CHECKING:
@@ -72,7 +72,7 @@ class Reservation(Plugin):
         self._guests = Guests(
             args.bool("lend", False, about="Let single evictable pods run on reserved nodes until the gang can start.")
         )
-        self._table = Together()
+        self._table = ReservationTable()
         self._upkeep = Upkeep(self._table, self._guests, Stalls(stalled_s), learns)
         self._selection = Selection(self._table, self._upkeep, after_s, starving_s)
         self._rules = Rules(self._table, self._upkeep, self._guests, learns)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
-from vcsched.plugins.reservation.together import Asker, named
+from vcsched.plugins.reservation.together import ReservationQuery, named
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -21,9 +21,9 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
-    from vcsched.plugins.reservation.kept import Kept
+    from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.plugins.reservation.lending import Guests
-    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.together import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
     from vcsched.search.openings import Openings
 
@@ -48,7 +48,7 @@ class Rules:
     _ssn: Session
     _checks: PlacementChecks
 
-    def __init__(self, table: Together, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
+    def __init__(self, table: ReservationTable, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
         self._table = table
         self._upkeep = upkeep
         self._guests = guests
@@ -71,14 +71,14 @@ class Rules:
             return Standing(priority, length_s, job.key, False)
         return Standing(priority, length_s, "", self._guests.may_be_guest(task))
 
-    def asker(self, standing: Standing, form: Form) -> Asker:
-        """Return the `Asker` for a pod of this standing and form that starts now."""
+    def asker(self, standing: Standing, form: Form) -> ReservationQuery:
+        """Return the `ReservationQuery` for a pod of this standing and form that starts now."""
         priority, length_s, key, may_be_guest = standing
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
         own = self._table.all.get(key)
         end = inf if length_s is None else self._ssn.now + length_s
-        return Asker(priority, end, inf if own is None else own.number, may_be_guest)
+        return ReservationQuery(priority, end, inf if own is None else own.number, may_be_guest)
 
     # ------------------------------------------------------------------ nodes
 
@@ -88,7 +88,7 @@ class Rules:
             with self._upkeep.planning():
                 self._checks.examine(task, contested)
 
-    def _contested(self, task: Task) -> list[tuple[Kept, Node]]:
+    def _contested(self, task: Task) -> list[tuple[ActiveReservation, Node]]:
         """Return the reserved nodes whose amounts allow a pod, and on which it may yet take the place of the gang."""
         ssn, table = self._ssn, self._table
         kinds = conflict_kinds(task)
@@ -153,7 +153,7 @@ class Rules:
         host = self._table.host_of(asker, task.node.row) if task.node is not None else None
         return self._guests.note_bind(task, None if host is None else host.job)
 
-    def _borrows_share(self, queue: Queue, task: Task, asker: Asker) -> bool:
+    def _borrows_share(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Return whether the queue's share covers a pod only if it is a guest."""
         return not self._share_covers(queue, task, asker._replace(is_guest=False))
 
@@ -169,7 +169,7 @@ class Rules:
             return True
         return self._share_covers(queue, task, self.asker(self.standing(task), task.form))
 
-    def _share_covers(self, queue: Queue, task: Task, asker: Asker) -> bool:
+    def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
         """Ask the other plugins whether the queue could hold the task together with the reservations before it."""
         beside = self._table.beside(asker, queue, task.request)
         if beside is None:

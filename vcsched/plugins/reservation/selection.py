@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
-    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.together import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
 
 LOOK_S: Final = 10.0
@@ -42,7 +42,7 @@ class Selection:
 
     _ssn: Session
 
-    def __init__(self, table: Together, upkeep: Upkeep, after_s: float, starving_s: float) -> None:
+    def __init__(self, table: ReservationTable, upkeep: Upkeep, after_s: float, starving_s: float) -> None:
         self._table = table
         self._upkeep = upkeep
         self._after_s = after_s

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
-    from vcsched.plugins.reservation.kept import Kept
+    from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.search.openings import Openings
 
 PRIORITY, AT, NUMBER, LENDS, SPARE = range(5)
@@ -37,7 +37,7 @@ REVIEWED = 4
 times."""
 
 
-class Asker(NamedTuple):
+class ReservationQuery(NamedTuple):
     """The properties of a task that decide which reservations it must respect."""
 
     priority: float  # reservations of a lower priority do not apply
@@ -58,7 +58,7 @@ def named(key: str, namespace: str) -> str:
     return key if key.startswith(f"{namespace}/") else "a gang of another namespace"
 
 
-class Together:
+class ReservationTable:
     """The table of reservations. `all` has them by job key, oldest first, and `nodes` has the names of their nodes.
 
     `changes` grows whenever they may refuse something else for a reason other than the free resources of nodes.
@@ -66,21 +66,23 @@ class Together:
     """
 
     def __init__(self) -> None:
-        self.all: dict[str, Kept] = {}
+        self.all: dict[str, ActiveReservation] = {}
         self.nodes: set[str] = set()
         self.changes = self.outdated = 0
         self._named: set[int] = set()  # numbers of those that a reason has named
         self._keys: dict[int, str] = {}  # by number
-        self._in_queue: dict[Queue | None, list[Kept]] = {}
-        self._sensitive: dict[Kept, None] = {}  # those whose pods may conflict with any other
-        self._in_turn: deque[Kept] = deque()
-        self._at_row: dict[int, tuple[Kept, list[float]]] = {}  # with what is to spare there
+        self._in_queue: dict[Queue | None, list[ActiveReservation]] = {}
+        self._sensitive: dict[ActiveReservation, None] = {}  # those whose pods may conflict with any other
+        self._in_turn: deque[ActiveReservation] = deque()
+        self._at_row: dict[int, tuple[ActiveReservation, list[float]]] = {}  # with what is to spare there
         self._terms: FloatArray = np.zeros((0, 0))  # [terms, rows]
         self._made_for: tuple[int, ...] = ()
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
-        self._beside: dict[tuple[Asker, Queue, Request], Beside | None] = {}
-        self._withheld: dict[Openings, tuple[int, object, list[tuple[Kept, int]]]] = {}  # as of when, of which rows
+        self._beside: dict[tuple[ReservationQuery, Queue, Request], Beside | None] = {}
+        self._withheld: dict[
+            Openings, tuple[int, object, list[tuple[ActiveReservation, int]]]
+        ] = {}  # as of when, of which rows
 
     # ------------------------------------------------------------------ upkeep
 
@@ -103,7 +105,7 @@ class Together:
         self._changed()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
 
-    def _due(self, rows: list[int]) -> dict[Kept, None]:
+    def _due(self, rows: list[int]) -> dict[ActiveReservation, None]:
         """Return the reservations to refresh: those on these rows, those whose job's priority has changed, and the next
         `REVIEWED` in turn."""
         due = {self._at_row[row][0]: None for row in rows if row in self._at_row}
@@ -116,14 +118,14 @@ class Together:
                 due[kept] = None
         return due
 
-    def _refresh(self, ssn: Session, kept: Kept) -> bool:
+    def _refresh(self, ssn: Session, kept: ActiveReservation) -> bool:
         self._clear(kept)
         if not kept.refresh(ssn):
             return False
         self._write(kept)
         return True
 
-    def add(self, kept: Kept) -> None:
+    def add(self, kept: ActiveReservation) -> None:
         """Add a reservation. Its nodes must not belong to another one."""
         self.all[kept.job.key] = kept
         self._keys[kept.number] = kept.job.key
@@ -134,7 +136,7 @@ class Together:
         self._write(kept)
         self._changed()
 
-    def remove(self, key: str) -> Kept:
+    def remove(self, key: str) -> ActiveReservation:
         """Remove and return the reservation of the job with this key."""
         kept = self.all.pop(key)
         del self._keys[kept.number]
@@ -150,12 +152,12 @@ class Together:
         self._changed()
         return kept
 
-    def _write(self, kept: Kept) -> None:
+    def _write(self, kept: ActiveReservation) -> None:
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
             self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, kept.lends, *spare]
 
-    def _clear(self, kept: Kept) -> None:
+    def _clear(self, kept: ActiveReservation) -> None:
         """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
         for row in kept.rows:
             if row in self._at_row and self._at_row[row][0] is kept:
@@ -173,11 +175,11 @@ class Together:
         """Return whether a gang of this queue has a reservation."""
         return queue in self._in_queue
 
-    def before(self, asker: Asker, queue: Queue) -> list[Kept]:
+    def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
         """Return the reservations in a queue that a task must respect, oldest first."""
         return [kept for kept in self._in_queue.get(queue, ()) if _respects(asker, kept)]
 
-    def beside(self, asker: Asker, queue: Queue, request: Request) -> Beside | None:
+    def beside(self, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
         """Return what the queue's share must cover for such a task to start; None if it respects no reservation there.
 
         The result is cached by the arguments until the table changes or a session opens.
@@ -194,7 +196,7 @@ class Together:
         """Return whether the pods of some reservation may conflict with any other pod."""
         return bool(self._sensitive)
 
-    def conflicting(self, asker: Asker, kinds: frozenset[str]) -> list[Kept]:
+    def conflicting(self, asker: ReservationQuery, kinds: frozenset[str]) -> list[ActiveReservation]:
         """Return the reservations that a task must respect, and with whose pods it may conflict beyond amounts."""
         candidates = self.all.values() if kinds else self._sensitive
         return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds) and _respects(asker, kept)]
@@ -207,7 +209,13 @@ class Together:
         )
 
     def refuse(
-        self, asker: Asker, request: Request, nodes: Nodes, verdict: Any, namespace: str, closed: Sequence[int] = ()
+        self,
+        asker: ReservationQuery,
+        request: Request,
+        nodes: Nodes,
+        verdict: Any,
+        namespace: str,
+        closed: Sequence[int] = (),
     ) -> None:
         """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
         may be many rows or one."""
@@ -230,34 +238,34 @@ class Together:
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 
-    def _go_first(self, asker: Asker, rows: Any) -> Any:
+    def _go_first(self, asker: ReservationQuery, rows: Any) -> Any:
         """Return for these rows what `_goes_first` says of their reservations."""
         terms = self._terms
         priority = terms[PRIORITY, rows]
         is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
         return is_ahead & (terms[AT, rows] < asker.end)
 
-    def at(self, row: int) -> Kept | None:
+    def at(self, row: int) -> ActiveReservation | None:
         """Return the reservation of the node in this row, if it has one."""
         there = self._at_row.get(row)
         return None if there is None else there[0]
 
-    def host_of(self, asker: Asker, row: int) -> Kept | None:
+    def host_of(self, asker: ReservationQuery, row: int) -> ActiveReservation | None:
         """Return the reservation whose guest such a task would be on this node, if any."""
         kept = self.at(row)
         return kept if kept is not None and asker.is_guest and kept.lends and _goes_first(asker, kept) else None
 
-    def lent_to(self, asker: Asker, nodes: Nodes) -> Any:
+    def lent_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
         """Return for each node whether such a task would be a guest there."""
         return self._go_first(asker, nodes.rows) & (self._terms[LENDS, nodes.rows] == 1) & asker.is_guest
 
-    def refuse_unlent(self, asker: Asker, queue: Queue, nodes: Nodes, verdict: Any) -> None:
+    def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
         """Fail all nodes but those on which such a task would be the guest of a gang of this queue."""
         is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self._in_queue.get(queue, ())])
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
-    def withheld(self, ssn: Session, asker: Asker, openings: Openings, request: Request) -> int:
+    def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
         """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
         task."""
         position = ssn.cluster.room_log.position
@@ -271,12 +279,12 @@ class Together:
                 pods += count
         return pods
 
-    def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> list[tuple[Kept, int]]:
+    def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> list[tuple[ActiveReservation, int]]:
         """Return for each reserved node its reservation and how many of its free slots in `takes` that needs.
 
         Resources of pipelined pods still count as idle, so nothing is withheld where all idle resources may be used.
         """
-        found: list[tuple[Kept, int]] = []
+        found: list[tuple[ActiveReservation, int]] = []
         nothing = [0.0] * len(idle)
         for row, count in takes.items():
             if (there := self._at_row.get(row)) is not None:
@@ -295,12 +303,12 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
     return max(0, int(most))
 
 
-def _respects(asker: Asker, kept: Kept) -> bool:
+def _respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     """Return whether a task must leave a reservation's resources alone."""
     return _goes_first(asker, kept) and not (asker.is_guest and kept.lends)
 
 
-def _goes_first(asker: Asker, kept: Kept) -> bool:
+def _goes_first(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     """Return whether a reservation has precedence over a task, and is due before the task is known to end."""
     goes_first = kept.priority > asker.priority or (kept.priority == asker.priority and kept.number < asker.made)
     return goes_first and kept.plan.at < asker.end

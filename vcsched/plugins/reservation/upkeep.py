@@ -21,7 +21,7 @@ from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
-from vcsched.plugins.reservation.kept import Kept
+from vcsched.plugins.reservation.kept import ActiveReservation
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.trial import queue_would_allow
 from vcsched.search.summary import EPSILON
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.lending import Guests
     from vcsched.plugins.reservation.stalls import Stalls
-    from vcsched.plugins.reservation.together import Together
+    from vcsched.plugins.reservation.together import ReservationTable
 
 AGAIN_S: Final = 600.0
 """The duration of a reservation of queue share without nodes."""
@@ -57,14 +57,14 @@ class Upkeep:
 
     _ssn: Session
 
-    def __init__(self, table: Together, guests: Guests, stalls: Stalls, learns: bool) -> None:
+    def __init__(self, table: ReservationTable, guests: Guests, stalls: Stalls, learns: bool) -> None:
         self._stalls = stalls
         self._table = table
         self._guests = guests
         self._learns = learns
         self._numbers = count()
         self.is_planning = False
-        self.restored: list[Kept] = []
+        self.restored: list[ActiveReservation] = []
         self._changes_seen = -1
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
@@ -94,7 +94,7 @@ class Upkeep:
     def review(self) -> None:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
         suspect, old = self._due_for_check()
-        moving: dict[Kept, None] = {}
+        moving: dict[ActiveReservation, None] = {}
         if not self._ssn.compat.fixed_reservations:
             moving = dict.fromkeys(self._due_for_move() + [kept for kept in old if _floats(kept)][:1])
         for kept in moving:
@@ -166,7 +166,7 @@ class Upkeep:
 
     def _add(self, job: Job, plan: Plan, number: int) -> None:
         ssn = self._ssn
-        kept = Kept(ssn, job, needed_by(job), plan, partial(self._known_end, job), number)
+        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number)
         kept.is_gang = budget.is_gang(ssn, job)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
@@ -175,7 +175,7 @@ class Upkeep:
             self._queue_versions.setdefault(job.queue, _version_of(job.queue))
         ssn.reconsider(job)  # later reservations no longer apply to it
 
-    def _end(self, kept: Kept) -> None:
+    def _end(self, kept: ActiveReservation) -> None:
         """End a reservation, and have the jobs that it blocked retried."""
         job = self._table.remove(kept.job.key).job
         job.reserved = None
@@ -183,12 +183,12 @@ class Upkeep:
             self._ssn.reconsider(job)
         self._ssn.committed()
 
-    def _stands(self, kept: Kept) -> bool:
+    def _stands(self, kept: ActiveReservation) -> bool:
         return self._table.all.get(kept.job.key) is kept
 
     # ------------------------------------------------------------------ checking and moving
 
-    def _due_for_check(self) -> tuple[list[Kept], list[Kept]]:
+    def _due_for_check(self) -> tuple[list[ActiveReservation], list[ActiveReservation]]:
         """Return the reservations whose trial must be repeated: all whose nodes or queue have changed, and the oldest
         of the others."""
         reservations, before = self._table.all.values(), self._ssn.steady - CHECK_S
@@ -203,7 +203,7 @@ class Upkeep:
                 old.append(kept)
         return suspect, sorted(old, key=lambda kept: kept.checked_at)[:CHECKS]
 
-    def _due_for_move(self) -> list[Kept]:
+    def _due_for_move(self) -> list[ActiveReservation]:
         """Return the first `MOVES` reservations for which freed resources matter: an unreserved node now has enough for
         one of the gang's pods, or a pod has left a node that the gang lends."""
         ssn, table = self._ssn, self._table
@@ -219,13 +219,13 @@ class Upkeep:
         ]
         return sorted(due, key=lambda kept: (-kept.priority, kept.number))[:MOVES]
 
-    def _holds(self, kept: Kept) -> bool:
+    def _holds(self, kept: ActiveReservation) -> bool:
         """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
         self._note_overruns(kept, strict=False)
         return self._plan(kept.job, (), kept.rows or None) is not None
 
-    def _plan_again(self, kept: Kept, *, renew: bool) -> None:
+    def _plan_again(self, kept: ActiveReservation, *, renew: bool) -> None:
         """Choose a reservation's nodes again, and evict its guests if only they keep the gang from starting. Unless
         `renew` is set, a reservation that would stay as it is keeps its expected time."""
         ssn, job = self._ssn, kept.job
@@ -250,7 +250,7 @@ class Upkeep:
         if plan is not None:
             self.reserve(job, plan, None if ssn.compat.fixed_reservations else kept.number)
 
-    def _better_of(self, kept: Kept, moved: Plan) -> Plan:
+    def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
 
         What has been drained is certain, and a guessed end is not. So a move that rests on guesses must find more free,
@@ -286,7 +286,7 @@ class Upkeep:
         finally:
             self.is_planning = False
 
-    def _note_overruns(self, kept: Kept, *, strict: bool) -> None:
+    def _note_overruns(self, kept: ActiveReservation, *, strict: bool) -> None:
         """Withdraw the credit of namespaces whose pods on the reserved nodes have outrun their estimates. With
         `strict`, for a gang that should have started by now, there is no tolerance."""
         ssn = self._ssn
@@ -366,12 +366,12 @@ def _lacking(ssn: Session, plan: Plan) -> float:
     return sum([missing[column] / amount for column, amount in wanted.items() if amount])
 
 
-def _floats(kept: Kept) -> bool:
+def _floats(kept: ActiveReservation) -> bool:
     """Return whether a reservation has nodes, and better ones could exist."""
     return bool(kept.rows) and not kept.was_free
 
 
-def _could_use(ssn: Session, kept: Kept, rows: list[int], most: list[float]) -> bool:
+def _could_use(ssn: Session, kept: ActiveReservation, rows: list[int], most: list[float]) -> bool:
     """Return whether one of these nodes has the resources for a pod of the gang. `most` is their maximum by column."""
     future = ssn.node_table.cells.future
     for request in kept.requests:
@@ -387,7 +387,7 @@ def _version_of(queue: Queue) -> object:
     return queue.obj.spec, queue.obj.status.state
 
 
-def _still_waits(ssn: Session, kept: Kept) -> bool:
+def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
     """Return whether the gang of a reservation still exists in the same queue, is admitted, and has not started."""
     job = kept.job
     is_same = job.uid == kept.uid and job.queue is kept.queue

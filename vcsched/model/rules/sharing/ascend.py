@@ -14,8 +14,8 @@ from vcsched.model.rules.sharing.cards import (
     UNKNOWN,
     Card,
     Cards,
+    ContainerRequest,
     Grant,
-    Part,
     Picks,
     Request,
     Shares,
@@ -130,7 +130,7 @@ class Ascend(Kind):
     def accepts(self, card: Card, request: Request) -> bool:
         return card.is_healthy and card.model == self.name and request.mode in ("", card.mode)
 
-    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+    def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         memory, template = part.memory_on(card), ""
         if not request.mode:
             memory, template = self._trimmed(memory)

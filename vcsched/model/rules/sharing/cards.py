@@ -36,7 +36,7 @@ class Card(NamedTuple):
     network: int = UNKNOWN
 
 
-class Part(NamedTuple):
+class ContainerRequest(NamedTuple):
     """What one container requests: a number of cards, and of each `memory`, or else `percent` of it, and `cores`."""
 
     cards: int
@@ -55,7 +55,7 @@ class Request(NamedTuple):
     `is_optional` it may also run on a node that gives the devices out whole, without the scheduler's choice."""
 
     kind: str
-    parts: tuple[Part, ...]
+    parts: tuple[ContainerRequest, ...]
     mode: str = ""
     models: tuple[str, ...] = ()
     not_models: tuple[str, ...] = ()
@@ -107,7 +107,7 @@ Cost = Callable[[Card, Use, Grant], float]
 """Ranks the cards that could take a grant; the lowest is chosen."""
 
 
-class Holding(NamedTuple):
+class CardAssignment(NamedTuple):
     """The shares of a pod on a node, by the name of their kind."""
 
     node: str

@@ -9,8 +9,8 @@ from vcsched.kube.objects import Node, Pod
 from vcsched.model.rules.sharing.cards import (
     MOST_CARDS,
     Card,
+    ContainerRequest,
     Grant,
-    Part,
     Request,
     Shares,
     SharingError,
@@ -46,10 +46,10 @@ class GpuShare(Kind):
 
     def request(self, limits: Limits) -> Request | None:
         amount = limits.peak(self.resources[0])
-        part = Part(1, amount) if self._by_memory else Part(amount, percent=100)
+        part = ContainerRequest(1, amount) if self._by_memory else ContainerRequest(amount, percent=100)
         return Request(self.name, (part,)) if amount else None
 
-    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+    def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         memory = part.memory_on(card)
         fits = use.memory + memory <= card.memory if self._by_memory else not use.containers
         return Grant(number, memory) if fits else None

@@ -11,9 +11,9 @@ from vcsched.model.rules.sharing.cards import (
     MOST_CARDS,
     Card,
     Cards,
+    ContainerRequest,
     Cost,
     Grant,
-    Part,
     Picks,
     Request,
     Shares,
@@ -90,7 +90,7 @@ class Kind:
         """Return whether a card is of a sort that the pod may use."""
         return card.is_healthy
 
-    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+    def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         """Return what a container would hold of an accepted card, or None if it does not fit."""
         raise NotImplementedError
 
@@ -102,7 +102,7 @@ class Kind:
         """Return `count` of the sorted candidates."""
         return candidates[:count]
 
-    def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[Part, ...]]:
+    def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
         """Return the forms in which a node may serve a request, the preferred one first."""
         return (request.parts,)
 

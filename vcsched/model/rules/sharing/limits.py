@@ -11,7 +11,7 @@ from typing import NamedTuple
 from vcsched.kube import keys
 from vcsched.kube.objects import Container, Pod
 from vcsched.model.amounts.quantity import QuantityError, whole
-from vcsched.model.rules.sharing.cards import NO_MARKS, Part, SharingError
+from vcsched.model.rules.sharing.cards import NO_MARKS, ContainerRequest, SharingError
 
 Amounts = tuple[tuple[str, int], ...]
 
@@ -41,7 +41,7 @@ class Limits(NamedTuple):
         total = sum(dict(amounts).get(resource, 0) for amounts in self.containers)
         return max([total, *[dict(amounts).get(resource, 0) for amounts in self.init_containers]])
 
-    def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[Part, ...]:
+    def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[ContainerRequest, ...]:
         """Return the request of each container that has a limit for the resources `count` or `memory`. One that names
         no memory gets all of it. Raises `SharingError`."""
         if any(amount and name in (count, memory) for amounts in self.init_containers for name, amount in amounts):
@@ -49,7 +49,7 @@ class Limits(NamedTuple):
         parts = []
         for amounts in map(dict, self.containers):
             cards = amounts.get(count, 1 if amounts.get(memory) else 0)
-            part = Part(cards, amounts.get(memory, 0), amounts.get(percent, 0), amounts.get(cores, 0))
+            part = ContainerRequest(cards, amounts.get(memory, 0), amounts.get(percent, 0), amounts.get(cores, 0))
             for name, value in ((percent, part.percent), (cores, part.cores)):
                 if value > 100:
                     raise SharingError(f"{name} is {value}; it is a percentage of one card, so at most 100")

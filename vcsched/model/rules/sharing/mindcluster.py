@@ -17,8 +17,8 @@ from vcsched.model.rules.sharing.cards import (
     MOST_CARDS,
     Card,
     Cards,
+    ContainerRequest,
     Grant,
-    Part,
     Picks,
     Request,
     Shares,
@@ -114,17 +114,17 @@ class MindCluster(Kind):
         template = {1: "vir01", 2: "vir02" if is_high else "vir02_1c", 4: "vir04" if is_high else "vir04_3c"}
         if dvpp != "null":
             template[4] = "vir04_4c_dvpp" if dvpp == "yes" else "vir04_3c_ndvpp"
-        return Request(self.name, (Part(1, cores=cores, template=template.get(cores, "")),))
+        return Request(self.name, (ContainerRequest(1, cores=cores, template=template.get(cores, "")),))
 
-    def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[Part, ...]]:
+    def alternatives(self, request: Request, cards: Cards, uses: Uses) -> Sequence[tuple[ContainerRequest, ...]]:
         part, per_chip = request.parts[0], cards[0].cores
         if not part.cores % per_chip:
-            return [(Part(part.cores // per_chip, cores=per_chip),)]
+            return [(ContainerRequest(part.cores // per_chip, cores=per_chip),)]
         in_flight = {mark for use in uses for mark in use.marks if mark.startswith(_IN_FLIGHT)}
         names = (part.template, TEMPLATES[part.template].fallback) if part.template else ()
         return [(part._replace(template=name),) for name in names if name and in_flight <= {_IN_FLIGHT + name}]
 
-    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+    def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         if not part.template:
             return None if use.containers else Grant(number, card.memory, card.cores)
         cores, cpus, dvpp, _ = TEMPLATES[part.template]

@@ -12,8 +12,8 @@ from vcsched.model.rules.sharing import mig
 from vcsched.model.rules.sharing.cards import (
     Card,
     Cards,
+    ContainerRequest,
     Grant,
-    Part,
     Picks,
     Request,
     Shares,
@@ -105,7 +105,7 @@ class Vgpu(Kind):
         """Exclusivity rules do not apply to MIG cards, whose instances are isolated."""
         return any(card.mode != MIG or mark.startswith(GROUP_MARK) for mark in request.marks & use.marks)
 
-    def grant(self, card: Card, use: Use, number: int, part: Part, request: Request) -> Grant | None:
+    def grant(self, card: Card, use: Use, number: int, part: ContainerRequest, request: Request) -> Grant | None:
         memory = part.memory_on(card)
         if not has_capacity(card, use, memory, part.cores, card.cores):
             return None

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 
-class Outcome:
+class EvictionCommitter:
     """Commits or undoes what one action did for each job. Call `close` when the action ends."""
 
     def __init__(self, ssn: Session, action: str, *, reprieves: bool) -> None:

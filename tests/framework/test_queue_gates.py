@@ -113,3 +113,48 @@ def test_a_refused_removal_is_explained_and_tried_again_later():
     assert len(world.of_type(RemoveGate)) == 1
     world.now += 11
     assert settle(world) == ["job-0"]
+
+
+def evicting(action, plugin):
+    world = WorldWithOptions(
+        f'actions: "enqueue, allocate, {action}"\ntiers: [{{plugins: [{{name: priority}}, {{name: gang}}]}}, '
+        f"{{plugins: [{{name: predicates}}, {plugin}]}}]",
+        gate_removals=5,
+    )
+    world.nodes(1, cpu=16)
+    world.priority_class("high", 100)
+    return world
+
+
+def end_victims(world):
+    for victim in world.evicted():
+        world.delete(world.get("Pod", victim.removeprefix("default/")))
+    settle(world)
+
+
+@pytest.mark.parametrize("plugin", ["capacity", "proportion"])
+def test_a_gated_pod_preempts_at_the_limit_of_its_queue(plugin):
+    world = evicting("preempt", f"{{name: {plugin}}}")
+    world.queue("q", capability={"cpu": 2})
+    world.gang("low", pods=2, min_member=1, cpu=1, queue="q", on=["n-0", "n-0"])
+    world.gang("equal", **GATED)
+    world.gang("too-large", priority_class="high", **GATED | {"cpu": 3})
+    world.gang("high", priority_class="high", **GATED)
+
+    assert settle(world) == ["high-0"]
+    end_victims(world)
+    assert (len(world.evicted()), world.bound("high")) == (1, 1)
+
+
+def test_a_gated_pod_reclaims_at_the_limit_of_its_parent_queue():
+    world = evicting("reclaim", "{name: capacity, enableHierarchy: true}")
+    world.queue("root")
+    world.queue("department", parent="root", capability={"cpu": 2}, deserved={"cpu": 2})
+    for team in ("other", "q"):
+        world.queue(team, parent="department", deserved={"cpu": 1})
+    world.gang("borrower", pods=2, min_member=1, cpu=1, queue="other", on=["n-0", "n-0"])
+    world.gang("owner", pods=2, min_member=1, **GATED)
+
+    assert settle(world) == ["owner-0"]
+    end_victims(world)
+    assert (len(world.evicted()), world.bound("owner")) == (1, 1)

@@ -20,7 +20,7 @@ _amount = cache(number)
 
 
 class GivenTwice(Exception):
-    """More was given out than exists. This is no `AssertionError`, so no expected failure hides it."""
+    """More was given out than exists."""
 
 
 class Use(NamedTuple):

@@ -33,7 +33,7 @@ ANSWER_TIMEOUT_S = 600.0
 
 
 class CacheCorrupted(Exception):
-    """The cache differs from its recomputation. This is no `AssertionError`, so no expected failure hides it."""
+    """The cache differs from its recomputation."""
 
 
 class Victim(NamedTuple):

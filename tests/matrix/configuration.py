@@ -15,8 +15,8 @@ from vcsched.simulator.fragments import Obj
 
 
 def configuration(*, evicts: str = "", shares: str = "proportion", plugins: Iterable[Obj] = ()) -> Configuration:
-    """Return the shipped configuration with the actions `evicts` before `backfill`, the plugin `shares` in place of
-    `proportion`, and further `plugins` at the end of the last tier."""
+    """Return the shipped configuration with the actions `evicts` before `backfill`, the plugin or entry `shares` in
+    place of `proportion`, and further `plugins` at the end of the last tier."""
     return _configuration(evicts, shares, json.dumps(list(plugins)))
 
 
@@ -26,6 +26,6 @@ def _configuration(evicts: str, shares: str, plugins_json: str) -> Configuration
     if evicts:
         document["actions"] = document["actions"].replace("backfill", f"{evicts}, backfill")
     last_tier = document["tiers"][-1]["plugins"]
-    last_tier[last_tier.index({"name": "proportion"})] = {"name": shares}
+    last_tier[last_tier.index({"name": "proportion"})] = yaml.safe_load(shares) if "{" in shares else {"name": shares}
     last_tier += json.loads(plugins_json)
     return parse(yaml.safe_dump(document))

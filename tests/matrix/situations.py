@@ -18,7 +18,7 @@ SHARE_PLUGINS = ("proportion", "capacity")
 
 
 class SetUpFailed(Exception):
-    """A cell did not reach its situation. This is no `AssertionError`, so no expected failure hides it."""
+    """A cell did not reach its situation."""
 
 
 def require(condition: object, message: str) -> None:

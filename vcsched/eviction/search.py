@@ -309,7 +309,7 @@ class VictimSearch:
                 return units is not None and self._cheapest(ctx, rows_to_try(ssn, ctx.ask, are_all=True), parent, limit)
             plan = Eviction(node, units)
             rival = self.rules.objection(ctx, plan)
-            if rival is None and has_a_node:
+            if rival is None and has_a_node and not ctx.partner_rows:
                 parent.absorb(trial)
                 return True
             trial.rollback()
@@ -327,7 +327,8 @@ class VictimSearch:
     ) -> bool:
         """Make dry runs on the candidates among the rows and keep the cheapest, or `best` if none is cheaper."""
         ssn, rules = self.ssn, self.rules
-        least: Cost = (*rules.cost(ctx, best), -np.inf) if best is not None else ()
+        score = PARTNER_SCORE / 2 if ctx.partner_rows else np.inf  # of `best`, which only a partner's node outscores
+        least: Cost = (*rules.cost(ctx, best), -score) if best is not None else ()
         compared = 0
         tried_gangs: set[Job | None] = set()
         index, kinds = rules.index(ctx.ask)

@@ -143,3 +143,17 @@ def test_a_pod_of_higher_priority_takes_the_place_of_a_volume() -> None:
     world.session()
 
     assert world.evicted() == ["default/old-0"]
+
+
+def test_a_node_takes_no_volume_of_a_driver_that_its_csi_node_lacks_until_the_driver_is_installed(
+    world: SessionWorld,
+) -> None:
+    world.upsert([limit("n-1", 8, driver=EBS)])
+    world.gang("web", pods=1, cpu=1, claims=["data-0"], node_selector={"kubernetes.io/hostname": "n-1"})
+    world.session()
+    assert f"without the CSI driver {PROVISIONER}" in world.why("web")
+
+    world.upsert([limit("n-1", 8)])
+    world.session()
+
+    assert world.binds() == {"default/web-0": "n-1"}

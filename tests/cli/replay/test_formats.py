@@ -9,6 +9,8 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from tests.matrix.cluster import Cluster
+from tests.matrix.configuration import configuration
 from tests.topology import racks
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
@@ -22,10 +24,14 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.conf.reader import parse
 from vcsched.daemon.questions.schema import ANSWERS
 from vcsched.daemon.recorder import Recorder
+from vcsched.kube import keys
+from vcsched.simulator.devices import DRIVER
 
 SAMPLES = Path(__file__).parent / "formats"
 RECORDING, DUMP = SAMPLES / "format-2.rec.gz", SAMPLES / "snapshot-format-1.json"
+FORMAT_3 = SAMPLES / "format-3.rec.gz"
 CONF = racks.CONF.format(actions="enqueue, allocate", more=racks.AWARE, first="", shares="proportion")
+WITH_NUMA = configuration(plugins=[{"name": "numa-aware"}])
 
 
 def indexed_job(world, name, pods):
@@ -81,6 +87,48 @@ def test_the_samples_open_whole(path):
     check(path)
 
 
+def write_format_3(folder):
+    """Record a node on which a pod holds the only device, and another half of the CPUs of each NUMA node. After them
+    come a pod that needs the device and one that needs a whole NUMA node. Both have to wait for 300 s."""
+    cluster, recorder = Cluster(WITH_NUMA), Recorder(str(folder))
+    cluster.device_class()
+    cluster.claim_template("one", selector=f'device.attributes["{DRIVER}"].index == 0')
+    cluster.node("n", cpu=20)
+    cluster.devices("n", 2)
+    cluster.numa_topology("n", cpus=16)
+    pinned = {"memory": "1Gi", "guaranteed": True, "annotations": {keys.NUMA_TOPOLOGY_POLICY: "single-numa-node"}}
+    cluster.gang("has-device", cpu=1, devices={"gpu": "one"}, run_seconds=300)
+    cluster.gang("has-cpus", pods=2, cpu=5, run_seconds=300, **pinned)
+    cluster.step(times=3)
+    path = Path(recorder.begin(cluster.cache, cluster.scheduler, {"seconds": 400}))
+    cluster.step()
+    cluster.gang("needs-device", cpu=1, devices={"gpu": "one"}, run_seconds=10)
+    cluster.gang("needs-cpus", cpu=6, run_seconds=10, **pinned)
+    cluster.step(10, times=41)
+    return path
+
+
+@pytest.mark.parametrize("is_sample", [True, False], ids=["sample", "new"])
+def test_a_recording_of_format_3_keeps_the_devices_and_cpus_of_running_pods(tmp_path, is_sample):
+    workload = read(FORMAT_3 if is_sample else write_format_3(tmp_path), None)
+    course = Course(workload, WITH_NUMA)
+    list(course.run())
+
+    started = {job.group.metadata.name: course.started_s[number] for number, job in enumerate(workload.arrivals)}
+    assert [started[name] > 280 for name in sorted(started)] == [False, False, True, True], started
+    assert workload.notes == ()
+
+
+def test_a_recording_of_format_2_says_that_it_lacks_them(tmp_path):
+    old = gzip.decompress(FORMAT_3.read_bytes()).replace(b'"formatVersion":3', b'"formatVersion":2')
+    (path := tmp_path / "old.rec.gz").write_bytes(gzip.compress(old))
+
+    notes = "\n".join(read(path, None).notes)
+
+    assert "format 2 does not say which devices 1 running pods have" in notes
+    assert "format 2 has no NUMA reports; 3 pods" in notes
+
+
 def test_a_recording_without_a_version_says_what_it_lacks(tmp_path):
     lines = gzip.decompress(RECORDING.read_bytes()).splitlines(keepends=True)
     old = [line for line in lines if json.loads(line)["kind"] in ("Node", "Queue", "PodGroup", "Pod")]
@@ -94,9 +142,9 @@ def test_a_recording_without_a_version_says_what_it_lacks(tmp_path):
 
 
 def test_newer_formats_and_a_truncated_dump_are_named(tmp_path):
-    newer = gzip.decompress(RECORDING.read_bytes()).replace(b'"formatVersion":2', b'"formatVersion":3')
+    newer = gzip.decompress(RECORDING.read_bytes()).replace(b'"formatVersion":2', b'"formatVersion":4')
     for name, content, said in (
-        ("new.rec.gz", gzip.compress(newer), "it has format 3.*upgrade"),
+        ("new.rec.gz", gzip.compress(newer), "it has format 4.*upgrade"),
         ("snapshot-1.json", DUMP.read_bytes().replace(b'"formatVersion":1', b'"formatVersion":2'), "it has format 2"),
         ("snapshot-2.json", DUMP.read_bytes()[:2000], "is truncated"),
     ):

@@ -1,7 +1,7 @@
 """Layouts: the groups of a job's pods that each belong in one domain.
 
-Every way to ask for a topology ends in the same value. The whole gang is a `GangPart`. It may consist of sub-groups or of
-Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
+Every way to ask for a topology ends in the same value. The whole gang is a `GangPart`. It may consist of sub-groups or
+of Kueue's pod sets, and these of segments. Each part may have a `Constraint`.
 """
 
 from __future__ import annotations

@@ -1,0 +1,86 @@
+"""Holds and the reasons that name them end in time."""
+
+from __future__ import annotations
+
+from tests.matrix.cluster import Cluster
+from tests.matrix.configuration import configuration
+from tests.matrix.rows import ROWS
+from tests.matrix.test_allocation import lose_node, urgent_gang_in_rack_a
+from vcsched.simulator.storage.registry import stamp_of
+
+YEAR_S = 365 * 86_400
+
+
+def reported(cluster: Cluster, job: str) -> str:
+    """Return the messages on a job's PodGroup and its pods."""
+    objects = [cluster.get("PodGroup", job), *cluster.pods_of(job)]
+    return " | ".join(each.get("message", "") for obj in objects for each in obj["status"].get("conditions", ()))
+
+
+def test_a_node_that_is_held_for_the_replacement_of_a_pod_that_terminates_for_a_year_is_released_within_the_hour():
+    cluster = Cluster(configuration())
+    cluster.kubelets.shutdown_s = YEAR_S
+    cluster.nodes(3, cpu=4)
+    lost = cluster.gang("big", pods=2, cpu=4).pods[0]
+    cluster.step(times=2)
+    lost["metadata"] |= {"deletionTimestamp": stamp_of(cluster.now + YEAR_S), "deletionGracePeriodSeconds": YEAR_S}
+    cluster.update(lost)
+    cluster.gang("waits", cpu=4, min_resources=None)
+
+    cluster.step(times=2)
+    assert not cluster.nodes_of("waits")
+    cluster.step(600, times=6)
+    assert cluster.nodes_of("waits") == ["n-2"]
+
+
+def test_a_reason_that_names_a_hold_is_rewritten_within_seconds_of_its_end():
+    cluster = Cluster(configuration())
+    cluster.nodes(2, cpu=4)
+    lost = cluster.gang("big", pods=2, cpu=4).pods[0]
+    cluster.step(times=2)
+    cluster.delete(lost)
+    cluster.gang("waits", cpu=4, min_resources=None)
+    cluster.step(times=3)
+    assert "are held for default/big" in reported(cluster, "waits")
+
+    cluster.replace_pod(lost)
+    cluster.step(times=12)
+
+    assert "held for" not in reported(cluster, "waits")
+
+
+def test_the_reason_of_a_job_that_was_not_admitted_is_rewritten_within_seconds_of_its_admission():
+    cluster = Cluster(configuration())
+    cluster.nodes(5, cpu=4)
+    cluster.gang("most", pods=4, cpu=4)
+    cluster.gang("last", cpu=3)
+    cluster.gang("half", cpu=1)
+    cluster.step(times=2)
+    cluster.gang("waits", cpu=3)
+    cluster.step(times=2)
+    before, phase = reported(cluster, "waits"), cluster.job("waits").phase
+    group = cluster.get("PodGroup", "waits")
+    del group["spec"]["minResources"]
+    cluster.update(group)
+    cluster.jobs.delete("half")
+
+    cluster.step(times=8)
+
+    assert (phase, cluster.job("waits").phase) == ("Pending", "Inqueue")
+    assert cluster.why("waits") not in before
+    assert reported(cluster, "waits").count(cluster.why("waits")) == 2
+
+
+def test_a_gang_whose_rack_has_become_too_small_is_told_how_to_start_again():
+    cluster = urgent_gang_in_rack_a(ROWS["rack"])
+    ROWS["rack"].add_nodes(cluster, "B0", "B1")
+    lose_node(cluster, "A1")
+    cluster.settle()
+    assert "rack A, where its other pods run; it has 0 and is too small even when empty" in cluster.why("big")
+
+    for pod in cluster.pods_of("big"):
+        cluster.delete(pod)
+        cluster.replace_pod(pod)
+    cluster.step(times=3)
+
+    assert cluster.nodes_of("big") == ["B0", "B1"]

@@ -22,7 +22,7 @@ from tests.matrix.situations import SHARE_PLUGINS, state_of
 from vcsched.kube import keys
 from vcsched.simulator.fragments import number
 
-EVICTS = ("", "preempt", "reclaim, preempt", "gangreclaim, gangpreempt")
+EVICTS = ("preempt", "reclaim", "reclaim, preempt", "gangreclaim, gangpreempt")
 NEEDS = list({row.need.name: row.need for row in ROWS.values()}.values())
 CONSTRAINTS = list({row.constraint.name: row.constraint for row in ROWS.values()}.values())
 PLUGINS = list({plugin["name"]: plugin for row in ROWS.values() for plugin in row.plugins}.values())
@@ -66,14 +66,16 @@ class RandomCluster:
     def _quota(self, units: int) -> dict[str, object]:
         return {name: amount for need in NEEDS for name, amount in (need.quota(units) or {}).items()}
 
-    def submit(self) -> None:
-        """Add a small job or a big gang. A pool has local volumes for one gang, which is never evicted."""
+    def submit(self, *, is_filler: bool) -> None:
+        """Add a small job or a big gang. Fillers are of low priority, and mostly small and in the queue without a limit.
+        A pool has local volumes for one gang, which is never evicted."""
         choose, index = self.random.choice, self.random.randrange(len(self.pools))
         need, nodes = self.pools[index]
-        name, queue, row = f"j{len(self.jobs)}", choose("ac"), Row(choose(served_alike(need)))
-        options = {"queue": queue, "priority_class": choose(["low", "high"]), "node_selector": {"pool": str(index)}}
+        name, queue, row = f"j{len(self.jobs)}", choose("accc" if is_filler else "ac"), Row(choose(served_alike(need)))
+        priority = "low" if is_filler else choose(["low", "high", "high"])
+        options = {"queue": queue, "priority_class": priority, "node_selector": {"pool": str(index)}}
         options["run_seconds"] = choose([RUN_S, 2 * RUN_S])
-        if self.random.random() < 0.6:
+        if self.random.random() < (0.85 if is_filler else 0.4):
             row.add_small_job(self.cluster, name, **options)
             self.jobs.append(Job(name, row, nodes, queue, members=1, units=1))
             return
@@ -120,9 +122,9 @@ def has_volumes(row: Row) -> bool:
 def play(seed: int) -> None:
     world = RandomCluster(seed)
     cluster = world.cluster
-    for _ in range(3):
-        for _ in range(world.random.randint(4, 8)):
-            world.submit()
+    for count in (24, 5, 5):
+        for _ in range(count):
+            world.submit(is_filler=count > 5)
         world.step(1, times=2)
         if world.random.random() < 0.3:
             cluster.restart()

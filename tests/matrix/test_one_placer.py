@@ -8,6 +8,7 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
+from tests.matrix.constraints import RACK
 from tests.matrix.situations import PREEMPT_ACTIONS, SHARE_PLUGINS, require, small_jobs, state_of
 from vcsched.kube import keys
 from vcsched.simulator.gangs import role
@@ -89,6 +90,34 @@ def test_a_reserved_node_takes_only_pods_that_anti_affinity_lets_the_gang_join(r
     cluster.jobs.finish("first")
     cluster.step(times=2)
     assert cluster.nodes_of("big") == ["n-0", "n-1"], state_of(cluster)
+
+
+@pytest.mark.parametrize("action", EVICTING_ACTIONS)
+@pytest.mark.parametrize("obstacle", ["selector", "size", "rack", "port"])
+def test_a_gang_that_no_eviction_could_place_does_not_take_the_admission_of_one_that_can(action, obstacle):
+    cluster = Cluster(configuration(evicts=action, shares="capacity"))
+    cluster.queue("b", deserved={"cpu": 8})
+    for node in ("A", "B"):
+        cluster.node(node, cpu=4, labels={RACK: node})
+        cluster.gang(f"on-{node}", cpu=4, priority_class="low")
+        cluster.step()
+    claimant = {"priority_class": "high"} if "preempt" in action else {"queue": "b"}
+    options = {
+        "selector": {"pods": 2, "cpu": 4, "spec": {"nodeSelector": {RACK: "C"}}},
+        "size": {"pods": 1, "cpu": 8},
+        "rack": {"pods": 2, "cpu": 4, "annotations": {keys.TOPOLOGY_REQUIRED: RACK}},
+        "port": {"pods": 4, "cpu": 2},
+    }[obstacle]
+    hopeless = cluster.gang("hopeless", **options, **claimant)
+    for pod in hopeless.pods if obstacle == "port" else ():
+        pod["spec"]["containers"][0]["ports"] = [{"containerPort": 80, "hostPort": 80}]
+    cluster.step(times=2)
+    assert cluster.job("hopeless").phase == "Pending"
+
+    cluster.gang("big", pods=2, cpu=4, **claimant)
+    cluster.step(times=6)
+
+    assert cluster.nodes_of("big") == ["A", "B"], state_of(cluster)
 
 
 @pytest.mark.parametrize("shares", SHARE_PLUGINS)

@@ -67,7 +67,7 @@ class RandomCluster:
         return {name: amount for need in NEEDS for name, amount in (need.quota(units) or {}).items()}
 
     def submit(self, *, is_filler: bool) -> None:
-        """Add a small job or a big gang. Fillers are of low priority, and mostly small and in the queue without a limit.
+        """Add a small job or a big gang. Fillers have low priority; most are small and in the queue without a limit.
         A pool has local volumes for one gang, which is never evicted."""
         choose, index = self.random.choice, self.random.randrange(len(self.pools))
         need, nodes = self.pools[index]

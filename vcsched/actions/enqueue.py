@@ -12,8 +12,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar
 
+from vcsched.eviction.admission import EvictionProspects
 from vcsched.framework.turns import Turns
-from vcsched.placement.admission import EvictionProspects
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.columns.space import PODS
+from vcsched.eviction.best_case import BestCase
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -23,7 +24,8 @@ if TYPE_CHECKING:
 
 
 class EvictionProspects:
-    """Estimates by sums, for one run of `enqueue`. The eviction actions decide later whether there are victims."""
+    """Judges by sums and then, if a job has its pods, by the placer. It lasts for one run of `enqueue`. The eviction
+    actions decide later which pods are victims."""
 
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
@@ -32,6 +34,7 @@ class EvictionProspects:
         self._reclaims = "reclaim" in actions or "gangreclaim" in actions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
         self._over_share: dict[Request, list[Queue]] = {}
+        self._best_cases: dict[tuple[Queue, int | None], BestCase] = {}  # see `_may_fit`
         self._admitted_tasks: dict[Queue, list[Task]] = {}
         self._admitted_amounts: dict[Queue, FloatArray] = {}  # what the jobs that this run has admitted need
 
@@ -72,14 +75,32 @@ class EvictionProspects:
         if key not in self._obtainable:
             self._obtainable[key] = self._obtainable_for(queue, job.priority)
         obtainable = self._obtainable[key]
-        return obtainable is not None and all(obtainable[column] > amount - EPSILON for column, amount in asked)
+        if obtainable is None or any(obtainable[column] <= amount - EPSILON for column, amount in asked):
+            return False
+        return self._may_fit(job, queue, job.priority)
+
+    def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
+        """Ask the placer about a cluster without the queue's jobs below a priority, or (None) without other queues."""
+        if not job.pending:
+            return True
+        if (queue, below) not in self._best_cases:
+            if below is None:
+                others = [other for other in self._ssn.queues.values() if other.reclaimable and other is not queue]
+                losers = [each for other in others for each in other.jobs.values()]
+            else:
+                losers = self._lower_jobs(queue, below)
+            self._best_cases[queue, below] = BestCase(self._ssn, losers)
+        return self._best_cases[queue, below].may_fit(job)
+
+    def _lower_jobs(self, queue: Queue, priority: int) -> list[Job]:
+        lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
+        return [job for job in lower if self._ssn.preemptable.could_lose(job)]
 
     def _obtainable_for(self, queue: Queue, priority: int) -> list[float] | None:
         """Return what less important jobs of the queue hold plus what is free for it, less what admitted jobs of at
         least this priority still need. None if there are no such victims."""
         ssn = self._ssn
-        lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
-        rows = [job.row for job in lower if ssn.preemptable.could_lose(job)]
+        rows = [job.row for job in self._lower_jobs(queue, priority)]
         if not rows:
             return None
         unused = ssn.queue_table.capability[:, queue.row] - ssn.queue_table.charged[:, queue.row]
@@ -123,7 +144,7 @@ class EvictionProspects:
         if queue not in self._admitted_tasks:
             admitted = [other for other in queue.jobs.values() if other.phase == "Inqueue"]
             self._admitted_tasks[queue] = [task for other in admitted for task in other.pending.values()]
-        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks])
+        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks]) and self._may_fit(job, queue, None)
 
 
 def _never_preempts(job: Job) -> bool:

@@ -1,0 +1,88 @@
+"""Whether a gang would fit if every pod that it might evict were gone."""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.framework.orders import waiting_tasks
+from vcsched.model.status import EVICTABLE
+from vcsched.placement.domain_search import pods_wanted
+from vcsched.placement.placer import GangPlacer
+from vcsched.placement.pod_run import AFTER_EVICTIONS
+from vcsched.placement.trial import Trial
+from vcsched.search.slots import slots_in
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+class BestCase:
+    """The pods of some jobs as possible victims. It is valid until a pod is placed or evicted."""
+
+    def __init__(self, ssn: Session, losers: Iterable[Job]) -> None:
+        self._ssn = ssn
+        self._free: FloatArray = ssn.node_table.future[:, : ssn.node_table.n].copy()
+        self._victims: dict[int, list[Task]] = {}  # by node row
+        for task in [task for job in losers for task in job.tasks.values()]:
+            if task.node is not None and task.status in EVICTABLE and task.preemptable:
+                self._victims.setdefault(task.node.row, []).append(task)
+                for column, amount in task.request.items:
+                    self._free[column, task.node.row] += amount
+
+    def may_fit(self, job: Job) -> bool:
+        """Return False if the placer finds no way for the job's minimum. It cannot judge pods that are missing or
+        gated, or that may need a possible victim as their neighbour."""
+        ssn = self._ssn
+        tasks, wanted = waiting_tasks(ssn, job), pods_wanted(ssn, job)
+        if len(tasks) < wanted or any(_seeks_neighbours(task) for task in tasks):
+            return True
+        slots = self._slots(tasks)
+        if not self._has_slots(job, slots, wanted):
+            return False
+        # Nodes are cleared in growing batches, so that a small gang costs little. Those without a slot come last:
+        # their pods matter only for limits.
+        rows, size = sorted(self._victims, key=lambda row: not slots[row]), wanted
+        trial, placer = Trial(ssn), GangPlacer(ssn, AFTER_EVICTIONS)
+        try:
+            while True:
+                for row in rows[:size]:
+                    for victim in self._victims[row]:
+                        trial.remove(victim)
+                if (statement := placer.place(job, deque(tasks)).statement) is not None:
+                    statement.rollback()
+                    return True
+                rows, size = rows[size:], 4 * size
+                if not rows:
+                    return False
+        finally:
+            trial.close()
+
+    def _slots(self, tasks: list[Task]) -> FloatArray:
+        """Return an upper bound on how many of the pods fit each node."""
+        search = self._ssn.search
+        counts = Counter([search.shapes.of(task) for task in tasks])
+        slots: FloatArray = np.zeros(self._free.shape[1])
+        for shape, task in {task.shape: task for task in tasks}.items():
+            rows = search.openable(search.ask(task))
+            slots[rows] += np.minimum(slots_in(self._free[:, rows], task.request.items), counts[shape])
+        return slots
+
+    def _has_slots(self, job: Job, slots: FloatArray, wanted: int) -> bool:
+        layout = self._ssn.topology.layout(job)
+        constraint = None if layout is None or layout.is_implied else layout.gang.constraint
+        if constraint is None:
+            return bool(slots.sum() >= wanted)
+        return bool((constraint.tree.sums(slots)[constraint.allowed] >= wanted).any())
+
+
+def _seeks_neighbours(task: Task) -> bool:
+    affinity = task.form.spec.affinity
+    return affinity is not None and affinity.pod_affinity is not None

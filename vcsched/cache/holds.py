@@ -33,9 +33,7 @@ class IdleResourceHolds:
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
-        self._nodes: list[
-            tuple[IdleResourceHold, list[float], list[float]]
-        ] = []  # with what is unused and what is available
+        self._nodes: list[tuple[IdleResourceHold, list[float], list[float]]] = []  # with unused and available amounts
         self._found: dict[Request, list[IdleResourceHold]] = {}
         self._told: dict[IdleResourceHold, set[str]] = {}  # keys of the jobs whose reason has named a hold
 

@@ -53,9 +53,9 @@ def next_state(queue: Obj, parent: Obj | None, unfinished: int, action: str = ""
     elif action not in ("", "SyncQueue"):
         refusal = Note("InvalidCommand", f"action is {action!r}; use {OPEN_QUEUE} or {CLOSE_QUEUE}")
     if state not in (CLOSING, CLOSED):
-        return (
-            QueueTransition(shut, True, refusal or closed) if parent_is_shut else QueueTransition(state, False, refusal)
-        )
+        if parent_is_shut:
+            return QueueTransition(shut, True, refusal or closed)
+        return QueueTransition(state, False, refusal)
     if by_parent and not parent_is_shut:
         return QueueTransition(OPEN, False, refusal or opened)
     return QueueTransition(shut, by_parent, refusal)

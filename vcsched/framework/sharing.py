@@ -5,4 +5,7 @@ from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.reporting import about_cards
 from vcsched.cache.sharing.states import Board, State
 
-__all__ = ["Board", "CardChoice", "Need", "SharedDevices", "State", "about_cards"]
+Outcome = CardChoice
+"""Alias of `CardChoice`."""
+
+__all__ = ["Board", "CardChoice", "Need", "Outcome", "SharedDevices", "State", "about_cards"]

@@ -80,9 +80,8 @@ class ReservationTable:
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
         self._beside: dict[tuple[ReservationQuery, Queue, Request], Beside | None] = {}
-        self._withheld: dict[
-            Openings, tuple[int, object, list[tuple[ActiveReservation, int]]]
-        ] = {}  # as of when, of which rows
+        # as of when, and of which rows
+        self._withheld: dict[Openings, tuple[int, object, list[tuple[ActiveReservation, int]]]] = {}
 
     # ------------------------------------------------------------------ upkeep
 

@@ -17,6 +17,8 @@ def portrait(cache: SchedulerCache) -> dict[str, Any]:
     for job in list(cluster_state.passed_over.jobs.values()):  # that was found out by trying
         cluster_state.stale_contributions[job.key] = job
         cluster_state.passed_over.discard(job)
+    cluster_state.stale_contributions.update({job.key: job for job in cluster_state.replacing if job.attached})
+    cluster_state.replacing.clear()  # as `successors` below
     cache.begin_session()
     cache.successors.leave()  # whom to expect knows only who saw the loss
     return {

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.framework import orders
 from vcsched.framework.turns import Turns
+from vcsched.model.hypernode import ROOT
 from vcsched.placement.eligibility import is_due, may_be_placed
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
 from vcsched.placement.placer import GangPlacer
@@ -115,7 +116,7 @@ class Allocate:
         ssn = self._ssn
         if ssn.topology.is_searched_as_in_volcano(job):
             return self._trials.run(job, tasks)
-        statement, reasons = self._placer.place(job, tasks)
+        statement, reasons = self._placer.place(job, tasks, ssn.nodes_of(ROOT))
         reasons.record(ssn, job)
         ssn.topology.locate(job)
         return statement

@@ -131,7 +131,7 @@ class ClusterState:
         self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows
 
         self.budgets_version = 0  # counts changes of PodDisruptionBudgets
-        self.expects_lost_pods = True  # a gang that loses pods keeps its minimum in the sums
+        self.replacing: dict[Job, float] = {}  # gangs that have lost pods, and until when they keep their minimum
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
         self.numa = NumaNodes(self)

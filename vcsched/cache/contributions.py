@@ -33,7 +33,7 @@ def contribution(job: Job, cluster_state: ClusterState) -> Contribution:
     found: list[tuple[int, int, float]] = []
     cells, row = cluster_state.job_table.cells, job.row
     is_admitted = job.phase == "Inqueue" and job.key not in cluster_state.passed_over
-    has_lost_pods = cluster_state.expects_lost_pods and job.phase in ("Running", "Unknown") and job.is_partial_gang()
+    has_lost_pods = job in cluster_state.replacing and job.phase in ("Running", "Unknown") and job.is_partial_gang()
     is_running = (job.phase == "Running" and holding >= job.min_available) or has_lost_pods
     if not (holding or is_admitted or is_running):
         return ()

@@ -66,7 +66,13 @@ class Successors:
         within_s = _within_s(job)
         if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
             within_s = min(within_s + podflags.ends_in_s(pod, self._cache.clock()), AT_MOST_S)
-        self._lost.setdefault(job, {})[task.uid] = Lost(pod, task.role, self._cache.steady() + within_s)
+        self._expect(job, Lost(pod, task.role, self._cache.steady() + within_s))
+
+    def _expect(self, job: Job, lost: Lost) -> None:
+        self._lost.setdefault(job, {})[lost.pod.metadata.uid] = lost
+        replacing = self._cache.cluster_state.replacing
+        replacing[job] = max(lost.until, replacing.get(job, lost.until))
+        self._cache.accounting.touch(job)
 
     def find_partially_bound(self) -> list[Job]:
         """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
@@ -99,12 +105,17 @@ class Successors:
             gone = [_named(like.pod, next(numbers), role) for _ in range(missing)]
             for kind in like.held:
                 gone = kind.for_lost_pods(like, gone)
-            self._lost.setdefault(job, {}).update({pod.metadata.uid: Lost(pod, role, until) for pod in gone})
+            for pod in gone:
+                self._expect(job, Lost(pod, role, until))
         return len(roles)
 
     def come(self) -> None:
         """A session begins."""
-        now = self._cache.steady()
+        now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
+        for job in [job for job, until in replacing.items() if until <= now or not job.is_partial_gang()]:
+            del replacing[job]
+            if job.attached:
+                self._cache.accounting.touch(job)
         for job, lost in list(self._lost.items()):
             left = {uid: each for uid, each in lost.items() if each.until > now}
             if left and job.failures:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import random
+
+import pytest
+
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.rows import ROWS
 from tests.matrix.test_allocation import lose_node, urgent_gang_in_rack_a
+from vcsched.kube.keys import NVIDIA_GPU as GPU
 from vcsched.simulator.storage.registry import stamp_of
 
 YEAR_S = 365 * 86_400
@@ -84,3 +89,24 @@ def test_a_gang_whose_rack_has_become_too_small_is_told_how_to_start_again():
     cluster.step(times=3)
 
     assert cluster.nodes_of("big") == ["B0", "B1"]
+
+
+@pytest.mark.parametrize("order", range(8))
+def test_a_reservation_stays_on_the_nodes_that_it_drains_while_small_jobs_are_deleted_in_turn(order):
+    """Each small job runs for 32 minutes, and the gang gets its reservation after ten."""
+    cluster = Cluster(configuration())
+    cluster.nodes(4, cpu=64, resources={GPU: 4})
+    small = [f"first-{number}" for number in range(16)]
+    for name in small:
+        cluster.gang(name, cpu=1, requests={GPU: 1})
+    cluster.step()
+    random.Random(order).shuffle(small)
+    cluster.gang("large", pods=2, cpu=1, requests={GPU: 4})
+
+    for number in range(22):
+        cluster.jobs.delete(small.pop(0))
+        small.append(f"later-{number}")
+        cluster.gang(small[-1], cpu=1, requests={GPU: 1})
+        cluster.step(60, times=2)
+
+    assert len(cluster.nodes_of("large")) == 2

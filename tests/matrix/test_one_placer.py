@@ -52,6 +52,25 @@ def test_a_gang_with_a_launcher_reclaims_in_a_queue_that_deserves_only_gpus(acti
     assert cluster.nodes_of("big") == ["n", "n"], state_of(cluster)
 
 
+@pytest.mark.parametrize("shares", SHARE_PLUGINS)
+@pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
+@pytest.mark.parametrize("with_launcher", [("a",), ("b",), ("a", "b")], ids="+".join)
+def test_a_launcher_without_gpus_hinders_reclaim_neither_in_the_victim_nor_in_the_winner(with_launcher, action, shares):
+    cluster = Cluster(configuration(evicts=action, shares=shares))
+    cluster.nodes(2, cpu=64, resources={GPU: 2})
+    for queue in "ab":
+        cluster.queue(queue, deserved={GPU: 2})
+
+    for name, queue in (("x", "a"), ("y", "a"), ("big", "b")):
+        roles = {"launcher": 1} if queue in with_launcher else {}
+        cluster.gang(name, queue=queue, cpu=1, roles=roles | {"worker": role(2, requests={GPU: 1})})
+        cluster.step(times=2)
+    cluster.settle()
+
+    assert len(cluster.nodes_of("big")) == 2 + ("b" in with_launcher), state_of(cluster)
+    assert sorted(len(cluster.nodes_of(name)) for name in "xy") == [0, 2 + ("a" in with_launcher)]
+
+
 def test_nodes_are_reserved_for_a_gang_of_unequal_pods_that_allocate_would_place():
     cluster = Cluster(configuration())
     for node, seconds in (("n0", 1000), ("n1", 2000)):

@@ -135,11 +135,11 @@ class EvictionProspects:
             return False
         if not ssn.preemptive(queue, tasks):
             return False
-        request = tasks[0].request
-        if request not in self._over_share:
+        requests = {task.request for task in tasks}
+        for request in requests - self._over_share.keys():
             queues = [other for other in ssn.queues.values() if other.reclaimable and other.jobs]
             self._over_share[request] = [other for other in queues if all(rule.could(other, request) for rule in rules)]
-        if all(other is queue for other in self._over_share[request]):
+        if all(other is queue for request in requests for other in self._over_share[request]):
             return False
         if queue not in self._admitted_tasks:
             admitted = [other for other in queue.jobs.values() if other.phase == "Inqueue"]

@@ -177,11 +177,12 @@ class PreemptionContext:
         return spared + self.by_loss(needed) if needed else spared
 
     def _may_go_whole(self, gang: Unit) -> bool:
-        """Return whether a whole gang may be evicted. It is enough that its first member exceeds the queue's share,
-        so the plugins that count are asked about each member alone, and the others about all together."""
+        """Return whether a whole gang may be evicted. It is enough that its first member exceeds the queue's share:
+        a launcher without GPUs goes with its workers. The plugins that count are asked about each member alone, and the
+        others about all together."""
         if not all(member.status in EVICTABLE and self.may_look_at(member) for member in gang):
             return False
-        if not all(self.vote(self._evictor, [member]) for member in gang):
+        if not all(self.vote(self._evictor, [member], despite_shares=member is not gang[0]) for member in gang):
             return False
         for entry in self.vote.registered:
             if not self.vote.traits(entry).counts_gone:

@@ -250,7 +250,7 @@ class Victims(Point[VictimFunction]):
         """Return the limits that hold the task back, according to the plugins that compute queue shares."""
         return [limit for rule in self.spares if (limit := rule.under(queue, task)) is not None]
 
-    def __call__(self, evictor: Any, candidates: Sequence[Task]) -> list[Task]:
+    def __call__(self, evictor: Any, candidates: Sequence[Task], *, despite_shares: bool = False) -> list[Task]:
         chosen: list[Task] | None = None
         tier, skip = -1, False
         for protector in self._protectors:
@@ -265,6 +265,8 @@ class Victims(Point[VictimFunction]):
             victims, vote = entry.function(evictor, candidates)
             if vote == ABSTAIN:
                 continue
+            if despite_shares and self.traits(entry).spares is not None:
+                victims = candidates
             if self.traits(entry).vetoes:
                 candidates = victims
             if not victims:

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from vcsched.eviction.victims import PreemptionContext
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
 
 
 class Offer:
@@ -50,14 +50,15 @@ def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: 
     """Return the offers that these pods are part of: surplus pods first, then the smallest jobs, and among equals
     the least important and the youngest."""
     offers: list[Offer] = []
-    jobs: dict[Job, None] = {}
+    jobs: dict[Job, set[Request]] = {}  # with the requests of the pods that are victims in their own right
     for task in victims:
         if task.job is not None and ctx.may_look_at(task):
-            jobs[task.job] = None
+            jobs.setdefault(task.job, set()).add(task.request)
             if is_surplus(task):
                 offers.append(Offer(task.job, [task], is_whole=False))
-    for job in jobs:
+    for job, requests in jobs.items():
         tasks = [task for task in job.tasks.values() if task.status in HOLDING]
+        tasks.sort(key=lambda task: task.request not in requests)  # the first one has to exceed its queue's share
         if len(tasks) <= gangs.spare(job) or not (allows_whole or not job.is_whole()):
             continue
         if all(task.status in EVICTABLE and ctx.may_look_at(task) for task in tasks):

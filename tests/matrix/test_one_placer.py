@@ -87,7 +87,8 @@ def test_nodes_are_reserved_for_a_gang_of_unequal_pods_that_allocate_would_place
 
 
 @pytest.mark.parametrize("repels", ["the gang", "the newcomer"])
-def test_a_reserved_node_takes_only_pods_that_anti_affinity_lets_the_gang_join(repels):
+@pytest.mark.parametrize("cpu", [1, None], ids=["with requests", "best effort"])
+def test_a_reserved_node_takes_only_pods_that_anti_affinity_lets_the_gang_join(repels, cpu):
     def away_from(app):
         term = {"topologyKey": keys.HOSTNAME, "labelSelector": {"matchLabels": {"app": app}}}
         return {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}}
@@ -101,8 +102,8 @@ def test_a_reserved_node_takes_only_pods_that_anti_affinity_lets_the_gang_join(r
     cluster.step(100, times=8)
     require(cluster.job("big").reserved, "the gang has reserved no node")
 
-    cluster.gang("hostile", cpu=1, labels={"app": "web"}, **of_newcomer)
-    cluster.gang("harmless", cpu=1, labels={"app": "other"}, **away_from("nobody"))
+    cluster.gang("hostile", cpu=cpu, labels={"app": "web"}, **of_newcomer)
+    cluster.gang("harmless", cpu=cpu, labels={"app": "other"}, **away_from("nobody"))
     cluster.step(times=2)
     assert (len(cluster.nodes_of("hostile")), len(cluster.nodes_of("harmless"))) == (0, 1)
 

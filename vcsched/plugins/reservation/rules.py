@@ -62,11 +62,12 @@ class Rules:
 
     def standing(self, task: Task) -> Standing:
         """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and a pod that
-        takes nothing ignores all."""
+        takes nothing and can repel no reserved gang ignores all."""
         job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
-        priority = inf if task.best_effort and not conflict_kinds(task) else job.priority + job.partially_bound
+        is_harmless = task.best_effort and not conflict_kinds(task) and not self._table.has_sensitive()
+        priority = inf if is_harmless else job.priority + job.partially_bound
         if job.key in self._table.all:
             return Standing(priority, length_s, job.key, False)
         return Standing(priority, length_s, "", self._guests.may_be_guest(task))

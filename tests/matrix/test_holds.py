@@ -11,6 +11,7 @@ from tests.matrix.configuration import configuration
 from tests.matrix.rows import ROWS
 from tests.matrix.test_allocation import lose_node, urgent_gang_in_rack_a
 from vcsched.kube.keys import NVIDIA_GPU as GPU
+from vcsched.simulator.gangs import role
 from vcsched.simulator.storage.registry import stamp_of
 
 YEAR_S = 365 * 86_400
@@ -110,3 +111,27 @@ def test_a_reservation_stays_on_the_nodes_that_it_drains_while_small_jobs_are_de
         cluster.step(60, times=2)
 
     assert len(cluster.nodes_of("large")) == 2
+
+
+@pytest.mark.parametrize("needs", [{"devices": {"gpu": "one"}}, {"ports": [80]}], ids=["claim", "port"])
+def test_the_nodes_of_lost_workers_are_held_over_a_restart_although_the_launcher_is_lost_too(needs):
+    cluster = Cluster(configuration())
+    cluster.device_class()
+    cluster.claim_template("one")
+    for node in ("n0", "n1", "n2", "n3"):
+        cluster.node(node, cpu=16)
+        cluster.devices(node, 1)
+    lost = cluster.gang("big", cpu=1, roles={"launcher": 1, "worker": role(4, **needs)}).pods[:3]
+    cluster.step(times=3)
+    cluster.gang("waits", cpu=1, **needs)
+
+    for pod in lost:
+        cluster.delete(pod)
+    cluster.step()
+    cluster.restart()
+    cluster.step(times=4)
+    for pod in lost:
+        cluster.replace_pod(pod)
+    cluster.step(times=3)
+
+    assert (len(cluster.nodes_of("big")), cluster.nodes_of("waits")) == (5, [])

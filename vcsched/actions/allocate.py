@@ -16,6 +16,7 @@ from vcsched.framework import orders
 from vcsched.framework.turns import Turns
 from vcsched.model.hypernode import ROOT
 from vcsched.placement.eligibility import is_due, may_be_placed
+from vcsched.placement.fit import takes
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.reference import DomainTrials
@@ -74,6 +75,8 @@ class Allocate:
             more = False
             with ssn.guard(gang, self.name):
                 more = self._place(ssn, gang, work[gang])
+                if ssn.cache.successors.are_guessed(gang):
+                    _hold_what_fits(ssn, gang)
             if not more:
                 left.pop(gang, None)
         self._take_turns(ssn, Turns(ssn, list(left)), work)
@@ -155,6 +158,16 @@ class Allocate:
             ssn.block(job, self.name)
             ssn.refusals.by_overuse(job)
             job = turns.next_job(queue)
+
+
+def _hold_what_fits(ssn: Session, gang: Job) -> None:
+    """Pipeline those pods of a refused gang that had found a node. A lost launcher that is taken for one more worker
+    would otherwise cost the gang the nodes of its lost workers."""
+    statement = ssn.statement()  # stays open until the session ends
+    for task in list(gang.pending.values()):
+        node = task.attempt.node if task.attempt is not None else None
+        if node is not None and takes(ssn, ssn.search.ask(task), node):
+            statement.pipeline(task, node)
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:

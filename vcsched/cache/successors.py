@@ -42,6 +42,7 @@ class Lost(NamedTuple):
     pod: Pod
     role: str
     until: float
+    is_guess: bool = False  # it was gone before the scheduler began, so `pod` is a copy of another one
 
 
 class Successors:
@@ -106,7 +107,7 @@ class Successors:
             for kind in like.held:
                 gone = kind.for_lost_pods(like, gone)
             for pod in gone:
-                self._expect(job, Lost(pod, role, until))
+                self._expect(job, Lost(pod, role, until, is_guess=True))
         return len(roles)
 
     def come(self) -> None:
@@ -130,6 +131,10 @@ class Successors:
                 self.expected[job] = tasks
                 for task in tasks:
                     pods.insert(self._cache, task, PENDING)
+
+    def are_guessed(self, job: Job) -> bool:
+        """Return whether some expected pods of a gang may ask for more than their successors will."""
+        return job in self.expected and any(each.is_guess for each in self._lost[job].values())
 
     def leave(self) -> None:
         """The session decides nothing more. Nothing may be placed for them any longer."""
@@ -180,7 +185,7 @@ def _needed(job: Job, lost: Iterable[Lost]) -> list[Pod]:
     lacking = {role: least - valid.get(role, 0) for role, least in job.enforced_roles.items()}
     needed: list[Pod] = []
     others: list[Pod] = []
-    for pod, role, _ in _not_there(job, lost):
+    for pod, role, _, _ in _not_there(job, lost):
         lacking[role] = lacking.get(role, 0) - 1
         (needed if lacking[role] >= 0 else others).append(pod)
     missing = job.min_available - readiness.valid(job.counts) - len(needed)

@@ -1,5 +1,7 @@
 """A new kind of held resource is one class and one registration. docs/architecture.md shows this one."""
 
+from pathlib import Path
+
 import pytest
 
 from tests.matrix.cluster import Cluster
@@ -7,6 +9,9 @@ from tests.matrix.configuration import configuration
 from tests.matrix.situations import SHARE_PLUGINS
 from vcsched.cache.held.kind import HeldResource
 from vcsched.cache.held.registry import HELD_KINDS
+from vcsched.cli.replay.course import Course
+from vcsched.cli.replay.sources import recording
+from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.when import when
 from vcsched.model.amounts.charge import exactly
 
@@ -17,6 +22,7 @@ class HeldSeats(HeldResource):
     """Licence seats. A node's label says how many it has, and a pod with the annotation takes one."""
 
     name = "seats"
+    reads = frozenset({SEATS})
 
     def applies(self, task):
         return SEATS in task.pod.metadata.annotations
@@ -25,7 +31,7 @@ class HeldSeats(HeldResource):
         return {SEATS: 1000.0 * int(node.labels.get(SEATS, 0))}
 
     def charge(self, task):
-        return exactly({SEATS: 1000.0} if SEATS in self.state.space.index else {})
+        return exactly({SEATS: 1000.0})
 
     def annotations(self, task):
         return {"example.com/licence-server": task.node.name}
@@ -72,3 +78,29 @@ def test_a_new_kind_counts_in_shares_and_is_reclaimed(shares):
     cluster.settle()
 
     assert (cluster.nodes_of("a"), cluster.nodes_of("b")) == (["n"], ["n"])
+
+
+def test_a_pod_may_come_before_any_node_offers_the_new_kind():
+    cluster = Cluster(configuration())
+    add_job(cluster, "early")
+    cluster.step()
+
+    cluster.node("n", cpu=64, labels={SEATS: "1"})
+    cluster.step(times=2)
+
+    assert cluster.nodes_of("early") == ["n"]
+
+
+def test_a_new_kind_is_recorded_and_replayed(tmp_path):
+    cluster = with_two_seats()
+    cluster.step()
+    path = Recorder(str(tmp_path)).begin(cluster.cache, cluster.scheduler, {"seconds": 700})
+    for name in ("first", "second", "third"):
+        add_job(cluster, name, run_seconds=300)
+    cluster.step(20, times=38)
+
+    course = Course(recording.read(Path(path)), cluster.configuration)
+    list(course.run())
+
+    first, second, third = sorted(course.started_s.values())
+    assert (second - first, third - first) == (0, 300)

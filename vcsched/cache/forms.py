@@ -113,7 +113,9 @@ class Forms:
         if found is None:
             amounts = {**asked.by_name, **changes}
             amounts = {name: amounts[name] for name in in_order(amounts) if amounts[name] or name not in changes}
-            index = self._space.index  # has every resource that a kind of held resource charges
+            index = self._space.index
+            if any(name not in index for name in amounts) and self._space.ask(amounts):  # no node offers it yet
+                self._space.offer(amounts)  # the limit on unknown names is for those that users write
             items = tuple([(index[name], amount) for name, amount in {**_ALWAYS, **amounts}.items()])
             found = self._requests[key] = Request(items, amounts, False, asked.nonzero_cpu, asked.nonzero_memory, most)
         return found

@@ -10,7 +10,7 @@ from __future__ import annotations
 import gzip
 import logging
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, BinaryIO
@@ -72,6 +72,7 @@ class Recorder:
         self._raw: BinaryIO | None = None  # the file under `_file`
         self._until = 0.0
         self._held: dict[type, HeldResource] = {}  # by the kind of object that is recorded for it
+        self._read: set[str] = set()  # the annotations that those name
         self._changed: list[str] = []  # uids of the pods of the last events, whose gangs are known after these
 
     def begin(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> str | Failed:
@@ -94,6 +95,7 @@ class Recorder:
             hypernodes = (members.obj for members in state.domains.hypernodes.values())
             self._append(Line(now, HEADER, format_version=RECORDING))
             self._held = {recorded: kind for kind in state.held.kinds for recorded in kind.recorded}
+            self._read = {key for kind in state.held.kinds for key in kind.reads}
             for obj in chain(hypernodes, *[kind.objects() for kind in state.held.kinds], cache.objects()):
                 self._write_object(now, obj)
             self._write_gangs(cache)
@@ -129,7 +131,7 @@ class Recorder:
     def _write_object(self, now: float, obj: Object) -> None:
         if type(obj) is Pod:
             self._changed.append(obj.metadata.uid)
-        encoded = msgspec.Raw(msgspec.json.encode(_without_foreign(obj)))
+        encoded = msgspec.Raw(msgspec.json.encode(_without_foreign(obj, self._read)))
         self._append(Line(now, KINDS[type(obj)].kind, key_of(obj), obj=encoded))
 
     def _write_gangs(self, cache: SchedulerCache) -> None:
@@ -161,6 +163,8 @@ class Recorder:
                 log.error("the end of the recording is lost: %s", error)
 
 
-def _without_foreign(obj: Object) -> Object:
+def _without_foreign(obj: Object, also: Collection[str] = ()) -> Object:
     """The object with the annotations that the scheduler reads, as others may hold secrets."""
-    return replace(obj, metadata=replace(obj.metadata, annotations=annotations_of(obj.metadata)))
+    meta = obj.metadata
+    kept = annotations_of(meta) | {key: meta.annotations[key] for key in also if key in meta.annotations}
+    return replace(obj, metadata=replace(meta, annotations=kept))

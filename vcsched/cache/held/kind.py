@@ -29,6 +29,8 @@ class HeldResource:
     """The API objects that are watched for this kind."""
     recorded: ClassVar[tuple[type[Object], ...]] = ()
     """The objects whose events go into a recording."""
+    reads: ClassVar[frozenset[str]] = frozenset()
+    """The annotations that it reads, unless the scheduler knows them. A recording leaves out all others."""
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.cache = cache

@@ -218,3 +218,64 @@ def test_partitions_fill_their_gpu():
     cluster.step(times=3)
 
     assert [len(cluster.nodes_of(job)) for job in ("half", "eighths", "whole")] == [1, 4, 0]
+
+
+@pytest.mark.parametrize("shares", SHARE_PLUGINS)
+@pytest.mark.parametrize("memory", [0, 12_289, 21_527])
+def test_a_limit_on_npu_memory_counts_the_whole_cards_that_pods_are_granted(memory, shares):
+    npu, card = "huawei.com/Ascend310P", 21_527
+    plugin = {"name": "deviceshare", "arguments": {"deviceshare.AscendHAMiVNPUEnable": True}}
+    cluster = Cluster(configuration(shares=shares, plugins=[plugin]))
+    cluster.hami_npus(cluster.node("n", cpu=64, resources={f"{npu}-memory": 8 * card}), 8)
+    cluster.queue("q", capability={f"{npu}-memory": 2 * card})
+
+    for number in range(8):
+        cluster.gang(f"j{number}", queue="q", cpu=1, requests={npu: 1} | ({f"{npu}-memory": memory} if memory else {}))
+    cluster.step(times=3)
+
+    assert cluster.count_pods_on_nodes() == 2
+
+
+def with_unequal_nodes(action: str) -> Cluster:
+    """Return a cluster in which a claim for all devices takes 2 on node n0, and 4 on n1 or n2."""
+    cluster = Cluster(configuration(evicts=action))
+    cluster.device_class()
+    cluster.claim_template("one")
+    cluster.claim_template("all", count=None)
+    for node, devices in (("n0", 2), ("n1", 4), ("n2", 4)):
+        cluster.node(node, cpu=64)
+        cluster.devices(node, devices)
+    return cluster
+
+
+ALL_OF_N1 = {"cpu": 1, "devices": {"gpu": "all"}, "node_selector": {keys.HOSTNAME: "n1"}}
+
+
+@pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
+def test_a_limit_is_relieved_for_what_a_pod_takes_on_the_node_that_it_needs(action):
+    cluster = with_unequal_nodes(action)
+    cluster.queue("a", capability={DEVICE_CLASS: 5})
+    for number in range(4):
+        on_n2 = {"node_selector": {keys.HOSTNAME: "n2"}}
+        cluster.gang(f"s{number}", queue="a", cpu=1, priority_class="low", **BY_CLAIM, **on_n2)
+    cluster.step(times=2)
+
+    cluster.gang("big", queue="a", priority_class="high", **ALL_OF_N1)
+    cluster.settle()
+
+    assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n1"], 3), state_of(cluster)
+
+
+@pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
+def test_a_share_is_reclaimed_for_what_a_pod_takes_on_the_node_that_it_needs(action):
+    cluster = with_unequal_nodes(action)
+    for queue in "ab":
+        cluster.queue(queue)
+    for number in range(10):
+        cluster.gang(f"s{number}", queue="a", cpu=1, **BY_CLAIM)
+    cluster.step(times=2)
+
+    cluster.gang("big", queue="b", **ALL_OF_N1)
+    cluster.settle()
+
+    assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n1"], 4), state_of(cluster)

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.cache.sharing.chooser import MOST_NEEDS
-from vcsched.model.amounts.charge import Charge, all_of, exactly, one_of
+from vcsched.model.amounts.charge import NO_CHARGE, Charge, all_of, exactly, one_of
 from vcsched.model.rules.sharing.cards import UNUSED, Grant
 
 if TYPE_CHECKING:
@@ -73,7 +73,7 @@ class CardSizes:
         return found
 
     def _of_part(self, kind: Kind, request: Request, part: ContainerRequest) -> Charge:
-        possible = []
+        possible = [NO_CHARGE] if request.is_optional else []  # on a node that registers no cards
         for other, card, is_counted in self._cards:
             if other is kind and kind.accepts(card, request) and (grant := kind.grant(card, UNUSED, 0, part, request)):
                 possible.append(exactly(amounts_of(kind, [grant] if is_counted else ())))

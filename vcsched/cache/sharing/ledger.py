@@ -189,6 +189,8 @@ class SharedDevices:
             return None
         key = kind, tuple(found.values()), flaw
         allocatable, sizes = node.obj.status.allocatable, kind.offered(key[1])
+        if kind.memory:  # an offer may include memory that is never granted
+            sizes[kind.memory] = min(sizes[kind.memory], sum(card.memory for card in key[1]))
         advertised = [name for name in (kind.memory, kind.cores) if name in allocatable]
         is_counted = all(amount_of(allocatable, name) >= sizes[name] for name in advertised)
         return Pool(self._boards.setdefault(key, Board(*key)), tuple(found), is_counted)
@@ -330,7 +332,8 @@ class SharedDevices:
                     sums = self._beyond[1].setdefault(task.job.queue, {})
                     for name, shares in task.cards.shares.items():
                         kind = self.chooser.kinds.get(name)
-                        for resource, amount in amounts_of(kind, [g for _, g in shares]).items() if kind else ():
+                        granted = amounts_of(kind, [g for _, g in shares]) if kind and kind.shows_grants else {}
+                        for resource, amount in granted.items():
                             if more := int(amount - task.request.get(resource)):
                                 sums[resource] = sums.get(resource, 0) + more
         return self._beyond[1]

@@ -81,7 +81,8 @@ class InDomain:
             further = [offer for offer in offers if offer not in taken and not offer.is_refused]
             most, mark = MOST_FURTHER + 8 * self._minimum, statement.mark()
             placed = self._evict_further(further[:most], statement)
-            if placed is None and len(further) > most:  # a filter, such as that of devices, may need whole nodes
+            # A filter, such as that of devices, may need whole nodes. A share may not allow the other victims too.
+            if placed is None and (len(further) > most or any(pods.ask.task.held for pods in self._shapes)):
                 statement.rollback(mark)
                 placed = self._evict_further(self._by_node(further)[:most], statement)
         return self._conclude(statement, placed)

@@ -75,6 +75,7 @@ class Ascend(Kind):
         self._cores = f"{config.resource_name}-core"
         self._templates = sorted([(each.memory, each.name) for each in config.templates])
         self._allocated = f"{keys.HAMI_PREFIX}{self.name}-devices-allocated"
+        self.memory, self.cores = config.resource_memory_name, self._cores
         self.resources = config.resource_name, config.resource_memory_name, "", self._cores
 
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:

@@ -42,12 +42,14 @@ class Candidate(NamedTuple):
 
 class Kind:
     """The protocol of one device plugin. `resources` are the names by which pods request its cards, and `memory` and
-    `cores` those of them that queues are shown as granted, if any."""
+    `cores` those of them that queues are charged for as granted, if any."""
 
     noun: ClassVar[str] = "GPU"
     memory_noun: ClassVar[str] = "memory"
     shares_within_pod: ClassVar[bool] = True
     """Whether two containers of a pod may get the same card."""
+    shows_grants: ClassVar[bool] = False
+    """Whether a queue's status has the granted amounts also under `chargesRequests`."""
 
     name = ""
     resources: tuple[str, ...] = ()

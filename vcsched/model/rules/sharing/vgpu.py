@@ -47,6 +47,7 @@ class Vgpu(Kind):
     """Each card has its own mode. Without a policy the last card that fits is chosen."""
 
     name = VGPU
+    shows_grants = True
 
     def __init__(self, config: NvidiaConfig) -> None:
         self._config = config

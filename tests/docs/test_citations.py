@@ -7,6 +7,7 @@ from tests.docs.generated import ROOT
 
 FOLDERS = ("vcsched", "tests", "benchmarks", "deploy", "docs", "examples", "spec")
 SUFFIXES = (".py", ".md", ".yaml", ".tpl", ".sh", ".js")
+OUTPUT = ROOT / "benchmarks" / "out"  # not in the repository; has the trees of baseline commits
 
 SPEC = re.compile(r"[Ss]pecs?(?:\s+|/)(\d\d)\b")
 SECTION = re.compile(r"(?<![\d.§])(\d\d) §")  # the second file in "spec 07 §3.6, 08 §1"
@@ -16,7 +17,7 @@ ISSUE = re.compile(r"(?:[Ii]ssues?\s+#?|\(#)\d+\b")
 @cache
 def texts():
     paths = [*ROOT.glob("*.md"), *(path for folder in FOLDERS for path in (ROOT / folder).rglob("*"))]
-    paths = [path for path in paths if path.suffix in SUFFIXES]
+    paths = [path for path in paths if path.suffix in SUFFIXES and not path.is_relative_to(OUTPUT)]
     return {str(path.relative_to(ROOT)): path.read_text(errors="replace") for path in paths}  # one sample is UTF-16
 
 

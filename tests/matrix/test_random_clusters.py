@@ -150,7 +150,7 @@ def play(seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", [*range(6), 118])
 def test_the_laws_hold_in_a_cluster_that_mixes_all_rows(seed: int) -> None:
     play(seed)
 

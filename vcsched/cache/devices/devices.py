@@ -192,7 +192,7 @@ class Devices:
         for claim in own.claims:
             if len(claim.users) > 1:
                 self.charges.outdate(claim)
-        if own.varies:
+        if own.varies or (task.node is None and task.form.request is not task.request):
             self._cluster_state.held.outdated[task] = None
         if task.status == PENDING:
             for claim in own.claims:

@@ -142,7 +142,7 @@ def test_a_queue_counts_devices_and_their_capacity_against_its_quota(cluster, da
     gpu_nodes(cluster, 1, 8, capacity={"cores": 1000}, fields={"allowMultipleAllocations": True})
     cluster.queue("q", capability={GPUS: 4, CORES: 400})
     cluster.resource_claim("common", capacity={"cores": 100})
-    for name, options in (("small", {"capacity": {"cores": 200}}), ("many", {"count": 3})):
+    for name, options in (("small", {"capacity": {"cores": 200}}), ("many", {"count": 3, "capacity": {"cores": 10}})):
         cluster.claim_template(name, **options)
     cluster.gang("sharing", pods=2, queue="q", cpu=1, devices=["common"])
     cluster.gang("first", queue="q", cpu=1, devices={"gpu": "small"})

@@ -10,12 +10,15 @@ from vcsched.conf.loader import BUILT_IN
 
 Obj = dict[str, Any]
 
+AS_KUBE_SCHEDULER = BUILT_IN + "\ncompatibility: {ignoresMissingDrivers: true}\n"
+"""kube-scheduler accepts a node that lacks the driver of a volume. `tests/cache/volumes` tests that we refuse it."""
+
 
 class Ours:
     """One pod before a scheduler that has just started."""
 
     def __init__(self, objects: Iterable[Obj], pod: Obj) -> None:
-        self._world = SessionWorld(BUILT_IN)
+        self._world = SessionWorld(AS_KUBE_SCHEDULER)
         mine = {**pod, "metadata": {**pod["metadata"], "uid": "asked"}, "status": {"phase": "Pending"}}
         mine["spec"] = {**pod["spec"], "schedulerName": "volcano"}
         self._world.upsert([*objects, mine])

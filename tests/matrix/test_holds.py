@@ -8,6 +8,7 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
+from tests.matrix.needs import VgpuMemory
 from tests.matrix.rows import ROWS
 from tests.matrix.test_allocation import lose_node, urgent_gang_in_rack_a
 from vcsched.kube.keys import NVIDIA_GPU as GPU
@@ -135,3 +136,19 @@ def test_the_nodes_of_lost_workers_are_held_over_a_restart_although_the_launcher
     cluster.step(times=3)
 
     assert (len(cluster.nodes_of("big")), cluster.nodes_of("waits")) == (5, [])
+
+
+def test_a_nominated_node_is_held_while_the_device_configuration_is_read_after_a_restart():
+    cluster = Cluster(configuration(evicts="preempt", plugins=VgpuMemory.plugins))
+    cluster.node("n", cpu=2, resources={GPU: 1})
+    cluster.gang("victim", cpu=2, priority_class="low")
+    cluster.step(times=2)
+    cluster.gang("urgent", cpu=2, requests={GPU: 1}, priority_class="high")
+    cluster.gang("other", cpu=2, priority_class="low")
+    cluster.step(times=2)
+    cluster.delete(cluster.get("Pod", cluster.victims[0].pod))
+
+    cluster.restart()
+    cluster.step(times=5)
+
+    assert (cluster.nodes_of("urgent"), len(cluster.victims)) == (["n"], 1)

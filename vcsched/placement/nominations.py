@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.journal import EVICT, PIPELINE, UNDONE
 from vcsched.model.status import PENDING
-from vcsched.placement.fit import nominated_node, takes
+from vcsched.placement.fit import has_room, nominated_node, takes
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import ALLOCATE_NOW, taking_rows
 
@@ -125,6 +125,8 @@ def _place(ssn: Session, statement: Statement, task: Task) -> None:
     if ssn.cache.binder.refusing and (rows := taking_rows(ssn, job, None)) is not None and node.row not in rows:
         return
     if ssn.pre_predicate(task) is not None:
+        if any(kind.is_loading() for kind in task.held) and has_room(ssn, task, node):
+            statement.pipeline(task, node, after_eviction=True)  # the filters cannot judge it yet, so sums decide
         return
     ask = ssn.search.ask(task)
     choice = ssn.search.choice_at(ask, node.row)

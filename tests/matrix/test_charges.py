@@ -279,3 +279,32 @@ def test_a_share_is_reclaimed_for_what_a_pod_takes_on_the_node_that_it_needs(act
     cluster.settle()
 
     assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n1"], 4), state_of(cluster)
+
+
+@pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
+@pytest.mark.parametrize("shares", SHARE_PLUGINS)
+def test_a_share_is_reclaimed_for_a_claim_whose_alternatives_are_of_different_classes(action, shares):
+    cluster = Cluster(configuration(evicts=action, shares=shares))
+    index = f'device.attributes["{DRIVER}"].index'
+    cluster.device_class(selector=f"{index} < 2")
+    cluster.device_class(MIG, selector=f"{index} >= 2")
+    cluster.node("n", cpu=64)
+    cluster.devices("n", 4)
+    cluster.claim_template("first")
+    cluster.claim_template("second", device_class=MIG)
+    spec = cluster.claim_template("either")["spec"]["spec"]
+    first = spec["devices"]["requests"][0].pop("exactly")
+    spec["devices"]["requests"][0]["firstAvailable"] = [
+        first | {"name": "first"},
+        first | {"name": "second", "deviceClassName": MIG},
+    ]
+    for queue in "ab":
+        cluster.queue(queue, deserved={DEVICE_CLASS: 1, f"deviceclass/{MIG}": 1})
+    for template in ("first", "second"):
+        cluster.gang(template, pods=2, min_member=1, queue="a", cpu=1, devices={"gpu": template})
+    cluster.step(times=2)
+
+    cluster.gang("big", queue="b", cpu=1, devices={"gpu": "either"})
+    cluster.settle()
+
+    assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n"], 1), state_of(cluster)

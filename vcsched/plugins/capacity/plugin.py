@@ -234,13 +234,13 @@ class Capacity(Plugin):
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in some resource also
-        what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves."""
-        wanted: dict[int, float] = {}
-        for task in tasks:
-            for column, amount in task.request.items:
-                if amount > 0 and column != PODS:
-                    wanted[column] = wanted.get(column, 0.0) + amount
-        return self._is_entitled(queue, wanted)
+        what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A resource that
+        they take only in one of their alternatives counts too."""
+        wanted = _total([task.request for task in tasks])
+        if self._is_entitled(queue, wanted):
+            return True
+        most = _total([task.request.most for task in tasks if task.request.most is not None])
+        return any(self._is_entitled(queue, wanted | {column: most[column]}) for column in most if column not in wanted)
 
     def would_reclaim(self, reclaim: Reclaim, queue: Queue, wanted: dict[int, float]) -> bool:
         """Whether the queue may reclaim these amounts, and another queue has such resources to spare."""
@@ -322,3 +322,13 @@ class Capacity(Plugin):
             claims = self._books.claims[self._column[name]]
             for row in path:
                 claims[row] = claims[row] + amount
+
+
+def _total(requests: list[Request]) -> dict[int, float]:
+    """Return the sum of some requests by column, without the number of pods."""
+    total: dict[int, float] = {}
+    for request in requests:
+        for column, amount in request.items:
+            if amount > 0 and column != PODS:
+                total[column] = total.get(column, 0.0) + amount
+    return total

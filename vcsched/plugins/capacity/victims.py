@@ -43,7 +43,8 @@ class Reclaim:
         if home is None or home.name not in self._books.ways:
             return (), REJECT
         least = self._books.least
-        wanted = {column for column, amount in reclaimer.request.items if amount >= least[column] and column != PODS}
+        asked = reclaimer.request.most or reclaimer.request
+        wanted = {column for column, amount in asked.items if amount >= least[column] and column != PODS}
         helps: dict[Request, bool] = {}  # many pods ask for the same
         helping = []
         for task in candidates:

@@ -89,6 +89,8 @@ def test_a_gang_waits_as_long_in_the_replay_as_in_the_recording(row: Row, start:
     (index,) = [index for index, arrival in enumerate(workload.arrivals) if arrival.group.metadata.name == "big"]
     waited_s = course.started_s.get(index, math.inf) - workload.arrivals[index].at_s
     assert 270 <= waited_s <= 340, f"it waits {waited_s} s in the replay; notes: {workload.notes}"
+    has_volumes = any(cluster.of("StorageClass"))
+    assert any("lacks the volume claims" in note for note in workload.notes) == has_volumes, workload.notes
 
 
 def plan_big_gang(row: Row, cluster: Cluster, priority_class: str) -> Obj:

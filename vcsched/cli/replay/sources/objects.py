@@ -22,6 +22,7 @@ from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queu
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.objects import KINDS, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
 from vcsched.kube.objects.pod import PodStatus
+from vcsched.model.rules.volumes.uses import claims_of
 from vcsched.simulator.fragments import RUN_SECONDS
 
 ELSE_S = 3600.0
@@ -66,7 +67,10 @@ def workload_of(name: str, objects: list[Object]) -> Workload:
     ]
     if not any(type(obj) is Queue and obj.metadata.name == "default" for obj in cluster):
         cluster.append(queue("default"))  # as the daemon does
-    return Workload(name, cluster, in_order(arrivals), start, schedulers=tuple(sorted(schedulers)))
+    count = sum(any(_lacks_claims(pod, claims) for pod in found) for found in members.values())
+    gap = f"{name}: it lacks the volume claims of {count:,} of its jobs, which are replayed without these volumes"
+    notes = (gap,) if count else ()
+    return Workload(name, cluster, in_order(arrivals), start, schedulers=tuple(sorted(schedulers)), notes=notes)
 
 
 def _read(document: Any) -> Iterator[Object]:
@@ -93,6 +97,10 @@ def _length(pod: Pod) -> float:
         return float(said) if said and 0 <= float(said) <= LONGEST_S else ELSE_S
     except ValueError:
         return ELSE_S
+
+
+def _lacks_claims(pod: Pod, claims: Container[tuple[str, str]]) -> bool:
+    return any((pod.metadata.namespace, name) not in claims for name in claims_of(pod))
 
 
 def _waiting(pod: Pod, claims: Container[tuple[str, str]]) -> Pod:

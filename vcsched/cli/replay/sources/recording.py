@@ -107,7 +107,7 @@ def read(path: Path) -> Workload:
         arrivals.append(arrival._replace(at_s=at_s, runs_s=max(0.0, runs_s), pods=pods, placed=placed))
     if guessed:
         notes.append(f"{path.name}: {guessed:,} jobs had not ended and state no length; each runs for at least an hour")
-    made = made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=tuple(notes))
+    made = made._replace(arrivals=in_order(arrivals), start=start, changes=tuple(changes), notes=(*made.notes, *notes))
     return with_gaps_noted(made)
 
 

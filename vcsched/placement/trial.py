@@ -47,6 +47,10 @@ class Trial:
         """Return whether a pending task fits a node once its terminating pods are gone."""
         return takes(self._ssn, self._ssn.search.ask(task), node)
 
+    def repelling(self, task: Task, node: Node) -> list[Task]:
+        """Return the pods on other nodes whose anti-affinity, or the task's own, keeps the task off a node."""
+        return self._ssn.cluster_state.counters.repelling(self._ssn.search.ask(task).shape.match, node.row)
+
     def place(self, task: Task, node: Node) -> bool:
         """Put a pending task on a node, where filters see it from now on. Returns False if a ledger refuses."""
         if not task.held:

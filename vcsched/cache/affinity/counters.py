@@ -20,6 +20,7 @@ from vcsched.cache.affinity.partitions import Topology
 from vcsched.cache.affinity.terms import NO_NEEDS, PlacedPod, PodCount, Relations, Term
 from vcsched.cache.affinity.workloads import WorkloadSelectors
 from vcsched.columns.counters import Clock
+from vcsched.kube.keys import HOSTNAME
 from vcsched.model.rules.pod_affinity import PodAffinityRule, PodTerm, pod_affinity_rule
 from vcsched.model.rules.selectors import LabelRule, Selector
 
@@ -156,6 +157,21 @@ class PodCounters:
             found = self._relations[match] = Relations(tuple(terms), needs)
         found.used = self._round
         return found
+
+    def repelling(self, match: frozenset[int], row: int) -> list[Task]:
+        """Return the pods on other nodes that keep a pod with this match off a node, by required anti-affinity."""
+        relations = self.relations(match)
+        found: dict[Task, None] = {}
+        counters: list[tuple[Term | PodCount, str]] = [(term, term.topology_key) for term in relations.keep_off]
+        counters += [(counted.question, counted.topology_key) for counted in relations.needs.apart]
+        for counter, key in [each for each in counters if each[1] != HOSTNAME]:
+            domains = self.topology.by_label(key).of
+            for other in (domains == domains[row]).nonzero()[0].tolist() if domains[row] >= 0 else ():
+                node = self._cluster.node_at[other]
+                if other != row and node is not None and other in counter.tally.rows:
+                    pods = [pod for uid in node.tasks if (pod := self._pods.by_uid.get(uid)) is not None]
+                    found.update({pod.task: None for pod in pods if counter in pod.asked or counter in pod.owned})
+        return list(found)
 
     def rule_of(self, form: Form) -> PodAffinityRule:
         """The affinity terms of a form, with namespaces as they are now."""

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request
+from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
 from vcsched.plugins.reservation.trial import total_request
 
@@ -51,6 +52,7 @@ class ActiveReservation:
         self._wanted = total_request(tasks)
         self.requests = list({task.request: None for task in tasks})
         self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
+        self.exclusions = Exclusions(ssn, plan)
         self.checked_at = ssn.steady
         self.is_suspect = False
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end

@@ -80,9 +80,10 @@ class PlacementChecks:
         try:
             if newcomer is not None and not trial.start(newcomer, node):
                 return None
+            planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]
+            leaving += [other for task in planned for other in trial.repelling(task, node)]
             for task in leaving:
                 trial.remove(task)
-            planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]
             return all(trial.fits(task, node) and trial.place(task, node) for task in planned)
         finally:
             trial.close()

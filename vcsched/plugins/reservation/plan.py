@@ -13,7 +13,7 @@ import heapq
 import math
 from collections.abc import Callable, Collection, Container, Iterable
 from contextlib import closing
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -51,7 +51,7 @@ SOONEST_S = 60.0
 
 class NodePlan(NamedTuple):
     """A plan's part of one node: the gang's tasks there and their amounts by resource column, the uids of the pods that
-    are expected to have ended when the gang starts, and those of these pods that must have ended."""
+    are expected to have ended when the gang starts, and the pods that must have ended, also on other nodes."""
 
     tasks: tuple[Task, ...]
     amounts: dict[int, float]
@@ -67,7 +67,7 @@ class Plan(NamedTuple):
 
     def awaited(self) -> list[Task]:
         """Return the pods that must end before the gang can start."""
-        return [task for part in self.parts.values() for task in part.awaited]
+        return list({task: None for part in self.parts.values() for task in part.awaited})
 
     def is_free(self) -> bool:
         """Return whether the gang waits for terminating pods at most."""
@@ -76,7 +76,7 @@ class Plan(NamedTuple):
 
 class _Timeline:
     """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column, and
-    `until` is when the last of that becomes free."""
+    `until` is when the last of that becomes free. `repelling` has the pods on other nodes that must end too."""
 
     def __init__(self, ssn: Session, node: Node, ends_of: EndsOf) -> None:
         idle = ssn.node_table.cells.idle
@@ -87,6 +87,7 @@ class _Timeline:
         self._requests: dict[Task, Request] = {}  # of its pods before the trial, which may move shared charges
         self.kept: dict[int, float] = {}
         self.until = -math.inf
+        self.repelling: list[Task] = []
         self._tasks: list[Task] = []
 
     def ends(self) -> list[tuple[float, Task]]:
@@ -127,7 +128,7 @@ class _Timeline:
     def part(self, at: float) -> NodePlan:
         """Return this node's part of a plan whose gang starts at this time."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
-        awaited = tuple([task for end, task in self.ends() if end <= self.until])
+        awaited = tuple([task for end, task in self.ends() if end <= self.until] + self.repelling)
         return NodePlan(tuple(self._tasks), self.kept, leaving, awaited)
 
 
@@ -230,10 +231,14 @@ class _Planner:
             self._slots(
                 np.flatnonzero(~ssn.search.state(ask).node.refused), ask.request, max(LOOKED_AT, 2 * len(tasks))
             )
-        ending = [task for timeline in self._timelines.values() for _, task in timeline.ends()]
+        candidates = list(self._timelines.values())
+        ending = [task for timeline in candidates for _, task in timeline.ends()]
+        for task in {task.shape: task for task in tasks}.values():
+            repelling = {other for timeline in candidates for other in trial.repelling(task, timeline.node)}
+            ending += [other for other in sorted(repelling, key=attrgetter("uid")) if self._end_of(other) < math.inf]
         for task in ending:
             trial.remove(task)
-        places = trial.place_gang(job, tasks, NodeSet(sorted(self._timelines)))
+        places = trial.place_gang(job, tasks, NodeSet(sorted([timeline.node.row for timeline in candidates])))
         trial.rollback(0)
         return bool(places) and all(
             self._place(
@@ -254,13 +259,21 @@ class _Planner:
             node = ssn.cluster.node_at[row]
             if node is None or node.name in self._taken or not _could_hold(ssn, node, request):
                 continue
-            if row not in self._timelines:
-                self._timelines[row] = _Timeline(ssn, node, self._ends_of)
-            slots.append((self._timelines[row].when(request, ssn.now), row))
+            slots.append((self._timeline_of(node).when(request, ssn.now), row))
             if len(slots) == count:
                 break
         heapq.heapify(slots)
         return slots
+
+    def _timeline_of(self, node: Node) -> _Timeline:
+        if node.row not in self._timelines:
+            self._timelines[node.row] = _Timeline(self._ssn, node, self._ends_of)
+        return self._timelines[node.row]
+
+    def _end_of(self, task: Task) -> float:
+        """Return the expected end of a pod on any node; infinity also for one that the trial has placed."""
+        assert task.node is not None
+        return next((end for end, other in self._timeline_of(task.node).ends() if other is task), math.inf)
 
     def _place(
         self, task: Task, slots: list[tuple[float, int]], refused: list[tuple[float, int]], *, skips_refusing: bool
@@ -274,13 +287,17 @@ class _Planner:
                 refused.append((when, row))
                 continue
             timeline, mark = self._timelines[row], trial.mark()
-            ready = self._drain(timeline, task, when)
+            repelling = trial.repelling(task, timeline.node)
+            ready = max([when, *map(self._end_of, repelling)])
+            if ready == when:
+                ready = self._drain(timeline, task, when, repelling)
             if when < ready < math.inf:  # a filter needs more pods to end, so another node may be sooner
                 heapq.heappush(slots, (ready, row))
             elif ready == math.inf or not trial.place(task, timeline.node):
                 refused.append((when, row))
             else:
                 timeline.keep(task, when)
+                timeline.repelling += repelling
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
                 heapq.heappush(slots, (timeline.when(request, ssn.now), row))
@@ -288,11 +305,13 @@ class _Planner:
             trial.rollback(mark)
         return False
 
-    def _drain(self, timeline: _Timeline, task: Task, when: float) -> float:
-        """Remove the node's pods that end by `when`, and then further ones until the task fits. Returns the time at
-        which it fits, or infinity if it never does."""
-        trial = self._trial
-        for end, other in timeline.ends():
+    def _drain(self, timeline: _Timeline, task: Task, when: float, repelling: list[Task]) -> float:
+        """Remove the repelling pods, the node's pods that end by `when`, and then further ones until the task fits.
+        Returns the time at which it fits, or infinity if it never does."""
+        trial, ends = self._trial, timeline.ends()
+        for other in repelling:
+            trial.remove(other)
+        for end, other in ends:
             if end > when:
                 if trial.fits(task, timeline.node):
                     return when

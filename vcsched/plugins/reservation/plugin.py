@@ -12,7 +12,7 @@ This module connects the parts to the session:
     selection  which jobs get a reservation, and when
     budget     how many nodes may be reserved, and which reservation yields to which
     upkeep     making, moving and ending reservations, with `plan`, `trial` and `stalls`
-    rules      the filter and the queue limit that enforce them, with `together`, `kept` and `placements`
+    rules      the filter and the queue limit that enforce them, with `together`, `kept`, `placements` and `exclusion`
     lending    guests on reserved nodes
 """
 

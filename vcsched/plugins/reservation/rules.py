@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, wide_terms
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.together import ReservationQuery, named
 
@@ -101,6 +102,16 @@ class Rules:
             found += [(kept, node) for node in nodes if node is not None]
         return found
 
+    def _closed_domains(self, task: Task) -> frozenset[Domain]:
+        """Return the domains in which a pod would exclude a reserved gang. It does not count as a guest, because
+        guests are recalled only from reserved nodes."""
+        terms = wide_terms(self._ssn, task)
+        if not (terms or self._table.has_sensitive()):
+            return frozenset()
+        asker = self.asker(self.standing(task), task.form)._replace(is_guest=False)
+        conflicting = self._table.conflicting(asker, conflict_kinds(task) if terms else frozenset())
+        return frozenset([domain for kept in conflicting for domain in kept.exclusions.closed_to(task, terms)])
+
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
         reserved queue share may only be a guest, because no other pod gives the share back in time."""
@@ -110,6 +121,7 @@ class Rules:
         contested = self._contested(ask.task)
         closed = [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
         self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, closed)
+        refuse_domains(self._closed_domains(ask.task), nodes, verdict)
         if asker.is_guest and ask.queue is not None and self._borrows_share(ask.queue, ask.task, asker):
             self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
 
@@ -121,7 +133,8 @@ class Rules:
             self._upkeep.end_started()
         standing = self.standing(ask.task)
         of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
-        return standing, self._table.changes, self._ssn.cluster.room_log.position, of_share, self._checks.version
+        of_pod = standing, self._closed_domains(ask.task), of_share
+        return of_pod, self._table.changes, self._ssn.cluster.room_log.position, self._checks.version
 
     def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:
         """Return a retry hint that counts the free slots outside of reservations. It is also met when a reservation

@@ -259,12 +259,13 @@ class Upkeep:
         ssn = self._ssn
         if ssn.compat.fixed_reservations or self.has_known_end(moved):
             return moved
-        staying = self._plan(kept.job, (), kept.rows)
-        if staying is None:
+        has_records = bool(ssn.cluster.lengths.seen)
+        if _lacking(ssn, moved) - _lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
             return moved
-        loss = _lacking(ssn, moved) - _lacking(ssn, staying)
-        is_sooner = loss < _SAME or 2 * (moved.at - ssn.now) < staying.at - ssn.now
-        return moved if loss < -_SAME or (ssn.cluster.lengths.seen and is_sooner) else staying
+        staying = self._plan(kept.job, (), kept.rows)
+        if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now):
+            return moved
+        return staying
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""

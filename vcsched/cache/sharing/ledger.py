@@ -291,10 +291,12 @@ class SharedDevices:
             holding = CardAssignment(node.name, shares) if shares else holding
         self._hold(task, holding)
 
-    def _hold(self, task: Task, holding: CardAssignment | None) -> None:
+    def _hold(self, task: Task, holding: CardAssignment | None, *, may_differ: bool = True) -> None:
+        """Set a pod's cards. Unless they `may_differ` from what it is charged for, its request stays."""
         task.cards = holding
         if not self.counts_requests:
-            self._cluster_state.held.outdated[task] = None
+            if may_differ:
+                self._cluster_state.held.outdated[task] = None
         elif holding is not None and task.node is not None:
             self._granted_to[task] = None
         else:
@@ -357,7 +359,7 @@ class SharedDevices:
             for place, picks in outcome.picks
         }
         if shares:
-            self._hold(task, CardAssignment(node.name, shares))
+            self._hold(task, CardAssignment(node.name, shares), may_differ=task.request.most is not None)
             cells.cards[node.row] = self.states.number(outcome.applied_to(self.states[visible]))
             self._cluster_state.room_log.rows.append(node.row)
             self.changed.add(node.name)

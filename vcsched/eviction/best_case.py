@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import deque
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.eviction.whole_gangs.slots import wanted_pods
 from vcsched.framework.orders import waiting_tasks
 from vcsched.model.status import EVICTABLE
 from vcsched.placement.domain_search import pods_wanted
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import AFTER_EVICTIONS
 from vcsched.placement.trial import Trial
-from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -67,12 +67,9 @@ class BestCase:
 
     def _slots(self, tasks: list[Task]) -> FloatArray:
         """Return an upper bound on how many of the pods fit each node."""
-        search = self._ssn.search
-        counts = Counter([search.shapes.of(task) for task in tasks])
         slots: FloatArray = np.zeros(self._free.shape[1])
-        for shape, task in {task.shape: task for task in tasks}.items():
-            rows = search.openable(search.ask(task))
-            slots[rows] += np.minimum(slots_in(self._free[:, rows], task.request.items), counts[shape])
+        for alike in wanted_pods(self._ssn, tasks):
+            slots += np.minimum(alike.slots(self._free), alike.count)
         return slots
 
     def _has_slots(self, job: Job, slots: FloatArray, wanted: int) -> bool:

@@ -192,11 +192,8 @@ class VictimSearch:
             self._failed.add(self.ssn, signature)
 
     def _is_limited_by_node(self, task: Task) -> bool:
-        """Return whether the task's queue may be at a limit on some nodes, which victims on other nodes relieve: that
-        of a node group, or any limit if the task's charge depends on the node."""
-        if task.request.most is not None and self.ssn.eviction_policy.preempt_spares:
-            return True
-        return self.ssn.limited_by_node is not None and self.ssn.limited_by_node(task)
+        """Return whether the task's queue may be at a limit on some nodes, which victims on other nodes relieve."""
+        return self.ssn.eviction_policy.preempt_spares and any(is_so(task) for is_so in self.ssn.limited_by_node)
 
     def exchange(self, task: Task, rules: VictimRules) -> bool:
         """Evict for one task under other rules, and commit if its job is then pipelined. Returns whether it is."""

@@ -127,7 +127,7 @@ class Session(SessionAliases):
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
-        self.limited_by_node: Callable[[Task], bool] | None = None  # whether its queue is at a limit on some nodes
+        self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`

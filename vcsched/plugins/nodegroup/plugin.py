@@ -65,9 +65,8 @@ class NodeGroup(Plugin):
         if self._limits:
             self._usage.begin(ssn)
             ssn.ledgers.add(self, self._usage)
+            ssn.limited_by_node.append(lambda task: bool(self.full(ssn.search.ask(task))))
         self._full_code = UNSCHEDULABLE if ssn.eviction_policy.preempt_spares else UNRESOLVABLE
-        if self._limits and ssn.eviction_policy.preempt_spares:
-            ssn.limited_by_node = lambda task: bool(self.full(ssn.search.ask(task)))
 
     def queue_key(self, queue: Queue) -> Hashable:
         return self._rules.get(queue.name)

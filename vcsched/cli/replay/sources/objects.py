@@ -20,7 +20,7 @@ from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queue
 from vcsched.kube.keys import GROUP_NAME
-from vcsched.kube.objects import KINDS, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
+from vcsched.kube.objects import KINDS, ConfigMap, Lease, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.model.rules.volumes.uses import claims_of
 from vcsched.simulator.fragments import RUN_SECONDS
@@ -29,6 +29,7 @@ ELSE_S = 3600.0
 FOREIGN = ("", "default-scheduler")
 """Pods of these are part of the cluster."""
 _KIND_OF = {(resource.api_version, resource.kind): kind for kind, resource in KINDS.items()}
+_NOT_STATE = (ConfigMap, Lease)
 
 
 def read(path: Path) -> Workload:
@@ -81,7 +82,7 @@ def _read(document: Any) -> Iterator[Object]:
             yield from _read(item)
         return
     kind = _KIND_OF.get((document.get("apiVersion", ""), document.get("kind", "")))
-    if kind is not None:
+    if kind is not None and kind not in _NOT_STATE:
         yield decode(kind, json.dumps(document, default=str).encode())
 
 

@@ -35,7 +35,7 @@ rules:
   # Devices. A claim gets a finalizer, its allocation and its consumers before the pod is bound. Claims are created
   # only for extended resources that a device class backs. Templates are read to plan for pods that do not exist yet.
   - apiGroups: [resource.k8s.io]
-    resources: [deviceclasses, resourceslices, resourceclaimtemplates]
+    resources: [deviceclasses, resourceslices, resourceclaimtemplates, devicetaintrules]
     verbs: [list, watch]
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims]

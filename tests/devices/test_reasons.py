@@ -55,6 +55,11 @@ def test_a_pod_is_retried_when_its_class_changes(world):
         ({"exactly": {"allocationMode": "Some"}}, "unsupported allocation mode Some"),
         ({"requests": [{"name": "gpu"}]}, "request gpu: unsupported request type"),
         ({"constraints": [{}]}, "unsupported constraint type"),
+        (
+            {"exactly": {"derivedAttributes": [{"name": "example.com/numa", "expression": "1"}]}},
+            "resource claim default/c: spec.devices.requests[0].exactly.derivedAttributes is not supported",
+        ),
+        ({"constraints": [{"nearAttribute": "a/b"}]}, "spec.devices.constraints[0].nearAttribute is not supported"),
     ],
 )
 def test_a_claim_that_cannot_be_served_has_a_reason_and_holds_up_nobody(world, options, reason):
@@ -69,15 +74,23 @@ def test_a_claim_that_cannot_be_served_has_a_reason_and_holds_up_nobody(world, o
     assert world.bound("good") == 1
 
 
-def test_a_search_without_an_end_is_given_up(world):
+@pytest.mark.parametrize(
+    ("spellings", "reason"),
+    [
+        (["< 20", "<= 19", "!= 20"], "timed out trying to allocate devices"),
+        (["< 20"] * 3, "cannot allocate all claims"),
+    ],
+)
+def test_a_search_without_an_end_is_given_up_unless_its_requests_are_equal(world, spellings, reason):
     world.gpu_nodes(6, 21)
-    seven = {"deviceClassName": DRIVER, "count": 7, "selectors": [{"cel": {"expression": f"{A}.index < 20"}}]}
-    requests = [{"name": f"r{n}", "exactly": seven} for n in range(3)]
+    selectors = [[{"cel": {"expression": f"{A}.index {each}"}}] for each in spellings]
+    sevens = [{"deviceClassName": DRIVER, "count": 7, "selectors": each} for each in selectors]
+    requests = [{"name": f"r{n}", "exactly": seven} for n, seven in enumerate(sevens)]
     world.resource_claim("c", requests=[{"name": r["name"], "firstAvailable": [r["exactly"]]} for r in requests])
     world.gang("g", cpu=1, devices=["c"])
     world.run()
 
-    assert "timed out trying to allocate devices" in world.why("g")
+    assert reason in world.why("g")
 
 
 @pytest.mark.parametrize(
@@ -122,3 +135,24 @@ def test_a_claim_must_exist_stay_and_belong_to_its_pod(world, change, reason):
     world.run()
 
     assert reason in world.why("g")
+
+
+def test_a_template_with_an_unknown_field_holds_back_its_pods(world):
+    world.gpu_nodes(1, 1)
+    world.claim_template("later")["spec"]["spec"]["lifetime"] = "1h"
+    world.gang("g", cpu=1, devices={"gpu": "later"})
+    world.run()
+
+    assert "spec.lifetime is not supported" in world.why("g")
+
+
+def test_the_device_of_a_claim_with_an_unknown_field_counts_as_used_if_another_scheduler_allocated_it(world):
+    world.gpu_nodes(1, 1)
+    result = {"request": "gpu", "driver": DRIVER, "pool": "n-0", "device": "gpu-0"}
+    theirs = world.resource_claim("theirs", exactly={"derivedAttributes": []})
+    theirs["status"] = {"allocation": {"devices": {"results": [result]}}}
+    world.resource_claim("c")
+    world.gang("g", cpu=1, devices=["c"])
+    world.run()
+
+    assert world.bound("g") == 0

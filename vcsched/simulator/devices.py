@@ -77,6 +77,11 @@ class DeviceObjects(StorageObjects):
         spec |= {"nodeName": node} if node else {"allNodes": True}
         return self._object(API, "ResourceSlice", f"{pool}-{driver}", None, spec=spec)
 
+    def device_taint_rule(self, name: str, *, effect: str = "NoSchedule", **selector: str) -> Obj:
+        """Add a DeviceTaintRule whose taint has its name as the key. `selector` may have driver, pool and device."""
+        spec = {"deviceSelector": selector, "taint": {"key": name, "effect": effect}}
+        return self._object(API, "DeviceTaintRule", name, None, spec=spec)
+
     def resource_claim(self, name: str, *, namespace: str | None = None, **options: Unpack[RequestOptions]) -> Obj:
         """Add a ResourceClaim that is not allocated."""
         return self._object(API, "ResourceClaim", name, self._in(namespace), spec=claim_spec(options))

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from vcsched.cache.devices.allocations import CANNOT_ALLOCATE, extended_spec, served_on
-from vcsched.model.rules.devices.allocator import STEPS, AllocationError, TooManyStepsError, allocate
+from vcsched.model.rules.devices.allocator import AllocationError, Allowance, TooManyStepsError, allocate
 from vcsched.model.rules.devices.pools import INCOMPLETE
 from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
 
@@ -23,8 +24,6 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.requests import Spec
 
 TIMED_OUT = "timed out trying to allocate devices"
-LONG_SEARCHES, FEW_STEPS = 3, 100
-"""After this many searches for one need were given up, the further ones get only a few steps."""
 
 
 class Fits:
@@ -42,7 +41,7 @@ class Fits:
         self.scores: FloatArray = np.zeros(0)
         self._seen: IntArray = np.zeros(0, dtype=np.int64)
         self._wide_version = -1
-        self._given_up = 0
+        self._allowance = Allowance()
         self._picks: dict[int, tuple[Hashable, list[list[Pick]] | None]] = {}  # by row: a version, and `picks`
 
     def _versions(self, need: DeviceNeed) -> IntArray:
@@ -94,21 +93,19 @@ class Fits:
             self.outcomes[row], self.scores[row] = known[key]
 
     def _judge(self, need: DeviceNeed, node: Node) -> tuple[int, float]:
-        site, classes = self._inventory.site(node.name), self._inventory.classes
-        specs = _specs_on(need, node)
-        steps = STEPS if self._given_up < LONG_SEARCHES else FEW_STEPS
+        site = self._inventory.site(node.name)
+        search = partial(allocate, _specs_on(need, node), site, self._inventory.classes, allowance=self._allowance)
         code, reason = UNRESOLVABLE, CANNOT_ALLOCATE
         try:
-            picks = allocate(specs, site, classes, steps=steps)
+            picks = search()
             if picks is not None:
                 chosen = [{pick.option for pick in each} for each in picks] if need.has_alternatives else ()
                 return 0, float(sum(option.score for options in chosen for option in options))
             if any(pool.flaw and pool.flaw != INCOMPLETE for pool, _ in site):
                 reason = "invalid resource pools were encountered"
-            if any(pool.usage for pool, _ in site) and allocate(specs, site, classes, as_if_empty=True, steps=steps):
+            if any(pool.usage for pool, _ in site) and search(as_if_empty=True):
                 code = UNSCHEDULABLE  # evictions can help
         except TooManyStepsError:
-            self._given_up += 1
             reason = TIMED_OUT
         except AllocationError as error:
             reason = str(error)

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import IntArray
     from vcsched.kube.objects import DeviceClass, ResourceSlice
+    from vcsched.kube.objects.devices import TaintRuleSpec
     from vcsched.model.node import Node
     from vcsched.model.rules.devices.allocator import Site
     from vcsched.model.rules.devices.pools import Device, Scope
@@ -49,7 +50,7 @@ class _Members:
 
 
 class Inventory:
-    """Classes by name, and pools by driver and name.
+    """Classes and taint rules by name, and pools by driver and name.
 
     `backing` maps extended resources to their classes. `offered` has what each node offers beyond its allocatable
     resources. `version` counts changes of slices, classes and nodes, `classes_version` those of what a class means
@@ -62,6 +63,7 @@ class Inventory:
         self._cluster_state = cluster_state
         self.classes: dict[str, Class] = {}
         self.pools: dict[tuple[str, str], Pool] = {}
+        self.taint_rules: dict[str, TaintRuleSpec] = {}
         self.offers = Offers()
         self.counts_requests = False
         self.wide: frozenset[str] = frozenset()
@@ -108,6 +110,15 @@ class Inventory:
         if pool is not None:
             del pool.slices[name]
             self._outdated_pools[pool] = None
+
+    def set_taint_rule(self, name: str, rule: TaintRuleSpec | None) -> None:
+        """Add, replace or (None) remove a DeviceTaintRule."""
+        before = self.taint_rules.pop(name, None)
+        if rule is not None:
+            self.taint_rules[name] = rule
+        for each in (before, rule) if before != rule else ():
+            if each is not None:
+                self._outdated_pools.update({pool: None for pool in self.pools.values() if pool.is_selected_by(each)})
 
     def node_changed(self, name: str) -> None:
         """Mark a node whose object, or whose pods' devices, changed."""
@@ -221,6 +232,8 @@ class Inventory:
 
     def _read_pool(self, pool: Pool) -> None:
         pool.read()
+        for rule in self.taint_rules.values():
+            pool.taint(rule)
         for name in self._nodes_of.pop(pool, ()):
             self._unlink(pool, name)
         self._parts.pop(pool, None)

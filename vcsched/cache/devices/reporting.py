@@ -93,7 +93,7 @@ def _matching(inventory: Inventory, option: Option) -> tuple[list[Device], str]:
     if not (usable := [device for device in left if not device.pool.flaw]):
         return [], f"{named} are in pools that cannot be used: pool {left[0].pool} {left[0].pool.flaw}"
     if not (left := [device for device in usable if option.tolerates(device)]):
-        return [], f"{named} have taints that it does not tolerate, such as {usable[0].obj.taints[0].key}"
+        return [], f"{named} have taints that it does not tolerate, such as {usable[0].taints[0].key}"
     if option.capacity and not (left := [each for each in left if each.share_for(option.capacity) is not None]):
         asked = ", ".join(f"{name} {amounts.text(amount)}" for name, amount in option.capacity.items())
         return [], f"none of {named} can give {asked}"

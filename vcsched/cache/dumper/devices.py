@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from vcsched.kube.keys import EXTENDED_RESOURCE_CLAIM
 from vcsched.kube.objects import (
     DeviceClass,
+    DeviceTaintRule,
     Object,
     ObjectMeta,
     OwnerReference,
@@ -24,12 +25,14 @@ if TYPE_CHECKING:
 
 
 def device_objects(state: ClusterState) -> Iterator[Object]:
-    """Yield the DeviceClasses, ResourceSlices and ResourceClaimTemplates."""
+    """Yield the DeviceClasses, ResourceSlices, DeviceTaintRules and ResourceClaimTemplates."""
     inventory = state.devices.inventory
     yield from (without_configuration(each.obj) for each in inventory.classes.values())
     for pool in inventory.pools.values():
         for name, spec in pool.slices.items():
             yield ResourceSlice(metadata=ObjectMeta(name=name, uid=name), spec=spec)
+    for name, rule in inventory.taint_rules.items():
+        yield DeviceTaintRule(metadata=ObjectMeta(name=name, uid=name), spec=rule)
     yield from map(without_configuration, state.devices.template_objects.values())
 
 

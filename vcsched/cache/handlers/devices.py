@@ -1,4 +1,4 @@
-"""Device classes, resource slices, resource claims and their templates (spec 02 §10.3, 07 §12).
+"""Device classes, resource slices, taint rules, resource claims and their templates (spec 02 §10.3, 07 §12).
 
 The handlers only record what arrived. `settle` then brings nodes and pods up to date, once for all events of a drain.
 """
@@ -11,7 +11,7 @@ from vcsched.cache.handlers import nodes, pods
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+    from vcsched.kube.objects import DeviceClass, DeviceTaintRule, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 
 
 def upsert_class(cache: SchedulerCache, obj: DeviceClass) -> str:
@@ -29,6 +29,14 @@ def upsert_slice(cache: SchedulerCache, obj: ResourceSlice) -> None:
 
 def delete_slice(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.cluster_state.devices.inventory.slice_gone(key)
+
+
+def upsert_taint_rule(cache: SchedulerCache, obj: DeviceTaintRule) -> None:
+    cache.cluster_state.devices.inventory.set_taint_rule(obj.metadata.name, obj.spec)
+
+
+def delete_taint_rule(cache: SchedulerCache, key: str, uid: str) -> None:
+    cache.cluster_state.devices.inventory.set_taint_rule(key, None)
 
 
 def upsert_claim(cache: SchedulerCache, obj: ResourceClaim) -> str:

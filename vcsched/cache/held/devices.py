@@ -11,7 +11,7 @@ from vcsched.cache.handlers import Handler, devices
 from vcsched.cache.held.kind import HeldResource
 from vcsched.cache.held.lookalikes import lookalikes
 from vcsched.cache.writes.claim_writes import ClaimWrites
-from vcsched.kube.objects import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+from vcsched.kube.objects import DeviceClass, DeviceTaintRule, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from vcsched.model.form import DEVICES
 
 if TYPE_CHECKING:
@@ -32,6 +32,7 @@ class HeldDevices(HeldResource):
     handlers: ClassVar[Mapping[type[Object], Handler]] = {
         DeviceClass: Handler(devices.upsert_class, devices.delete_class),
         ResourceSlice: Handler(devices.upsert_slice, devices.delete_slice),
+        DeviceTaintRule: Handler(devices.upsert_taint_rule, devices.delete_taint_rule),
         ResourceClaim: Handler(devices.upsert_claim, devices.delete_claim),
         ResourceClaimTemplate: Handler(devices.upsert_template, devices.delete_template),
     }

@@ -18,6 +18,7 @@ from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
+    DeviceTaintRule,
     HyperNode,
     Node,
     Object,
@@ -34,12 +35,12 @@ from vcsched.kube.workloads import kinds
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
-_DEVICES = (DeviceClass, ResourceSlice, ResourceClaim, ResourceClaimTemplate)
+_DEVICES = (DeviceClass, ResourceSlice, DeviceTaintRule, ResourceClaim, ResourceClaimTemplate)
 _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
     (KINDS[kind].api_version, KINDS[kind].kind): kind
     for kind in (Pod, PodGroup, Queue, Node, HyperNode, PriorityClass, *_DEVICES)
 }
-_CLUSTER_SCOPED = ("Queue", "Node", "HyperNode", "PriorityClass", "DeviceClass", "ResourceSlice")
+_CLUSTER_SCOPED = ("Queue", "Node", "HyperNode", "PriorityClass", "DeviceClass", "ResourceSlice", "DeviceTaintRule")
 _KNOWN = ", ".join(dict.fromkeys(("Pod", "PodGroup", *(kind for _, kind in CONTROLLERS))))
 _GROUPS = frozenset(kind for kind, source in kinds.BY_KIND.items() if source.family == kinds.GROUPS)
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")

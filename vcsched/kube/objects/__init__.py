@@ -28,7 +28,13 @@ from vcsched.kube.objects.base import (
     Quantity,
     Wire,
 )
-from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+from vcsched.kube.objects.devices import (
+    DeviceClass,
+    DeviceTaintRule,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+)
 from vcsched.kube.objects.kinds import KINDS, Resource, decode, key_of
 from vcsched.kube.objects.node import (
     ContainerImage,
@@ -121,6 +127,7 @@ __all__ = [
     "ContainerPort",
     "ContainerStatus",
     "DeviceClass",
+    "DeviceTaintRule",
     "Disk",
     "ExtendCluster",
     "Guarantee",

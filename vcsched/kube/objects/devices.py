@@ -97,7 +97,28 @@ class ResourceSlice(Object, frozen=True, kw_only=True):
     spec: ResourceSliceSpec = part(ResourceSliceSpec)
 
 
+class TaintSelector(Wire, frozen=True, kw_only=True):
+    """A field that is not set matches every device."""
+
+    driver: str | None = None
+    pool: str | None = None
+    device: str | None = None
+
+
+class TaintRuleSpec(Wire, frozen=True, kw_only=True):
+    device_selector: TaintSelector | None = None
+    taint: DeviceTaint = part(DeviceTaint)
+
+
+class DeviceTaintRule(Object, frozen=True, kw_only=True):
+    spec: TaintRuleSpec = part(TaintRuleSpec)
+
+
 # ---------------------------------------------------------------- what users ask for
+
+
+class _Complete(Wire, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """A part of a claim's spec. A field of a later Kubernetes may change its meaning, so `decode` must notice it."""
 
 
 class CelSelector(Wire, frozen=True, kw_only=True):
@@ -125,7 +146,7 @@ class DeviceClass(Object, frozen=True, kw_only=True):
     spec: DeviceClassSpec = part(DeviceClassSpec)
 
 
-class DeviceToleration(Wire, frozen=True, kw_only=True, omit_defaults=True):
+class DeviceToleration(_Complete, frozen=True, kw_only=True, omit_defaults=True):
     key: str = ""
     operator: str = ""
     value: str = ""
@@ -133,11 +154,11 @@ class DeviceToleration(Wire, frozen=True, kw_only=True, omit_defaults=True):
     toleration_seconds: int | None = None
 
 
-class CapacityRequirements(Wire, frozen=True, kw_only=True):
+class CapacityRequirements(_Complete, frozen=True, kw_only=True):
     requests: Quantities = {}
 
 
-class ExactRequest(Wire, frozen=True, kw_only=True):
+class ExactRequest(_Complete, frozen=True, kw_only=True):
     """The `exactly` of a request, or one entry of its `firstAvailable`, which has a name."""
 
     name: str = ""
@@ -150,25 +171,28 @@ class ExactRequest(Wire, frozen=True, kw_only=True):
     capacity: CapacityRequirements | None = None
 
 
-class DeviceRequest(Wire, frozen=True, kw_only=True):
+class DeviceRequest(_Complete, frozen=True, kw_only=True):
     name: str = ""
     exactly: ExactRequest | None = None
     first_available: tuple[ExactRequest, ...] = ()
 
 
-class DeviceConstraint(Wire, frozen=True, kw_only=True):
+class DeviceConstraint(_Complete, frozen=True, kw_only=True):
     requests: tuple[str, ...] = ()
     match_attribute: str = ""
     distinct_attribute: str = ""
 
 
-class DeviceClaim(Wire, frozen=True, kw_only=True):
+class DeviceClaim(_Complete, frozen=True, kw_only=True):
+    """`unknown_fields` is not in the API: it has the paths of the fields that were left out of the claim's spec."""
+
     requests: tuple[DeviceRequest, ...] = ()
     constraints: tuple[DeviceConstraint, ...] = ()
     config: tuple[DeviceConfig, ...] = ()
+    unknown_fields: tuple[str, ...] = ()
 
 
-class ResourceClaimSpec(Wire, frozen=True, kw_only=True):
+class ResourceClaimSpec(_Complete, frozen=True, kw_only=True):
     devices: DeviceClaim = part(DeviceClaim)
 
 

@@ -11,7 +11,13 @@ import msgspec
 
 from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, SHARD_GROUP, TOPOLOGY_GROUP
 from vcsched.kube.objects.base import Object
-from vcsched.kube.objects.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+from vcsched.kube.objects.devices import (
+    DeviceClass,
+    DeviceTaintRule,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+)
 from vcsched.kube.objects.node import Namespace, Node
 from vcsched.kube.objects.numa import Numatopology
 from vcsched.kube.objects.others import (
@@ -37,6 +43,7 @@ from vcsched.kube.objects.storage import (
     VolumeAttachment,
 )
 from vcsched.kube.objects.topology import HyperNode
+from vcsched.kube.objects.unknown_fields import set_aside_unknown_fields
 from vcsched.kube.objects.workload import Workload
 
 O = TypeVar("O", bound=Object)  # noqa: E741
@@ -107,13 +114,17 @@ KINDS: dict[type[Object], Resource] = {
     ResourceSlice: Resource("resource.k8s.io", "v1", "resourceslices", False, "ResourceSlice"),
     ResourceClaim: Resource("resource.k8s.io", "v1", "resourceclaims", True, "ResourceClaim"),
     ResourceClaimTemplate: Resource("resource.k8s.io", "v1", "resourceclaimtemplates", True, "ResourceClaimTemplate"),
+    DeviceTaintRule: Resource("resource.k8s.io", "v1", "devicetaintrules", False, "DeviceTaintRule"),
     Workload: Resource("", "", "workloads", True, "Workload"),  # stands for the resources of `kube.workloads`
 }
 
 _MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim, Workload})
 
-OPTIONAL = frozenset({ResourceClaimTemplate})
-"""Kinds that Volcano's role may not read and that no placement needs, so that a missing right is no fault."""
+OPTIONAL = frozenset({ResourceClaimTemplate, DeviceTaintRule})
+"""Kinds that Volcano's role may not read and that pods are placed without, so that a missing right is no fault."""
+
+OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta2",)}
+"""Versions with the same fields, which are watched on a cluster that does not serve the one in `KINDS`."""
 
 
 def is_asked_for(obj: Object) -> bool:
@@ -135,12 +146,13 @@ def decode(kind: type[O], raw: bytes | bytearray | memoryview | msgspec.Raw) -> 
     """Read one object. Raises `msgspec.DecodeError` (also `ValidationError`), which names the field.
 
     A null where the struct has none means "not there", as for Kubernetes' own clients; that case takes the
-    slow path of a second reading.
+    slow path of a second reading. So does a claim with unknown fields.
     """
     try:
         return _DECODERS[kind].decode(raw)  # type: ignore[no-any-return]
     except msgspec.ValidationError:
         plain = _without_nulls(msgspec.json.decode(raw))
+        set_aside_unknown_fields(kind, plain)
         return msgspec.convert(plain, kind)
 
 

@@ -31,7 +31,7 @@ from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Inbound, Synced, Unwatched
 from vcsched.kube.nesting import read_nested
 from vcsched.kube.objects import KINDS, Object
-from vcsched.kube.objects.kinds import OPTIONAL, Resource
+from vcsched.kube.objects.kinds import OLDER_VERSIONS, OPTIONAL, Resource
 from vcsched.kube.settings import Pace
 from vcsched.kube.watch.known import Known, version_of
 from vcsched.kube.watch.unreadable import meta_of
@@ -106,7 +106,9 @@ class Reflector(Generic[O]):
         self._vital = vital
         self._pace = pace or Pace()
         self._resource = resource or KINDS[kind]
-        self._path = self._resource.path()
+        versions = self._resource.version, *OLDER_VERSIONS.get(kind, ())
+        self._paths = [self._resource._replace(version=each).path() for each in versions]
+        self._path = self._paths[0]
         self._version = ""  # where the watch goes on
         self._listed = False  # whether the server has ever given a whole list, and may still have the kind
         self._missing_since = 0.0
@@ -119,7 +121,7 @@ class Reflector(Generic[O]):
         """Never returns; ends by cancellation or `FencedError`."""
         while True:
             try:
-                await self._list()
+                await self._list_newest()
                 self._listed, self._missing_since = True, 0.0
                 await self._watch()
             except _ExpiredError:
@@ -149,6 +151,17 @@ class Reflector(Generic[O]):
         await asyncio.sleep(wait_s)
 
     # ---------------------------------------------------------------- list
+
+    async def _list_newest(self) -> None:
+        """List the newest API version of the kind that the cluster serves."""
+        for path in self._paths:
+            self._path = path
+            try:
+                return await self._list()
+            except ApiError as error:
+                if error.status != 404 or path == self._paths[-1]:
+                    raise
+        return None
 
     async def _list(self) -> None:
         """Take everything there is, page by page. A list that expires half-way is begun again, unpaged."""

@@ -94,7 +94,8 @@ def _extended(write: ReserveClaim) -> Raw:
 
 
 async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
-    """Write on a pod which request serves which container, for the kubelet."""
+    """Write on a pod which request serves which container, for the kubelet. Raises `ObsoleteError` if the API server
+    drops that, because the pod would then start without its devices."""
     name, uid = write.pods[0]
     mappings = [
         {"containerName": container, "resourceName": resource, "requestName": request}
@@ -103,13 +104,19 @@ async def _tell_pod(client: Client, write: ReserveClaim, try_s: float) -> None:
     status = {"extendedResourceClaimStatus": {"resourceClaimName": write.name, "requestMappings": mappings}}
     path = _PODS.path(write.namespace, name, "status")
     try:
-        await client.patch(path, _encode({"metadata": {"uid": uid}, "status": status}), STRATEGIC_PATCH, try_s)
+        patch = _encode({"metadata": {"uid": uid}, "status": status})
+        written = await client.patch(path, patch, STRATEGIC_PATCH, try_s)
     except ApiError as error:
         if not error.forbidden_by_role:  # Volcano's role has update, and no patch
             raise
         pod: Raw = msgspec.json.decode(await client.get(_PODS.path(write.namespace, name)))
         pod["metadata"]["uid"], pod["status"] = uid, pod.get("status", {}) | status
-        await client.put(path, _encode(pod), try_s)
+        written = await client.put(path, _encode(pod), try_s)
+    if not status.keys() <= msgspec.json.decode(written).get("status", {}).keys():
+        raise ObsoleteError(
+            f"the API server drops status.extendedResourceClaimStatus of pod {write.namespace}/{name}; "
+            "enable its feature gate DRAExtendedResource, or request the devices by a claim"
+        )
 
 
 async def release(client: Client, write: ReleaseClaim, try_s: float) -> bytes:

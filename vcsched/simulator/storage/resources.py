@@ -98,6 +98,7 @@ _BUILT_IN: tuple[Resource, ...] = (
     Resource(_RBAC, "v1", "RoleBinding", "rolebindings"),
     Resource(_RBAC, "v1", "Role", "roles"),
     Resource("resource.k8s.io", "v1", "DeviceClass", "deviceclasses", False),
+    Resource("resource.k8s.io", "v1", "DeviceTaintRule", "devicetaintrules", False, status=True),
     Resource("resource.k8s.io", "v1", "ResourceClaim", "resourceclaims", status=True),
     Resource("resource.k8s.io", "v1", "ResourceClaimTemplate", "resourceclaimtemplates"),
     Resource("resource.k8s.io", "v1", "ResourceSlice", "resourceslices", False),

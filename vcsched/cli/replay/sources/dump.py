@@ -17,6 +17,7 @@ from vcsched.cli.replay.workload import Workload
 from vcsched.formats import DUMP, too_new
 from vcsched.kube.objects import (
     DeviceClass,
+    DeviceTaintRule,
     HyperNode,
     Node,
     Object,
@@ -55,6 +56,7 @@ class _HyperNode(msgspec.Struct, rename="pascal"):
 class _Devices(msgspec.Struct, rename="pascal"):
     device_class: list[DeviceClass] = []
     resource_slice: list[ResourceSlice] = []
+    device_taint_rule: list[DeviceTaintRule] = []
     resource_claim_template: list[ResourceClaimTemplate] = []
 
 
@@ -89,6 +91,7 @@ def read(path: Path) -> Workload:
     found: list[Object] = [each.queue for each in beyond.queues.values()]
     found += [each.hyper_node for each in hypernodes.values()]
     found += [*beyond.devices.device_class, *beyond.devices.resource_slice, *beyond.devices.resource_claim_template]
+    found += beyond.devices.device_taint_rule
     found += [each.node for each in nodes.values()]
     for key, job in jobs.items():
         if job.pod_group is not None and (roles := beyond.derived_gangs.get(key)):

@@ -1,8 +1,8 @@
 """The allocator: a depth-first search for devices on one node that satisfy all claims of a pod (spec 06 §2.17).
 
 Claims, requests, alternatives and devices are tried in the order that kube-scheduler uses, so both choose the same
-devices. A branch is given up as soon as fewer candidates are left than devices are missing, and the search as a whole
-after a number of steps. It changes nothing: the caller counts the result in the pools' usage.
+devices. The first free devices nearly always do. If they do not, a thorough search backtracks within the bounds of
+`pruning`, and is given up after a number of steps. It changes nothing: the caller counts the result as used.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model.rules.devices.amounts import amount
 from vcsched.model.rules.devices.pools import Usage
+from vcsched.model.rules.devices.pruning import EqualRequests, equal_requests, within_constraints
 from vcsched.model.rules.devices.requests import MOST_DEVICES, result_of
 
 if TYPE_CHECKING:
@@ -20,7 +21,9 @@ if TYPE_CHECKING:
     from vcsched.model.rules.devices.requests import Class, Option, Spec
 
 STEPS = 20_000
-"""The most devices that one search tries."""
+"""The most devices that one thorough search looks at, beyond `PASSES` passes over the candidates of each request."""
+PASSES = 4
+LONG_SEARCHES, FEW_STEPS = 3, 100
 
 Site = tuple[tuple["Pool", Sequence["Device"]], ...]
 """The pools that a node can use, each with the devices that it reaches, in the order in which they are tried."""
@@ -44,35 +47,68 @@ class TooManyStepsError(AllocationError):
     """The search was given up."""
 
 
+class _DeadEndError(Exception):
+    """The first free devices do not satisfy the claims."""
+
+
+class Allowance:
+    """The steps that a series of searches may take. Each search adds `FEW_STEPS`, and can take at most `STEPS`."""
+
+    __slots__ = ("left",)
+
+    def __init__(self) -> None:
+        self.left = LONG_SEARCHES * STEPS
+
+
 def allocate(
-    specs: Sequence[Spec], site: Site, classes: Mapping[str, Class], *, as_if_empty: bool = False, steps: int = STEPS
+    specs: Sequence[Spec],
+    site: Site,
+    classes: Mapping[str, Class],
+    *,
+    as_if_empty: bool = False,
+    steps: int = STEPS,
+    allowance: Allowance | None = None,
 ) -> list[list[Pick]] | None:
     """Return the devices for each claim, or None if there are not enough. Raises `AllocationError`.
 
     All classes must exist. With `as_if_empty`, existing allocations are ignored.
     """
+    if allowance is not None:
+        allowance.left = min(allowance.left + FEW_STEPS, LONG_SEARCHES * STEPS)
+        steps = min(steps, allowance.left)
     search = _Search(specs, site, classes, as_if_empty, steps)
     try:
-        return search.picks if search.run() else None
+        try:
+            return search.picks if search.run() else None
+        except _DeadEndError:
+            search = _Search(specs, site, classes, as_if_empty, steps)
+            return search.picks if search.run_thoroughly() else None
     except RecursionError:
         raise TooManyStepsError from None
+    finally:
+        if allowance is not None:
+            allowance.left -= max(0, steps - max(0, search.steps))
 
 
 class _Search:
     __slots__ = (
-        "_all", "_as_if_empty", "_classes", "_consumed", "_holders", "_left", "_requests", "_shares", "_site", "_specs",
-        "_steps", "_values", "picks",
+        "_all", "_as_if_empty", "_classes", "_consumed", "_equal", "_free", "_holders", "_last", "_left", "_requests",
+        "_shares", "_site", "_specs", "_values", "picks", "steps",
     )  # fmt: skip
 
     def __init__(
         self, specs: Sequence[Spec], site: Site, classes: Mapping[str, Class], as_if_empty: bool, steps: int
     ) -> None:
         self._specs, self._site, self._classes = specs, site, classes
-        self._as_if_empty, self._steps = as_if_empty, steps
+        self._as_if_empty, self.steps = as_if_empty, steps
         self.picks: list[list[Pick]] = [[] for _ in specs]
         self._requests = [(claim, options) for claim, spec in enumerate(specs) for options in spec.requests]
         self._all: dict[Option, list[Device]] = {}
+        # Only in a thorough search:
+        self._free: dict[Option, tuple[list[Device], str]] = {}  # `_candidates` before anything is picked
+        self._equal: list[EqualRequests] = []  # by request
         # What this search has picked so far:
+        self._last: dict[int, Device] = {}  # by request
         self._holders: dict[Device, list[int]] = {}  # the claims that have a device exclusively
         self._shares: dict[Device, int] = {}
         self._consumed: dict[tuple[Device, str], int] = {}
@@ -80,11 +116,26 @@ class _Search:
         self._values: dict[tuple[int, int], list[DeviceAttribute | None]] = {}  # by claim and constraint
 
     def run(self) -> bool:
+        """Search. Unless the search is thorough, it raises `_DeadEndError` where it would have to revise a choice."""
         for spec in self._specs:
             for option in spec.options:
                 if option.count is None:
                     self._all[option] = self._all_for(option)
         return self._request(0)
+
+    def run_thoroughly(self) -> bool:
+        """Search with backtracking, unless some request cannot be satisfied even by itself."""
+        self._equal = equal_requests(self._requests)
+        for number, (claim, options) in enumerate(self._requests):
+            is_possible = False
+            for option in options:
+                devices, error = self._free[option] = self._candidates(claim, option, -1)
+                self.steps += PASSES * len(devices)
+                if error or option.count is None or self._viable(number, option, option.count)[0]:
+                    is_possible = True
+            if not is_possible:
+                return False
+        return self.run()
 
     def _usage(self, pool: Pool) -> Usage:
         return _UNUSED if self._as_if_empty else pool.usage
@@ -130,13 +181,38 @@ class _Search:
                     continue
                 result = self._result(option, device)
                 if result is True:
-                    if not device.obj.taints or option.tolerates(device):
+                    if not device.taints or option.tolerates(device):
                         found.append(device)
                         if len(found) == enough:
                             return found, ""
                 elif result:
                     return found, result
         return found, ""
+
+    def _viable(self, number: int, option: Option, count: int) -> tuple[list[Device], int]:
+        """Return the devices that a request may still get, and how many of them the equal requests after it need."""
+        claim, equal, devices = self._requests[number][0], self._equal[number], self._free[option][0]
+        self._spend(len(devices))
+        last = self._last.get(equal.previous)
+        is_exclusive = not any(device.obj.allow_multiple_allocations for device in devices)
+        if is_exclusive and last is not None:
+            devices = devices[devices.index(last) + 1 :]
+        devices = [
+            each for each in devices if not self._is_held(claim, option, each) and self._fits(claim, option, each)
+        ]
+        later = equal.later if is_exclusive else 0
+        constraints = [self._specs[claim].obj.constraints[index] for index in option.constraints]
+        return within_constraints(devices, constraints, count + later), later
+
+    def _is_held(self, claim: int, option: Option, device: Device) -> bool:
+        """Return whether this search has picked a device, so that the option cannot get it."""
+        holders = self._holders.get(device, ())
+        return claim in holders if option.is_admin else bool(holders)
+
+    def _spend(self, steps: int) -> None:
+        self.steps -= steps
+        if self.steps < 0:
+            raise TooManyStepsError
 
     # ------------------------------------------------------------------ the search
 
@@ -153,39 +229,50 @@ class _Search:
                 if self._take_all(number, option):
                     return True
                 continue
-            # The first devices nearly always do, so the others are looked at only if they do not.
-            devices, error = self._candidates(claim, option, count)
-            if len(devices) == count:
-                if self._devices(number, option, devices, 0, count):
+            if self._equal:
+                (devices, later), error = self._viable(number, option, count), self._free[option][1]
+            else:
+                (devices, error), later = self._candidates(claim, option, count), 0
+            if len(devices) >= count:
+                if self._devices(number, option, devices, count, later):
                     return True
-                devices, error = self._candidates(claim, option, -1)
-                if len(devices) > count and self._devices(number, option, devices, 0, count):
-                    return True
+                if not self._equal:
+                    raise _DeadEndError
             if error:
                 raise AllocationError(error)
         return False
 
-    def _devices(self, number: int, option: Option, devices: list[Device], start: int, missing: int) -> bool:
-        """Pick the missing devices of a request among those from `start` on, then go on with the next request."""
-        if not missing:
-            return self._request(number + 1)
+    def _devices(self, number: int, option: Option, devices: list[Device], missing: int, later: int) -> bool:
+        """Pick the missing devices of a request, with `later` devices left after them, and go on with the next one."""
         claim = self._requests[number][0]
-        if option.constraints and self.picks[claim]:
-            devices, start = [each for each in devices[start:] if self._meets_constraints(claim, option, each)], 0
-        for index in range(start, len(devices) - missing + 1):
-            if self._take(claim, option, devices[index]):
-                if self._devices(number, option, devices, index + 1, missing - 1):
-                    return True
-                self._give_back(claim)
+        for index in range(len(devices) - missing - later + 1):
+            if not self._take(claim, option, devices[index]):
+                continue
+            self._last[number] = devices[index]
+            if missing == 1:
+                is_solved = self._request(number + 1)
+            else:
+                is_solved = self._devices(
+                    number, option, self._beside(claim, option, devices[index + 1 :]), missing - 1, later
+                )
+            if is_solved:
+                return True
+            self._give_back(claim)
         return False
+
+    def _beside(self, claim: int, option: Option, devices: list[Device]) -> list[Device]:
+        """Return those of the devices that the constraints allow beside the picked ones."""
+        if not option.constraints:
+            return devices
+        self._spend(len(devices) if self._equal else 0)
+        return [each for each in devices if self._meets_constraints(claim, option, each)]
 
     def _take_all(self, number: int, option: Option) -> bool:
         claim = self._requests[number][0]
         before = len(self.picks[claim])
         for device in self._all[option]:
-            holders = self._holders.get(device, ())
-            is_used = claim in holders if option.is_admin else holders or device.name in self._usage(device.pool).taken
-            if is_used or not option.tolerates(device):
+            is_taken = not option.is_admin and device.name in self._usage(device.pool).taken
+            if is_taken or self._is_held(claim, option, device) or not option.tolerates(device):
                 break
             if not self._meets_constraints(claim, option, device):
                 raise AllocationError(f"request {option.name} asks for all devices, but they violate a constraint")
@@ -201,26 +288,29 @@ class _Search:
     # ------------------------------------------------------------------ one device
 
     def _take(self, claim: int, option: Option, device: Device) -> bool:
-        """Pick a free device if its capacity, its pool's counters and the claim's constraints allow it."""
-        self._steps -= 1
-        if self._steps < 0:
-            raise TooManyStepsError
-        is_shared, share = device.obj.allow_multiple_allocations, None
-        if is_shared or option.capacity:
-            share = device.share_for(option.capacity)
-            if not self._has_capacity(device, share):
-                return False
+        """Pick a free device if it fits."""
+        self._spend(1)
+        if not self._fits(claim, option, device):
+            return False
+        pick = Pick(
+            option, device, device.share_for(option.capacity) if device.obj.allow_multiple_allocations else None
+        )
+        self.picks[claim].append(pick)
+        self._count(claim, pick, 1)
+        return True
+
+    def _fits(self, claim: int, option: Option, device: Device) -> bool:
+        """Return whether a free device's capacity, its pool's counters and the claim's constraints allow it."""
+        is_shared = device.obj.allow_multiple_allocations
+        if (is_shared or option.capacity) and not self._has_capacity(device, device.share_for(option.capacity)):
+            return False
         if not is_shared and not option.is_admin and device.name in self._usage(device.pool).shares:
             return False  # it allowed several allocations when they were made
         if option.constraints and not self._meets_constraints(claim, option, device):
             return False
         if device.counters and self._needs_counters(device):
             left = self._counters_left(device.pool)
-            if any(left[name] < taken for name, taken in device.counters):
-                return False
-        pick = Pick(option, device, share if is_shared else None)
-        self.picks[claim].append(pick)
-        self._count(claim, pick, 1)
+            return all(left[name] >= taken for name, taken in device.counters)
         return True
 
     def _give_back(self, claim: int) -> None:

@@ -16,7 +16,13 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from vcsched.kube.objects import NodeSelector
-    from vcsched.kube.objects.devices import DeviceAttribute, DeviceCapacity, ResourceSliceSpec, SliceDevice
+    from vcsched.kube.objects.devices import (
+        DeviceAttribute,
+        DeviceCapacity,
+        ResourceSliceSpec,
+        SliceDevice,
+        TaintRuleSpec,
+    )
     from vcsched.model.rules.node_affinity import NodeRule
 
 CounterName = tuple[str, str]
@@ -40,9 +46,10 @@ class Scope(NamedTuple):
 
 
 class Device:
-    """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated."""
+    """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated.
+    `taints` are those of its slice and of DeviceTaintRules."""
 
-    __slots__ = ("counters", "driver", "name", "obj", "pool", "scope")
+    __slots__ = ("counters", "driver", "name", "obj", "pool", "scope", "taints")
 
     def __init__(self, pool: Pool, obj: SliceDevice, scope: Scope) -> None:
         self.pool = pool
@@ -50,6 +57,7 @@ class Device:
         self.name = obj.name
         self.driver = pool.driver
         self.scope = scope
+        self.taints = obj.taints
         self.counters = tuple(
             ((use.counter_set, name), amount(counter.value))
             for use in obj.consumes_counters
@@ -162,6 +170,18 @@ class Pool:
         if current and len(current) != current[0].pool.resource_slice_count:
             self.flaw = INCOMPLETE
         self.flaw = self.flaw or self._inconsistency(current)
+
+    def is_selected_by(self, rule: TaintRuleSpec) -> bool:
+        """Return whether a DeviceTaintRule can apply to devices of this pool. One without a selector cannot."""
+        chosen = rule.device_selector
+        return chosen is not None and chosen.driver in (None, self.driver) and chosen.pool in (None, self.name)
+
+    def taint(self, rule: TaintRuleSpec) -> None:
+        """Add the taint of a rule to the devices that it selects, until the next `read`."""
+        if rule.device_selector is not None and self.is_selected_by(rule):
+            for device in self.devices:
+                if rule.device_selector.device in (None, device.name):
+                    device.taints += (rule.taint,)
 
     def _read_slice(self, spec: ResourceSliceSpec) -> None:
         for counter_set in spec.shared_counters:

@@ -100,7 +100,7 @@ class Option:
 
     def tolerates(self, device: Device) -> bool:
         """Return whether the option tolerates all taints of a device that keep others away."""
-        taints = [taint for taint in device.obj.taints if taint.effect in _BLOCKING]
+        taints = [taint for taint in device.taints if taint.effect in _BLOCKING]
         return all(any(_tolerates(each, taint) for each in self.obj.tolerations) for taint in taints)
 
 
@@ -138,6 +138,8 @@ class Spec:
     @property
     def flaw(self) -> str:
         """Why no node can satisfy the claim, whatever classes and devices there are, or ""."""
+        if self.obj.unknown_fields:
+            return f"{self.obj.unknown_fields[0]} is not supported by this scheduler"
         for request, options in zip(self.obj.requests, self.requests, strict=False):
             if not options or not all(option.class_name for option in options):
                 return f"request {request.name}: unsupported request type"

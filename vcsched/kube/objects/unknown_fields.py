@@ -1,0 +1,46 @@
+"""Lets a claim with fields of a later Kubernetes be read, and records their paths in it.
+
+Such a claim must not be allocated as if the fields were absent. It cannot be dropped either: another scheduler may have
+allocated it, and its devices are then in use.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import cache
+from typing import Any
+
+from msgspec import inspect
+
+from vcsched.kube.objects.devices import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
+
+_PATHS: dict[type, tuple[str, ...]] = {ResourceClaim: ("spec",), ResourceClaimTemplate: ("spec", "spec")}
+_type_info = cache(inspect.type_info)
+
+
+def set_aside_unknown_fields(kind: type, obj: Any) -> None:
+    """Replace the unknown fields in the spec of a claim or template, given as plain values, by their paths."""
+    if kind not in _PATHS:
+        return
+    for key in _PATHS[kind]:
+        obj = obj.get(key) if isinstance(obj, dict) else None
+    unknown = list(_remove_unknown(obj, _type_info(ResourceClaimSpec), "spec"))
+    if unknown and isinstance(devices := obj.setdefault("devices", {}), dict):
+        devices["unknownFields"] = unknown
+
+
+def _remove_unknown(value: Any, info: inspect.Type, path: str) -> Iterator[str]:
+    if isinstance(info, inspect.UnionType):
+        for each in info.types:
+            yield from _remove_unknown(value, each, path)
+    elif isinstance(info, inspect.VarTupleType) and isinstance(value, list):
+        for index, item in enumerate(value):
+            yield from _remove_unknown(item, info.item_type, f"{path}[{index}]")
+    elif isinstance(info, inspect.StructType) and info.forbid_unknown_fields and isinstance(value, dict):
+        known = {field.encode_name: field.type for field in info.fields}
+        for name in list(value):
+            if name in known:
+                yield from _remove_unknown(value[name], known[name], f"{path}.{name}")
+            else:
+                del value[name]
+                yield f"{path}.{name}"

@@ -1,0 +1,58 @@
+"""Bounds for the allocator's backtracking. They rule out only choices that cannot be part of the first solution."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Sequence
+
+    from vcsched.kube.objects.devices import DeviceConstraint
+    from vcsched.model.rules.devices.pools import Device
+    from vcsched.model.rules.devices.requests import Option
+
+
+class EqualRequests(NamedTuple):
+    """The requests that could swap exclusive devices with one request: the number of the last one before it, or -1, and
+    how many devices those after it need. In the first solution, such requests have their devices in ascending order."""
+
+    previous: int
+    later: int
+
+
+def equal_requests(requests: Sequence[tuple[int, tuple[Option, ...]]]) -> list[EqualRequests]:
+    """Return the `EqualRequests` of each request, which is given as the number of its claim and its options."""
+    keys = [_signature(claim, options) or number for number, (claim, options) in enumerate(requests)]
+    counts = [options[0].count or 0 for _, options in requests]
+    needed: Counter[Hashable] = Counter()
+    for key, count in zip(keys, counts, strict=True):
+        needed[key] += count
+    last: dict[Hashable, int] = {}
+    found = []
+    for number, key in enumerate(keys):
+        needed[key] -= counts[number]
+        found.append(EqualRequests(last.get(key, -1), needed[key]))
+        last[key] = number
+    return found
+
+
+def _signature(claim: int, options: tuple[Option, ...]) -> Hashable | None:
+    """Return what decides which devices a request can have; None if it has alternatives or asks for all devices."""
+    option = options[0]
+    if len(options) > 1 or option.count is None or option.is_admin:
+        return None
+    wanted = option.class_name, option.selectors, option.obj.tolerations, frozenset(option.capacity.items())
+    return wanted, option.constraints and (claim, option.constraints)
+
+
+def within_constraints(devices: list[Device], constraints: Sequence[DeviceConstraint], count: int) -> list[Device]:
+    """Return those of the devices that can be among `count` of them which meet each constraint."""
+    for constraint in constraints:
+        values = [device.attribute(constraint.match_attribute or constraint.distinct_attribute) for device in devices]
+        sizes = Counter(values)
+        if constraint.match_attribute:
+            devices = [device for device, value in zip(devices, values, strict=True) if sizes[value] >= count]
+        elif len(sizes) < count:
+            return []
+    return devices if len(devices) >= count else []

@@ -1,4 +1,4 @@
-"""A reservation holds its placements also against anti-affinity that reaches beyond one node."""
+"""Pods that exclude each other beyond one node: by anti-affinity across a zone, or by an exclusive claim."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ import pytest
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
-from tests.matrix.situations import state_of
+from tests.matrix.situations import PREEMPT_ACTIONS, state_of
+from vcsched.simulator.gangs import role
 
 ZONE = "topology.kubernetes.io/zone"
 
@@ -88,3 +89,65 @@ def test_no_zone_is_reserved_in_which_a_service_excludes_the_gang_for_ever(big, 
     cluster.step(100, times=8)
 
     assert {node[0] for node in cluster.job("big").reserved[0]} == {"B"}
+
+
+def exclusively(name: str) -> dict:
+    """Return the options of JobSet's exclusive placement: one zone, which no other JobSet uses."""
+
+    def term(*expressions):
+        selector = {"matchExpressions": [{"key": "job-key"} | each for each in expressions]}
+        return {"requiredDuringSchedulingIgnoredDuringExecution": [{"labelSelector": selector, "topologyKey": ZONE}]}
+
+    own, others = {"operator": "In", "values": [name]}, {"operator": "NotIn", "values": [name]}
+    affinity = {"podAffinity": term(own), "podAntiAffinity": term({"operator": "Exists"}, others)}
+    return {"labels": {"job-key": name}, "affinity": affinity}
+
+
+@pytest.mark.parametrize("action", PREEMPT_ACTIONS)
+@pytest.mark.parametrize("pods", [1, 2])
+def test_an_exclusive_gang_evicts_one_zone_and_waits_for_all_its_pods_to_terminate(action, pods):
+    cluster = Cluster(configuration(evicts=action))
+    cluster.kubelets.shutdown_s = 6
+    for zone in "abc":
+        nodes = [cluster.node(f"{zone}{index}", cpu=4, labels={ZONE: zone})["metadata"]["name"] for index in range(2)]
+        cluster.running(zone, on=nodes, min_member=2, cpu=4, priority_class="low", **exclusively(zone))
+    cluster.step()
+
+    cluster.gang("big", pods=pods, cpu=4, priority_class="high", **exclusively("big"))
+    cluster.step(times=10)
+
+    assert (len(cluster.nodes_of("big")), len(cluster.victims)) == (pods, 2), state_of(cluster)
+
+
+def test_two_exclusive_gangs_reserve_different_zones():
+    cluster = Cluster(configuration())
+    for zone, run_s in (("a", 2000), ("b", 3000)):
+        for index in range(4):
+            cluster.node(f"{zone}{index}", cpu=4, labels={ZONE: zone})
+            cluster.running(f"{zone}{index}", on=f"{zone}{index}", cpu=4, spec={"activeDeadlineSeconds": run_s})
+    for name in ("first", "second"):
+        cluster.queue(name)
+        cluster.gang(name, pods=2, cpu=4, queue=name, **exclusively(name))
+
+    cluster.step(50, times=15)
+
+    zones = [{node[0] for node in cluster.job(name).reserved.nodes} for name in ("first", "second")]
+    assert zones in ([{"a"}, {"b"}], [{"b"}, {"a"}])
+
+
+def test_a_gang_gets_its_exclusive_claim_although_small_jobs_keep_using_it_on_another_node():
+    cluster = Cluster(configuration())
+    cluster.storage_class()
+    for node, cpu in (("n0", 4), ("n1", 4), ("small", 1)):
+        cluster.node(node, cpu=cpu, labels={ZONE: "z"})
+    cluster.claim("once", zone="z", modes=["ReadWriteOncePod"])
+    small = {"cpu": 1, "claims": ["once"], "run_seconds": 200, "node_selector": {"kubernetes.io/hostname": "small"}}
+    cluster.gang("first", **small)
+    cluster.step()
+    cluster.gang("big", roles={"master": role(1, claims=["once"]), "worker": 1}, cpu=4)
+
+    for number in range(15):
+        cluster.gang(f"s{number}", **small)
+        cluster.step(30, times=2)
+
+    assert cluster.nodes_of("big") == ["n0", "n1"], state_of(cluster)

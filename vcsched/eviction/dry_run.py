@@ -56,7 +56,7 @@ def evict_on_node(
     ssn, ask = ctx.ssn, ctx.ask
     assert ask.queue is not None
     fits = fit_test(ssn, ask, node, ask.queue)
-    with WithoutLeaving(ssn, node):
+    with WithoutLeaving(ssn, node, ask):
         units = evict_until(ctx, trial, in_order(ctx, allowed), fits if limit is None else partial(_takes, ctx, node))
         if units is not None and limit is not None:
             units = evict_within_limit(ctx, trial, limit, units)

@@ -75,20 +75,32 @@ def nominated_node(ssn: Session, task: Task) -> Node | None:
     return ssn.nodes.get(name) if name else None
 
 
+def blockers(ssn: Session, ask: Ask, node: Node) -> list[Task]:
+    """Return the pods on other nodes that keep a task off a node: by required anti-affinity across its rack or zone, or
+    because they hold something that only one pod can have."""
+    found = ssn.cluster_state.counters.repelling(ask.shape.match, node.row) if ask.shape.match else []
+    for kind in ask.task.held:
+        found += [each for each in kind.rivals(ask.task) if each.node not in (None, node) and not each.hidden]
+    return found
+
+
 class WithoutLeaving:
     """A context in which filters see a node without its terminating pods, and without what its former pods still
-    hold."""
+    hold. With an `ask`, they also do not see its terminating `blockers`."""
 
-    def __init__(self, ssn: Session, node: Node) -> None:
+    def __init__(self, ssn: Session, node: Node, ask: Ask | None = None) -> None:
         self._accounting, self._node = ssn.accounting, node
         self._leaving: list[Task] = []
         self._kinds = ssn.cluster_state.held.in_use if ssn.eviction_policy.keeps_nominations else []
-        if ssn.eviction_policy.keeps_nominations and ssn.node_table.cells.releasing[PODS][node.row] > 0:
-            self._leaving = [t for t in node.tasks.values() if t.status == RELEASING and not (t.hidden or t.lingers)]
+        if ssn.eviction_policy.keeps_nominations:
+            tasks = list(dict.fromkeys(blockers(ssn, ask, node))) if ask is not None else []
+            if ssn.node_table.cells.releasing[PODS][node.row] > 0:
+                tasks += node.tasks.values()
+            self._leaving = [t for t in tasks if t.status == RELEASING and not (t.hidden or t.lingers)]
 
     def __enter__(self) -> None:
         for task in self._leaving:
-            self._accounting.place(task, RELEASING, self._node, hidden=True)
+            self._accounting.place(task, RELEASING, task.node, hidden=True)
         if self._kinds:
             self._kinds = [kind for kind in self._kinds if kind.hide_leftovers(self._node)]
 
@@ -96,7 +108,7 @@ class WithoutLeaving:
         for kind in self._kinds:
             kind.show_leftovers(self._node)
         for task in self._leaving:
-            self._accounting.place(task, RELEASING, self._node, hidden=False)
+            self._accounting.place(task, RELEASING, task.node, hidden=False)
 
 
 def takes(ssn: Session, ask: Ask, node: Node) -> bool:
@@ -105,7 +117,7 @@ def takes(ssn: Session, ask: Ask, node: Node) -> bool:
         return False
     if not ssn.search.reasons_at(ask, node.row, room=False):
         return True
-    with WithoutLeaving(ssn, node):
+    with WithoutLeaving(ssn, node, ask):
         return not ssn.search.reasons_at(ask, node.row, room=False)
 
 

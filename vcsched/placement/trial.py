@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.journal import EVICT, Op
 from vcsched.model.status import RELEASING
-from vcsched.placement.fit import WithoutLeaving, takes
+from vcsched.placement.fit import WithoutLeaving, blockers, takes
 from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import AFTER_EVICTIONS
 from vcsched.placement.reasons import Reasons
@@ -47,9 +47,9 @@ class Trial:
         """Return whether a pending task fits a node once its terminating pods are gone."""
         return takes(self._ssn, self._ssn.search.ask(task), node)
 
-    def repelling(self, task: Task, node: Node) -> list[Task]:
-        """Return the pods on other nodes whose anti-affinity, or the task's own, keeps the task off a node."""
-        return self._ssn.cluster_state.counters.repelling(self._ssn.search.ask(task).shape.match, node.row)
+    def blockers(self, task: Task, node: Node) -> list[Task]:
+        """Return the pods on other nodes that keep a pending task off a node."""
+        return blockers(self._ssn, self._ssn.search.ask(task), node)
 
     def place(self, task: Task, node: Node) -> bool:
         """Put a pending task on a node, where filters see it from now on. Returns False if a ledger refuses."""

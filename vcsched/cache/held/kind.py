@@ -73,6 +73,10 @@ class HeldResource:
         """Return whether the node of another pod can decide where this one may go."""
         return False
 
+    def rivals(self, task: Task) -> list[Task]:
+        """Return the other pods, placed or pending, that cannot run at the same time as this one on any node."""
+        return []
+
     # ------------------------------------------------------------------ what it charges
 
     def offered(self, node: Node) -> Amounts:

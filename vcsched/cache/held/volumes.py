@@ -75,6 +75,9 @@ class HeldVolumes(HeldResource):
     def ties(self, task: Task) -> bool:
         return bool(task.volume_claims)
 
+    def rivals(self, task: Task) -> list[Task]:
+        return [user for claim in task.volume_claims if claim.is_exclusive for user in claim.users if user is not task]
+
     def hide_leftovers(self, node: Node) -> bool:
         attachments = self.state.storage.attachments
         if not attachments.has_attachments(node):

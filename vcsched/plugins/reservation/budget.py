@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.model import readiness
+from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -42,14 +44,16 @@ def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
-    """Return the names of the reserved nodes that a job's plan must leave out."""
+    """Return the names of the nodes that a job's plan must leave out: those that are reserved, and those on which its
+    pods would exclude a reserved gang."""
     of_gang = is_gang(ssn, job)
-    return {
-        name
-        for kept in table.all.values()
-        if kept.job is not job and not _yields(kept, job, of_gang)
-        for name in kept.plan.parts
-    }
+    ahead = [kept for kept in table.all.values() if kept.job is not job and not _yields(kept, job, of_gang)]
+    closed = {name for kept in ahead for name in kept.plan.parts}
+    domains: set[Domain] = set()
+    for task in distinct_tasks(job):
+        if (terms := wide_terms(ssn, task)) or table.has_sensitive():
+            domains.update([domain for kept in ahead for domain in kept.exclusions.closed_to(task, terms, [])])
+    return closed | {name for name, node in ssn.nodes.items() if is_in(node, domains)} if domains else closed
 
 
 def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) -> list[ActiveReservation]:

@@ -1,14 +1,16 @@
-"""Required anti-affinity that reaches beyond one node, such as to a rack or a zone.
+"""Pods that would keep a reserved gang from starting although they run on other nodes.
 
-A pod on an unreserved node can then keep a reserved gang from starting, by its own term or by one of the gang's. Such
-a pod is kept out of the whole domain. `plan` awaits those that run there already.
+Required anti-affinity, the pod's or the gang's, can cover a rack or a zone, and the pod is then kept out of it.
+A rival, such as another user of a ReadWriteOncePod claim, is kept off all nodes. `plan` awaits those that run already.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-from vcsched.framework.plugin import UNSCHEDULABLE
+import numpy as np
+
+from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.kube.keys import HOSTNAME
 
 if TYPE_CHECKING:
@@ -16,14 +18,17 @@ if TYPE_CHECKING:
 
     from vcsched.framework.plugin import Nodes
     from vcsched.framework.session import Session
+    from vcsched.model.node import Node
     from vcsched.model.rules.pod_affinity import PodTerm
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.plan import Plan
 
 EXCLUDES: Final = "node(s) on which anti-affinity would exclude a gang that has waited longer"
+RIVALS: Final = "node(s) on which it would take a claim from a gang that has waited longer"
 
 Domain = tuple[str, str]
 """A topology key and its value."""
+EVERYWHERE: Final[Domain] = "", ""
 
 
 class Exclusions:
@@ -31,14 +36,17 @@ class Exclusions:
 
     def __init__(self, ssn: Session, plan: Plan) -> None:
         self._planned = [(task, ssn.nodes[name].labels) for name, part in plan.parts.items() for task in part.tasks]
+        self._tasks = {task for task, _ in self._planned}
         self._domains: dict[PodTerm, set[Domain]] = {}
         for task, labels in self._planned:
             for term in wide_terms(ssn, task):
                 if (key := term.topology_key) in labels:
                     self._domains.setdefault(term, set()).add((key, labels[key]))
 
-    def closed_to(self, task: Task, terms: list[PodTerm]) -> Iterator[Domain]:
-        """Yield the domains that a pod with these `wide_terms` must stay out of."""
+    def closed_to(self, task: Task, terms: list[PodTerm], rivals: list[Task]) -> Iterator[Domain]:
+        """Yield the domains that a pod with these `wide_terms` and rivals must stay out of."""
+        if not self._tasks.isdisjoint(rivals):
+            yield EVERYWHERE
         for term, domains in self._domains.items():
             if _selects(term, task):
                 yield from domains
@@ -55,8 +63,21 @@ def wide_terms(ssn: Session, task: Task) -> list[PodTerm]:
     return [term for term in ssn.cluster.counters.rule_of(task.form).anti_affinity if term.topology_key != HOSTNAME]
 
 
+def rivals_of(task: Task) -> list[Task]:
+    """Return the pods that cannot run at the same time as this one."""
+    return [rival for kind in task.held for rival in kind.rivals(task)]
+
+
+def is_in(node: Node, domains: Collection[Domain]) -> bool:
+    """Return whether a node is in one of these domains."""
+    return any(node.labels.get(key) == value for key, value in domains)
+
+
 def refuse_domains(domains: Collection[Domain], nodes: Nodes, verdict: Any) -> None:
     """Fail the nodes of these domains."""
+    if EVERYWHERE in domains:
+        verdict.fail(True if isinstance(nodes, OneNode) else np.ones(nodes.k, dtype=np.bool_), RIVALS, UNSCHEDULABLE)
+        return
     for key in {key for key, _ in domains}:
         values = {value for other, value in domains if other == key}
         verdict.fail(nodes.label(key).where(values.__contains__), EXCLUDES, UNSCHEDULABLE)

@@ -81,7 +81,7 @@ class PlacementChecks:
             if newcomer is not None and not trial.start(newcomer, node):
                 return None
             planned = [task for task in kept.plan.parts[node.name].tasks if self._is_pending(task)]
-            leaving += [other for task in planned for other in trial.repelling(task, node)]
+            leaving += [other for task in planned for other in trial.blockers(task, node)]
             for task in leaving:
                 trial.remove(task)
             return all(trial.fits(task, node) and trial.place(task, node) for task in planned)

@@ -76,7 +76,7 @@ class Plan(NamedTuple):
 
 class _Timeline:
     """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column, and
-    `until` is when the last of that becomes free. `repelling` has the pods on other nodes that must end too."""
+    `until` is when the last of that becomes free. `blockers` has the pods on other nodes that must end too."""
 
     def __init__(self, ssn: Session, node: Node, ends_of: EndsOf) -> None:
         idle = ssn.node_table.cells.idle
@@ -87,7 +87,7 @@ class _Timeline:
         self._requests: dict[Task, Request] = {}  # of its pods before the trial, which may move shared charges
         self.kept: dict[int, float] = {}
         self.until = -math.inf
-        self.repelling: list[Task] = []
+        self.blockers: list[Task] = []
         self._tasks: list[Task] = []
 
     def ends(self) -> list[tuple[float, Task]]:
@@ -128,7 +128,7 @@ class _Timeline:
     def part(self, at: float) -> NodePlan:
         """Return this node's part of a plan whose gang starts at this time."""
         leaving = frozenset([task.uid for end, task in self.ends() if end <= at])
-        awaited = tuple([task for end, task in self.ends() if end <= self.until] + self.repelling)
+        awaited = tuple([task for end, task in self.ends() if end <= self.until] + self.blockers)
         return NodePlan(tuple(self._tasks), self.kept, leaving, awaited)
 
 
@@ -234,8 +234,8 @@ class _Planner:
         candidates = list(self._timelines.values())
         ending = [task for timeline in candidates for _, task in timeline.ends()]
         for task in {task.shape: task for task in tasks}.values():
-            repelling = {other for timeline in candidates for other in trial.repelling(task, timeline.node)}
-            ending += [other for other in sorted(repelling, key=attrgetter("uid")) if self._end_of(other) < math.inf]
+            blockers = {other for timeline in candidates for other in trial.blockers(task, timeline.node)}
+            ending += [other for other in sorted(blockers, key=attrgetter("uid")) if self._end_of(other) < math.inf]
         for task in ending:
             trial.remove(task)
         places = trial.place_gang(job, tasks, NodeSet(sorted([timeline.node.row for timeline in candidates])))
@@ -287,17 +287,17 @@ class _Planner:
                 refused.append((when, row))
                 continue
             timeline, mark = self._timelines[row], trial.mark()
-            repelling = trial.repelling(task, timeline.node)
-            ready = max([when, *map(self._end_of, repelling)])
+            blockers = trial.blockers(task, timeline.node)
+            ready = max([when, *map(self._end_of, blockers)])
             if ready == when:
-                ready = self._drain(timeline, task, when, repelling)
+                ready = self._drain(timeline, task, when, blockers)
             if when < ready < math.inf:  # a filter needs more pods to end, so another node may be sooner
                 heapq.heappush(slots, (ready, row))
             elif ready == math.inf or not trial.place(task, timeline.node):
                 refused.append((when, row))
             else:
                 timeline.keep(task, when)
-                timeline.repelling += repelling
+                timeline.blockers += blockers
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
                 heapq.heappush(slots, (timeline.when(request, ssn.now), row))
@@ -305,11 +305,11 @@ class _Planner:
             trial.rollback(mark)
         return False
 
-    def _drain(self, timeline: _Timeline, task: Task, when: float, repelling: list[Task]) -> float:
-        """Remove the repelling pods, the node's pods that end by `when`, and then further ones until the task fits.
+    def _drain(self, timeline: _Timeline, task: Task, when: float, blockers: list[Task]) -> float:
+        """Remove the blockers, the node's pods that end by `when`, and then further ones until the task fits.
         Returns the time at which it fits, or infinity if it never does."""
         trial, ends = self._trial, timeline.ends()
-        for other in repelling:
+        for other in blockers:
             trial.remove(other)
         for end, other in ends:
             if end > when:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
-from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, wide_terms
+from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.together import ReservationQuery, named
 
@@ -105,12 +105,12 @@ class Rules:
     def _closed_domains(self, task: Task) -> frozenset[Domain]:
         """Return the domains in which a pod would exclude a reserved gang. It does not count as a guest, because
         guests are recalled only from reserved nodes."""
-        terms = wide_terms(self._ssn, task)
-        if not (terms or self._table.has_sensitive()):
+        terms, rivals = wide_terms(self._ssn, task), rivals_of(task)
+        if not (terms or rivals or self._table.has_sensitive()):
             return frozenset()
         asker = self.asker(self.standing(task), task.form)._replace(is_guest=False)
-        conflicting = self._table.conflicting(asker, conflict_kinds(task) if terms else frozenset())
-        return frozenset([domain for kept in conflicting for domain in kept.exclusions.closed_to(task, terms)])
+        conflicting = self._table.conflicting(asker, conflict_kinds(task) if terms or rivals else frozenset())
+        return frozenset([domain for kept in conflicting for domain in kept.exclusions.closed_to(task, terms, rivals)])
 
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs

@@ -14,18 +14,23 @@ from vcsched.conf.reader import parse
 from vcsched.simulator.fragments import Obj
 
 
-def configuration(*, evicts: str = "", shares: str = "proportion", plugins: Iterable[Obj] = ()) -> Configuration:
+def configuration(
+    *, evicts: str = "", shares: str = "proportion", plugins: Iterable[Obj] = (), lends: bool = False
+) -> Configuration:
     """Return the shipped configuration with the actions `evicts` before `backfill`, the plugin or entry `shares` in
-    place of `proportion`, and further `plugins` at the end of the last tier."""
-    return _configuration(evicts, shares, json.dumps(list(plugins)))
+    place of `proportion`, and further `plugins` at the end of the last tier. `lends` allows guests."""
+    return _configuration(evicts, shares, json.dumps(list(plugins)), lends)
 
 
 @cache
-def _configuration(evicts: str, shares: str, plugins_json: str) -> Configuration:
+def _configuration(evicts: str, shares: str, plugins_json: str, lends: bool) -> Configuration:
     document = yaml.safe_load(CONFIGURATION.read_text())
     if evicts:
         document["actions"] = document["actions"].replace("backfill", f"{evicts}, backfill")
     last_tier = document["tiers"][-1]["plugins"]
     last_tier[last_tier.index({"name": "proportion"})] = yaml.safe_load(shares) if "{" in shares else {"name": shares}
     last_tier += json.loads(plugins_json)
+    if lends:
+        first_tier = document["tiers"][0]["plugins"]
+        first_tier[first_tier.index({"name": "reservation"})]["arguments"] = {"lend": True}
     return parse(yaml.safe_dump(document))

@@ -13,6 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.eviction.admission import EvictionProspects
+from vcsched.eviction.obtainable import Obtainable
 from vcsched.framework.turns import Turns
 
 if TYPE_CHECKING:
@@ -25,10 +26,14 @@ class Enqueue:
 
     name: ClassVar = "enqueue"
 
+    def __init__(self) -> None:
+        self._obtainable = Obtainable()
+
     def execute(self, ssn: Session) -> None:
         """Vote on the jobs that are new, have changed, or whose retry condition is met."""
         self._may_be_overruled = ssn.job_enqueueable.may_be_overruled
-        self._prospects = EvictionProspects(ssn)
+        self._obtainable.begin(ssn)
+        self._prospects = EvictionProspects(ssn, self._obtainable)
         candidates = ssn.blocked_jobs.retry_candidates(self.name)
         turns = Turns(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
         while (queue := turns.next_queue()) is not None:
@@ -52,4 +57,6 @@ class Enqueue:
         else:
             if self._may_be_overruled:
                 ssn.retry_on(job, None)
+            if self._prospects.hint is not None:
+                ssn.retry_on_hint(job, self._prospects.hint)
             ssn.block(job, self.name)

@@ -49,7 +49,7 @@ class IdleResourceHolds:
                 holds[op.node] = IdleResourceHold(op.node.name, op.task.job_key, waits_for)
         for task in held_binds:
             if task.node is not None:
-                holds.setdefault(task.node, IdleResourceHold(task.node.name, task.job_key, "volumes"))
+                holds.setdefault(task.node, IdleResourceHold(task.node.name, task.job_key, _awaited_by(task)))
                 unbound.setdefault(task.node, []).append(task.request)
         state, current = self._cluster_state, set(holds.values())
         for ended in [hold for hold in self._told if hold not in current]:
@@ -79,3 +79,10 @@ class IdleResourceHolds:
 
 def _covers(amounts: list[float], request: Request) -> bool:
     return all(amount <= 0 or (column < len(amounts) and amounts[column] >= amount) for column, amount in request.items)
+
+
+def _awaited_by(task: Task) -> str:
+    """Return what a held bind waits for. A pod that holds neither waits for another pod of its gang."""
+    if (task.devices is None) == (not task.volume_claims):
+        return "volumes or devices"
+    return "volumes" if task.volume_claims else "devices"

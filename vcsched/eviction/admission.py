@@ -13,6 +13,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.eviction.best_case import BestCase
+from vcsched.eviction.obtainable import Obtainable, lower_jobs
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -21,18 +22,20 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
+    from vcsched.model.waiting.blocked import RetryHint
 
 
 class EvictionProspects:
     """Judges by sums and then, if a job has its pods, by the placer. It lasts for one run of `enqueue`. The eviction
-    actions decide later which pods are victims."""
+    actions decide later which pods are victims. `hint` says when to retry the last job that could not make room."""
 
-    def __init__(self, ssn: Session) -> None:
-        self._ssn = ssn
+    def __init__(self, ssn: Session, obtainable: Obtainable) -> None:
+        self._ssn, self._amounts = ssn, obtainable
         actions = () if ssn.compat.admission_ignores_evictions else ssn.configuration.actions
         self._preempts = "preempt" in actions or "gangpreempt" in actions
         self._reclaims = "reclaim" in actions or "gangreclaim" in actions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
+        self.hint: RetryHint | None = None
         self._over_share: dict[Request, list[Queue]] = {}
         self._best_cases: dict[tuple[Queue, int | None], BestCase] = {}  # see `_may_fit`
         self._admitted_tasks: dict[Queue, list[Task]] = {}
@@ -40,7 +43,7 @@ class EvictionProspects:
 
     def could_make_room(self, job: Job) -> bool:
         """Return whether the job may evict, and evictions could free its minimum."""
-        ssn, queue = self._ssn, job.queue
+        ssn, queue, self.hint = self._ssn, job.queue, None
         if not (self._preempts or self._reclaims) or queue is None:
             return False
         if job.refusal is not None and job.refusal.stage == "queue fault":
@@ -66,17 +69,21 @@ class EvictionProspects:
             amounts += self._ssn.job_table.minimum[:, job.row]
         for (queue, priority), obtainable in self._obtainable.items():
             if obtainable is not None and queue is job.queue and priority <= job.priority:
-                self._subtract(obtainable, job)
+                self._amounts.subtract(obtainable, job)
 
     def _by_preempting(self, job: Job, queue: Queue, asked: list[tuple[int, float]]) -> bool:
         if job.priority <= min(self._ssn.cluster_state.priorities.counts):
             return False
         key = queue, job.priority
         if key not in self._obtainable:
-            self._obtainable[key] = self._obtainable_for(queue, job.priority)
+            self._obtainable[key] = self._amounts.of(queue, job.priority)
         obtainable = self._obtainable[key]
-        if obtainable is None or any(obtainable[column] <= amount - EPSILON for column, amount in asked):
+        if obtainable is None:
             return False
+        for column, amount in asked:
+            if obtainable[column] <= amount - EPSILON:
+                self.hint = self._amounts.hint(queue, job.priority, column, amount)
+                return False
         return self._may_fit(job, queue, job.priority)
 
     def _may_fit(self, job: Job, queue: Queue, below: int | None) -> bool:
@@ -88,33 +95,12 @@ class EvictionProspects:
                 others = [other for other in self._ssn.queues.values() if other.reclaimable and other is not queue]
                 losers = [each for other in others for each in other.jobs.values()]
             else:
-                losers = self._lower_jobs(queue, below)
+                losers = lower_jobs(self._ssn, queue, below)
             self._best_cases[queue, below] = BestCase(self._ssn, losers)
-        return self._best_cases[queue, below].may_fit(job)
-
-    def _lower_jobs(self, queue: Queue, priority: int) -> list[Job]:
-        lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
-        return [job for job in lower if self._ssn.preemptable.could_lose(job)]
-
-    def _obtainable_for(self, queue: Queue, priority: int) -> list[float] | None:
-        """Return what less important jobs of the queue hold plus what is free for it, less what admitted jobs of at
-        least this priority still need. None if there are no such victims."""
-        ssn = self._ssn
-        rows = [job.row for job in self._lower_jobs(queue, priority)]
-        if not rows:
-            return None
-        unused = ssn.queue_table.capability[:, queue.row] - ssn.queue_table.charged[:, queue.row]
-        free = np.maximum(np.minimum(ssn.total - ssn.total_used, unused), 0.0)
-        obtainable: list[float] = (ssn.job_table.alloc[:, rows].sum(axis=1) + free).tolist()
-        for job in queue.jobs.values():
-            if job.phase == "Inqueue" and job.priority >= priority and not job.is_ready():
-                self._subtract(obtainable, job)
-        return obtainable
-
-    def _subtract(self, obtainable: list[float], job: Job) -> None:
-        for name, amount in self._ssn.admission_minimum(job).items():
-            if name in self._ssn.space.index:
-                obtainable[self._ssn.space.index[name]] -= amount
+        if self._best_cases[queue, below].may_fit(job):
+            return True
+        self.hint = self._ssn.blocked_jobs.later_if_changed()
+        return False
 
     def _by_reclaiming_later(self, queue: Queue, asked: list[tuple[int, float]]) -> bool:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its

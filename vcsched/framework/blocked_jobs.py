@@ -224,7 +224,14 @@ class BlockedJobs:
 
     def later(self) -> RetryCondition:
         """Return a condition that is met after `RETRY_S` seconds."""
-        return self.shared(RetryHint(self._time, math.ceil(self._now + RETRY_S), "time"))
+        return self.shared(self._later())
+
+    def later_if_changed(self) -> RetryHint:
+        """Return a hint that is met after `RETRY_S` seconds, but not before the cluster state has changed."""
+        return self.after_change(self._later())
+
+    def _later(self) -> RetryHint:
+        return RetryHint(self._time, math.ceil(self._now + RETRY_S), "time")
 
     def _changes(self) -> float:
         return self._cluster_state.changes

@@ -42,6 +42,11 @@ COURSE_S = 10.0
 HORIZON_S = 30 * 86400.0
 GRACE_S = 30.0
 """Pods that are being deleted are gone by then."""
+QUIET_S, QUIET = 15.0, 0.1
+"""While no pod ends, a session runs after so many seconds or this part of the time that has passed, whichever is more.
+Plugins also act on time alone, as when a gang has waited long enough for a reservation."""
+EVICTING_SESSIONS = 10
+"""The most sessions at one moment."""
 GRAIN = 0.05
 """Pods that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
@@ -137,15 +142,27 @@ class Future:
             elif task.status == PENDING and (deadline := self._deadline(task)) is not None:
                 heapq.heappush(self._ends, (deadline - self._began, task.uid, True))
         while True:
+            yield from self._decide()
+            if not self._ends or self._passed > HORIZON_S:
+                return
+            if (later := self._passed + max(QUIET_S, QUIET * self._passed)) < self._ends[0][0]:
+                self._passed = later
+            else:
+                life.happen(upserts(self._next_to_end()))
+
+    def _decide(self) -> Iterator[float]:
+        """Run a session, and further ones while they evict pods. Yield the seconds passed after each."""
+        life, tasks = self._life, self._life.cache.cluster_state.tasks
+        for _ in range(EVICTING_SESSIONS):
+            evicted = life.evicted.total()
             life.session()
             for uid in life.placed:
                 if uid in tasks:
                     self._plan_end(tasks[uid])
             life.placed.clear()
             yield self._passed
-            if not self._ends or self._passed > HORIZON_S:
+            if life.evicted.total() == evicted:
                 return
-            life.happen(upserts(self._next_to_end()))
 
     def _next_to_end(self) -> Iterator[Pod]:
         self._passed = max(self._passed, self._ends[0][0])

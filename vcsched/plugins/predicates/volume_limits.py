@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import Ask, Nodes, OneNode, Plugin
-from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
+from vcsched.model.status import RELEASING, UNRESOLVABLE, UNSCHEDULABLE
 
 if TYPE_CHECKING:
+    from vcsched.cache.volumes.attachments import Handle
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
 
@@ -72,4 +73,12 @@ class VolumeLimitsFilter:
         for handle in need.shared:
             if not self._attachments.is_used(node, handle):
                 more[handle[0]] = more.get(handle[0], 0) + 1
+            elif _is_leaving(node, handle):  # a preemptor may wait for its slot, and then counts already
+                more.setdefault(handle[0], 0)
         return any(self._attachments.is_beyond(node, resource, count) for resource, count in more.items())
+
+
+def _is_leaving(node: Node, handle: Handle) -> bool:
+    """Return whether all pods of a node that use a volume are terminating."""
+    staying = [task for task in node.tasks.values() if task.status != RELEASING]
+    return not any(handle in task.disks or handle in [claim.handle for claim in task.volume_claims] for task in staying)

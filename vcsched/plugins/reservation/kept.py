@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.model.lengths import never_ends
+from vcsched.model.status import RELEASING
 from vcsched.model.task import Request
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
@@ -94,6 +95,8 @@ class ActiveReservation:
         """Return the pods of a reserved node that are expected to have ended when the gang starts."""
         planned = self.plan.parts[node.name].leaving
         ending = [task for task in node.tasks.values() if not never_ends(task)]
+        if self.was_free:  # the gang starts as soon as these are gone, and recalls no further guest
+            return [task for task in ending if task.status == RELEASING]
         return [task for task in ending if task.uid in planned or self.sees_end_of(task, now)]
 
     def sees_end_of(self, task: Task, now: float) -> bool:

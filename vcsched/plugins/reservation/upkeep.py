@@ -125,7 +125,7 @@ class Upkeep:
                 continue
             if kept.job.is_pipelined():  # the nodes stay reserved while it waits for terminating pods
                 continue
-            if not kept.was_free:
+            if not (kept.was_free and kept.rows):
                 self._plan_again(kept, renew=True)
                 continue
             self._end(kept)

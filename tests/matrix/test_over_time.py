@@ -1,0 +1,142 @@
+"""Evictions, admission, reservations and `when` lead to a start also where several sessions lie between them."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.matrix.cluster import Cluster
+from tests.matrix.configuration import configuration
+from tests.matrix.objects import name_of
+from tests.matrix.situations import PREEMPT_ACTIONS, state_of
+from vcsched.daemon.trials.when import when
+from vcsched.kube import keys
+from vcsched.simulator.volumes import PROVISIONER
+
+PROTECTED = {"annotations": {keys.PREEMPTABLE: "false"}}
+
+
+def lasts(seconds: int) -> dict:
+    return {"run_seconds": seconds, "spec": {"activeDeadlineSeconds": seconds}}
+
+
+@pytest.mark.parametrize("action", PREEMPT_ACTIONS)
+def test_the_replacement_of_a_victim_does_not_take_back_its_attach_slot(action):
+    cluster = Cluster(configuration(evicts=action))
+    cluster.jobs.replaces_at_once = True
+    cluster.storage_class()
+    cluster.node("n", cpu=8, labels={keys.ZONE: "z"})
+    drivers = [{"name": PROVISIONER, "nodeID": "n", "allocatable": {"count": 1}}]
+    cluster.add(
+        {"apiVersion": "storage.k8s.io/v1", "kind": "CSINode", "metadata": {"name": "n"}, "spec": {"drivers": drivers}}
+    )
+    cluster.gang("old", cpu=1, priority_class="low", claims={"data": {"zone": "z"}})
+    cluster.step(times=2)
+
+    cluster.gang("big", cpu=1, priority_class="high", claims={"data": {"zone": "z"}})
+    cluster.step(times=8)
+
+    assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n"], 1), state_of(cluster)
+
+
+def two_nodes_of_which_one_is_free_after_100_s(**first) -> Cluster:
+    cluster = Cluster(configuration(evicts="preempt"))
+    cluster.nodes(2, cpu=2)
+    cluster.gang("first", cpu=2, **lasts(100), **first)
+    cluster.gang("victim", cpu=2, priority_class="low", **lasts(86_400))
+    cluster.step()
+    return cluster
+
+
+@pytest.mark.parametrize("first", [PROTECTED, {"priority_class": "high"}], ids=["protected", "important"])
+def test_a_gang_is_admitted_when_preemption_has_become_enough(first):
+    cluster = two_nodes_of_which_one_is_free_after_100_s(**first)
+    cluster.gang("big", pods=2, cpu=2, priority_class="high")
+    cluster.step(10, times=9)
+    assert cluster.job("big").phase == "Pending"
+
+    cluster.step(10, times=5)
+
+    assert (len(cluster.nodes_of("big")), len(cluster.victims)) == (2, 1), state_of(cluster)
+
+
+@pytest.mark.parametrize("options", [{}, {"min_resources": None}], ids=["to admit", "admitted"])
+def test_when_counts_an_eviction_that_follows_the_end_of_a_pod(options):
+    cluster = two_nodes_of_which_one_is_free_after_100_s(**PROTECTED)
+    cluster.gang("big", pods=2, cpu=2, priority_class="high", **options)
+    cluster.step(times=2)
+
+    assert 90 <= cluster.ask(when, key="default/big")["seconds"] <= 100
+
+
+@pytest.mark.parametrize(("first_end_s", "start_s"), [(500, 20_500), (900, 1_500)])
+def test_when_counts_a_reservation_that_is_made_between_the_ends_of_pods(first_end_s, start_s):
+    cluster = Cluster(configuration())
+    cluster.nodes(2, cpu=2)
+    cluster.gang("first", cpu=2, **lasts(first_end_s))
+    cluster.gang("second", cpu=2, **lasts(1_500))
+    cluster.step()
+    cluster.gang("big", pods=2, cpu=2)
+    cluster.gang("small", cpu=2, **lasts(20_000))
+    cluster.step()
+
+    assert cluster.ask(when, key="default/big")["seconds"] == pytest.approx(start_s, abs=5)
+
+
+def test_a_gang_that_its_share_has_held_back_reserves_nodes_again_and_starts():
+    cluster = Cluster(configuration())
+    for name in "ab":
+        cluster.queue(name)
+    for node in ("A0", "A1", "B0", "B1"):
+        cluster.node(node, cpu=2, labels={keys.ZONE: node[0]})
+    cluster.storage_class()
+    in_b = {"queue": "b", "node_selector": {keys.ZONE: "B"}}
+    cluster.gang("own", cpu=1, queue="a", node_selector={keys.ZONE: "A"}, run_seconds=1200)
+    cluster.gang("other", pods=2, cpu=2, run_seconds=800, **in_b)
+    cluster.step()
+    cluster.gang("big", pods=2, cpu=2, queue="a", claims={"data": {"zone": "B"}})
+    cluster.step(30, times=22)
+
+    number = 0
+    for _ in range(25):
+        for _ in range(6 - sum(not cluster.nodes_of(name_of(group)) for group in cluster.of("PodGroup"))):
+            number += 1
+            cluster.gang(f"s{number}", cpu=1, run_seconds=200 + 70 * (number % 5), **in_b)
+        cluster.step(30, times=2)
+
+    assert cluster.nodes_of("big") == ["B0", "B1"], state_of(cluster)
+
+
+def test_a_gang_gets_what_its_guest_has_left_although_the_report_of_pinned_cpus_lags():
+    cluster = Cluster(configuration(plugins=[{"name": "numa-aware"}], lends=True))
+    pinned = {"guaranteed": True, "memory": "1Gi", "annotations": {keys.NUMA_TOPOLOGY_POLICY: "single-numa-node"}}
+    for node, run_s in (("n0", 700), ("n1", 900)):
+        cluster.node(node, cpu=8)
+        cluster.numa_topology(node, cpus=8, numa_nodes=1)
+        cluster.gang(node, cpu=8, run_seconds=run_s, node_selector={keys.HOSTNAME: node})
+    cluster.step()
+    cluster.gang("big", pods=2, cpu=5, **pinned)
+    cluster.step(50, times=15)
+    for name in ("guest-0", "guest-1"):
+        (pod,) = cluster.gang(name, cpu=3, node_selector={keys.HOSTNAME: "n0"}, **pinned).pods
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": name, "controller": True}
+        pod["metadata"]["ownerReferences"] = [owner]
+        cluster.step()
+    cluster.gang("young", pods=2, cpu=3)
+
+    cluster.step(20, times=7)
+    cluster.step(times=15)
+
+    assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n0", "n1"], 1), state_of(cluster)
+
+
+def test_a_hold_for_a_bind_says_that_it_waits_for_devices():
+    cluster = Cluster(configuration())
+    cluster.node("n", cpu=2)
+    cluster.device_class()
+    cluster.devices("n", 1)
+    cluster.claim_template("one")
+    cluster.gang("gpu", cpu=2, devices={"gpu": "one"})
+    cluster.gang("other", cpu=2)
+    cluster.step()
+
+    assert "held for default/gpu, which waits for devices;" in cluster.why("other")

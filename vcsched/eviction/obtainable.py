@@ -1,0 +1,89 @@
+"""The amounts that a job could get by preempting in its queue, by sums alone."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.model.waiting.blocked import RetryHint
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+
+
+class _InQueue(NamedTuple):
+    """What less important jobs hold, less what admitted jobs still need, when the queue had these sums by column."""
+
+    amounts: list[float]
+    has_victims: bool
+    charged: list[float]
+    inqueue: list[float]
+
+
+class Obtainable:
+    """It lasts across sessions, because retry hints measure it.
+
+    Key: a queue and a priority. A hint computes an entry again when the queue's usage or admitted minimums of its
+    resource have changed.
+    """
+
+    _ssn: Session
+
+    def __init__(self) -> None:
+        self._known: dict[tuple[Queue, int], _InQueue] = {}
+        self._version = -1
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn = ssn
+        self._free: list[float] = []
+        if self._version != ssn.cluster_state.global_version:
+            self._version, self._known = ssn.cluster_state.global_version, {}
+
+    def of(self, queue: Queue, priority: int) -> list[float] | None:
+        """Return by column what less important jobs of the queue hold plus what is free for it, less what admitted jobs
+        of at least this priority still need. None if there are no such victims."""
+        found = self._read(queue, priority)
+        amounts = [amount + self._free_for(queue, column) for column, amount in enumerate(found.amounts)]
+        return amounts if found.has_victims else None
+
+    def hint(self, queue: Queue, priority: int, column: int, needed: float) -> RetryHint:
+        """Return a hint that is met when so much of one resource is obtainable."""
+        return RetryHint(partial(self._measure, queue, priority, column), needed, ("preempt", queue, priority, column))
+
+    def subtract(self, amounts: list[float], job: Job) -> None:
+        """Take what an admitted job still needs off some amounts."""
+        for name, amount in self._ssn.admission_minimum(job).items():
+            if name in self._ssn.space.index:
+                amounts[self._ssn.space.index[name]] -= amount
+
+    def _measure(self, queue: Queue, priority: int, column: int) -> float:
+        known, cells = self._known.get((queue, priority)), self._ssn.queue_table.cells
+        sums = cells.charged[column][queue.row], cells.inqueue[column][queue.row]
+        if known is None or sums != (known.charged[column], known.inqueue[column]):
+            known = self._read(queue, priority)
+        return known.amounts[column] + self._free_for(queue, column)
+
+    def _free_for(self, queue: Queue, column: int) -> float:
+        ssn, cells = self._ssn, self._ssn.queue_table.cells
+        self._free = self._free or (ssn.total - ssn.total_used).tolist()
+        return max(0.0, min(self._free[column], cells.capability[column][queue.row] - cells.charged[column][queue.row]))
+
+    def _read(self, queue: Queue, priority: int) -> _InQueue:
+        ssn, table = self._ssn, self._ssn.queue_table
+        rows = [job.row for job in lower_jobs(ssn, queue, priority)]
+        amounts: list[float] = ssn.job_table.alloc[:, rows].sum(axis=1).tolist()
+        for job in queue.jobs.values():
+            if job.phase == "Inqueue" and job.priority >= priority and not job.is_ready():
+                self.subtract(amounts, job)
+        sums = table.charged[:, queue.row].tolist(), table.inqueue[:, queue.row].tolist()
+        found = self._known[queue, priority] = _InQueue(amounts, bool(rows), *sums)
+        return found
+
+
+def lower_jobs(ssn: Session, queue: Queue, priority: int) -> list[Job]:
+    """Return the jobs of a queue below a priority that could lose pods."""
+    lower = [job for job in queue.jobs.values() if job.priority < priority and not job.is_all_pending()]
+    return [job for job in lower if ssn.preemptable.could_lose(job)]

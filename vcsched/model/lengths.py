@@ -175,7 +175,10 @@ def never_ends(task: Task) -> bool:
     `cache.lingering` has given up on its termination."""
     if task.status == RELEASING:
         return task.lingers
-    return any(owner.kind in SERVICE_OWNERS for owner in task.pod.metadata.owner_references)
+    for owner in task.pod.metadata.owner_references:  # noqa: SIM110 (asked for every pod of a plan: half of any())
+        if owner.kind in SERVICE_OWNERS:
+            return True
+    return False
 
 
 def _started(task: Task) -> float | None:

@@ -32,10 +32,10 @@ def test_the_bind_has_what_the_device_plugin_reads() -> None:
     containers += [{"name": "log"}, {"name": "second", "resources": {"limits": half, "requests": half}}]
     world.run()
 
-    cards = "GPU-n-1,NVIDIA,3000,30:GPU-n-0,NVIDIA,3000,30:;GPU-n-1,NVIDIA,8000,0:"
+    cards = "GPU-n-1,NVIDIA,3000,30:GPU-n-0,NVIDIA,3000,30:;;GPU-n-1,NVIDIA,8000,0:"
     assert world.of_type(Bind)[0].annotations == {
         "volcano.sh/vgpu-node": "n",
-        "volcano.sh/vgpu-time": "1800000000",
+        "volcano.sh/vgpu-time": "1800000000000000000",
         "volcano.sh/bind-time": "1800000000",
         "volcano.sh/vgpu-ids-new": cards,
         "volcano.sh/devices-to-allocate": cards,

@@ -122,6 +122,7 @@ class Ascend(Kind):
             ids=frozenset(listed(limits.annotation(f"{keys.HAMI_USE_PREFIX}{self.name}-uuid"))),
             not_ids=frozenset(listed(limits.annotation(f"{keys.HAMI_NO_USE_PREFIX}{self.name}-uuid"))),
             is_optional=not mode and not any(part.memory or part.cores for part in parts),
+            init_containers=len(limits.init_containers),
         )
 
     def _trimmed(self, memory: int) -> tuple[int, str]:
@@ -156,8 +157,8 @@ class Ascend(Kind):
         return together + sum(_card_score(cards[at], uses[at], policy) for at in first.values())
 
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
-        text, now = "".join([f"{each};" for each in encode(shares, self.name)]), str(now_ns // NS)
-        runtime = []
+        text = ";" * request.init_containers + "".join([f"{each};" for each in encode(shares, self.name)])
+        now, runtime = str(now_ns // NS), []
         for card_id, grant in shares:
             fields: dict[str, object] = {"memory": grant.memory, "core": grant.cores} if request.mode else {}
             runtime.append({k: v for k, v in {"UUID": card_id, "temp": grant.label, **fields}.items() if v})

@@ -37,13 +37,15 @@ class Card(NamedTuple):
 
 
 class ContainerRequest(NamedTuple):
-    """What one container requests: a number of cards, and of each `memory`, or else `percent` of it, and `cores`."""
+    """What one container requests: a number of cards, and of each `memory`, or else `percent` of it, and `cores`.
+    `position` is its index among the pod's regular containers."""
 
     cards: int
     memory: int = 0
     percent: int = 0
     cores: int = 0
     template: str = ""
+    position: int = 0
 
     def memory_on(self, card: Card) -> int:
         """Return the memory that the container requests of a card."""
@@ -63,6 +65,7 @@ class Request(NamedTuple):
     not_ids: frozenset[str] = NO_MARKS
     marks: frozenset[str] = NO_MARKS
     is_optional: bool = False
+    init_containers: int = 0  # how many the pod has, if the device plugin counts them in positions
 
     def allows_id(self, card_id: str) -> bool:
         """Return whether the pod's lists of UUIDs allow a card."""
@@ -70,7 +73,7 @@ class Request(NamedTuple):
 
 
 class Grant(NamedTuple):
-    """What the container with the number `part` holds of one card. `label` is its MIG slot or template, and
+    """What the container at the position `part` holds of one card. `label` is its MIG slot or template, and
     `requested` the memory that it asked for where that is written to the pod."""
 
     part: int

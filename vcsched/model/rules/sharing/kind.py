@@ -121,13 +121,13 @@ class Kind:
         for parts in self.alternatives(request, cards, uses) if usable else ():
             now, left = list(uses), usable
             picks: list[tuple[int, Grant]] = []
-            for number, part in enumerate(parts):
+            for part in parts:
                 found = []
                 for at in left:
                     card, use = cards[at], now[at]
                     if (request.marks and self.conflicts(card, uses[at], request)) or use.containers >= card.slots:
                         continue
-                    if (grant := self.grant(card, use, number, part, request)) is not None:
+                    if (grant := self.grant(card, use, part.position, part, request)) is not None:
                         rank = self.rank(at, card, use, policy)
                         found.append(Candidate(rank if cost is None else (cost(card, use, grant), *rank), at, grant))
                 if len(found) < part.cards:
@@ -176,7 +176,7 @@ def by_id(entries: Sequence[tuple[str, Card]], where: str) -> dict[str, Card]:
 
 
 def encode(shares: Shares, card_type: str) -> list[str]:
-    """Return HAMi's `id,type,memory,cores:` for the cards of each container."""
+    """Return HAMi's `id,type,memory,cores:` for the cards of each container, and "" for one without cards."""
     texts = [""] * (shares[-1][1].part + 1)
     for card_id, grant in shares:
         texts[grant.part] += f"{card_id},{card_type},{grant.requested},{grant.cores}:"

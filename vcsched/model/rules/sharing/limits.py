@@ -11,6 +11,7 @@ from typing import NamedTuple
 from vcsched.kube import keys
 from vcsched.kube.objects import Container, Pod
 from vcsched.model.amounts.quantity import QuantityError, whole
+from vcsched.model.amounts.requests import is_restartable
 from vcsched.model.rules.sharing.cards import NO_MARKS, ContainerRequest, SharingError
 
 Amounts = tuple[tuple[str, int], ...]
@@ -25,10 +26,12 @@ GROUP_MARK, RULE_MARK = "group ", "rule "
 
 
 class Limits(NamedTuple):
-    """`marks` name the pod's group if that is spread over cards, and the exclusivity rules that the pod matches."""
+    """Every container has an entry. `sidecars` are the indexes of the init containers that keep running. `marks` name
+    the pod's group if that is spread over cards, and the exclusivity rules that the pod matches."""
 
     containers: tuple[Amounts, ...]
     init_containers: tuple[Amounts, ...]
+    sidecars: tuple[int, ...]
     annotations: tuple[tuple[str, str], ...]
     labels: tuple[tuple[str, str], ...]
     marks: frozenset[str]
@@ -37,9 +40,13 @@ class Limits(NamedTuple):
         return dict(self.annotations).get(key, "")
 
     def peak(self, resource: str) -> int:
-        """Return the sum of a resource over the containers, or the limit of an init container if that is more."""
-        total = sum(dict(amounts).get(resource, 0) for amounts in self.containers)
-        return max([total, *[dict(amounts).get(resource, 0) for amounts in self.init_containers]])
+        """Return the most of a resource that the containers use at one time."""
+        running = most = 0
+        for index, amounts in enumerate(self.init_containers):
+            amount = dict(amounts).get(resource, 0)
+            most = max(most, running + amount)
+            running += amount if index in self.sidecars else 0
+        return max(most, running + sum(dict(amounts).get(resource, 0) for amounts in self.containers))
 
     def parts(self, count: str, memory: str, percent: str, cores: str) -> tuple[ContainerRequest, ...]:
         """Return the request of each container that has a limit for the resources `count` or `memory`. One that names
@@ -47,7 +54,7 @@ class Limits(NamedTuple):
         if any(amount and name in (count, memory) for amounts in self.init_containers for name, amount in amounts):
             raise SharingError(f"an init container has a limit for {count}; only regular containers can share a card")
         parts = []
-        for amounts in map(dict, self.containers):
+        for position, amounts in enumerate(map(dict, self.containers)):
             cards = amounts.get(count, 1 if amounts.get(memory) else 0)
             part = ContainerRequest(cards, amounts.get(memory, 0), amounts.get(percent, 0), amounts.get(cores, 0))
             for name, value in ((percent, part.percent), (cores, part.cores)):
@@ -56,15 +63,15 @@ class Limits(NamedTuple):
                 if value and count not in amounts and not cards:
                     raise SharingError(f"a container has a limit for {name} but none for {count}; add one")
             if cards:
+                part = part._replace(position=position)
                 parts.append(part if part.memory or part.percent else part._replace(percent=100))
         return tuple(parts)
 
 
 def limits_of(pod: Pod, rules: Sequence[Mapping[str, str]]) -> Limits | None:
     """Return what device plugins read of a pod, or None if it has no limit for an extended resource."""
-    containers = tuple([found for each in pod.spec.containers if (found := _extended(each))])
-    inits = tuple([found for each in pod.spec.init_containers if (found := _extended(each))])
-    if not (containers or inits):
+    containers, inits = tuple(map(_extended, pod.spec.containers)), tuple(map(_extended, pod.spec.init_containers))
+    if not (any(containers) or any(inits)):
         return None
     labels, annotations = pod.metadata.labels, pod.metadata.annotations
     marks = [f"{RULE_MARK}{number}" for number, rule in enumerate(rules) if rule.items() <= labels.items()]
@@ -74,6 +81,7 @@ def limits_of(pod: Pod, rules: Sequence[Mapping[str, str]]) -> Limits | None:
     return Limits(
         containers,
         inits,
+        tuple([index for index, each in enumerate(pod.spec.init_containers) if is_restartable(each)]),
         tuple(
             sorted([each for each in annotations.items() if each[0] in _ANNOTATIONS or each[0].startswith(_PREFIXES)])
         ),

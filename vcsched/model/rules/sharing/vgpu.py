@@ -134,14 +134,14 @@ class Vgpu(Kind):
 
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
         named = tuple([(f"{card_id}[{grant.label}]" if grant.label else card_id, grant) for card_id, grant in shares])
-        text, now = ";".join(encode(named, _VENDOR)), str(now_ns // NS)
+        text = ";".join(encode(named, _VENDOR))
         return {
             keys.VGPU_NODE: node,
-            keys.VGPU_TIME: now,
+            keys.VGPU_TIME: str(now_ns),
             keys.VGPU_IDS: text,
             keys.VGPU_TO_ALLOCATE: text,
             keys.VGPU_BIND_PHASE: "allocating",
-            keys.VGPU_BIND_TIME: now,
+            keys.VGPU_BIND_TIME: str(now_ns // NS),
         }
 
     def shares(self, pod: Pod, request: Request, cards: Mapping[str, Card]) -> Shares:

@@ -159,6 +159,14 @@ def test_the_scheduler_may_read_a_plugin_s_kinds_only_if_the_plugin_is_configure
     assert groups("tiers: [{plugins: [{name: numa-aware}]}]") - groups("actions: allocate") == {"nodeinfo.volcano.sh"}
 
 
+@pytest.mark.parametrize(("argument", "locks"), [("VGPUEnable", False), ("AscendHAMiVNPUEnable", True)])
+def test_the_scheduler_may_lock_nodes_if_a_device_plugin_reads_the_lock(argument, locks):
+    configuration = f"tiers: [{{plugins: [{{name: deviceshare, arguments: {{deviceshare.{argument}: true}}}}]}}]"
+    role = chart(custom={"scheduler_config_override": configuration})["ClusterRole/vcsched-scheduler"]
+
+    assert any(right[:3] == ("", "nodes", "patch") for right in rights(role)) == locks
+
+
 def test_the_controllers_role_follows_what_is_enabled():
     queue_only = controllers_rights(controller_enabled_controllers="queue")
     no_ssh = controllers_rights(controller_disabled_job_plugins=["ssh"])

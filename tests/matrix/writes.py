@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 
+from tests.device_plugins.kubelet import admit
 from tests.harness import wire
 from tests.matrix.checker import GivenTwice
 from tests.matrix.objects import consumers, is_terminating, node_of
@@ -81,12 +82,14 @@ def _existing(store: Store, kind: str, name: str, namespace: str | None = None, 
 
 
 def _bind(store: Store, write: Bind) -> None:
-    """Bind a pod. It starts at once."""
+    """Bind a pod. It gets its cards from the device plugins, and starts at once."""
     pod = _existing(store, "Pod", write.name, write.namespace, write.uid)
     if node_of(pod):
         raise GivenTwice(f"pod {write.name} is bound to {node_of(pod)}, and again to {write.node}")
     pod["spec"]["nodeName"] = write.node
     pod["metadata"].setdefault("annotations", {}).update(write.annotations or {})
+    if (node := store.find("Node", write.node)) is not None:
+        admit(pod, node, store.of("Pod"))
     pod["status"].pop("nominatedNodeName", None)
     pod["status"] |= running_status(stamp_of(store.now))
     store.update(pod)

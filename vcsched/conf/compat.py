@@ -356,6 +356,14 @@ class Compatibility:
         "A node takes no volumes of a CSI driver that its CSINode lacks and that of another node lists. With `true`, "
         "such a pod is bound there, and never starts.",
     )
+    ignores_device_plugins: bool = _switch(
+        "ignoresDevicePlugins",
+        False,
+        True,
+        "Pods with shared cards are bound to a node one at a time, and a pod that its device plugin cannot serve "
+        "waits. With `true`, such a pod is bound, and only `deviceshare.NodeLockEnable` keeps pods that are bound "
+        "together from getting each other's cards.",
+    )
     whole_texts: bool = _switch(
         "wholeTexts",
         False,

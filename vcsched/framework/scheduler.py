@@ -134,6 +134,7 @@ class Scheduler:
         self.metrics.cards.clear()
         self.cache.cluster_state.devices.inventory.count_requests(configuration.compatibility.charges_requests)
         self.cache.cluster_state.shared.counts_requests = configuration.compatibility.charges_requests
+        self.cache.cluster_state.shared.ignores_plugins = configuration.compatibility.ignores_device_plugins
         self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
         self.cache.cluster_state.held.settle()
         self.cache.shapes.set_queue_keys(

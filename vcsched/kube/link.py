@@ -251,8 +251,9 @@ class SwapIntents(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class LockNode(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Set the annotation `key` of a node to the time `value`. Ends with status 409 while it has another time that is at
-    most five minutes older. With `releases`, remove it instead if it still has that value."""
+    """Set the annotation `key` of a node to `value`, which is `time` or `time,namespace,name`. Ends with status 409
+    while it has another value that is at most five minutes older. With `releases`, remove it instead if it still has
+    that value."""
 
     no: int
     name: str

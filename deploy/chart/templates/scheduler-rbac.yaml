@@ -21,7 +21,7 @@
   "^nodeinfo.volcano.sh/" (and (has "numa-aware" $plugins) (not (regexMatch "ResourceTopology=[fF0]" $flags)))
   "^topology.volcano.sh/" (or (has "network-topology-aware" $plugins) (has "group-topology-affinity" $plugins) (contains "--plugins-dir" $flags))
   "^/configmaps get" (or $on.VGPUEnable $on.AscendHAMiVNPUEnable)
-  "^/nodes get patch" (or $isSharded $on.NodeLockEnable)
+  "^/nodes get patch" (or $isSharded $on.NodeLockEnable $on.AscendHAMiVNPUEnable)
   "^shard.volcano.sh/" $isSharded
   "^/pods patch" (regexMatch "SchedulingGatesQueueAdmission=[tT1]" $flags)
   "/namespacequeues" (regexMatch "NamespaceQueue=[tT1]" $flags)

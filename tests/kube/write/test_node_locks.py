@@ -32,3 +32,14 @@ async def test_a_lock_is_taken_unless_it_is_live_and_released_only_if_it_is_ours
 
         assert results[1].status == status
         assert s.server.objects[NODE]["metadata"]["annotations"].get("gpu") == after
+
+
+@pytest.mark.parametrize(("before", "status"), [("2027-01-15T07:40:00Z", 200), (NOW, 409), (FRESH, 409)])
+async def test_a_lock_that_names_its_pod_replaces_only_an_expired_one(before, status) -> None:
+    async with Stage() as s:
+        s.server.put(NODE, {"metadata": {"name": "n", "annotations": {"lock": before}}})
+        results = await s.write(LockNode(1, "n", "lock", f"{NOW},ns,other"))
+
+        assert results[1].status == status
+        found = s.server.objects[NODE]["metadata"]["annotations"]["lock"]
+        assert found == (f"{NOW},ns,other" if status == 200 else before)

@@ -153,6 +153,7 @@ def locked_world() -> CardWorld:
     world = CardWorld(VGPUEnable=True, NodeLockEnable=True)
     world.vgpus(world.node("n"))
     world.gang("serve", pods=2, requests=vgpu(1000))
+    world.has_kubelets = False
     world.run()
     return world
 

@@ -25,6 +25,8 @@ nvidia:
 
 def test_the_bind_has_what_the_device_plugin_reads() -> None:
     world = CardWorld()
+    world.switch(ignores_device_plugins=True)  # or a second container with cards is refused
+    world.has_kubelets = False
     world.vgpus(world.node("n"), 2)
     world.gang("serve", requests=vgpu(3000, cards=2, cores=30))
     containers = world.get("Pod", "serve-0", "default")["spec"]["containers"]

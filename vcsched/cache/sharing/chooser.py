@@ -28,7 +28,8 @@ _NONE: frozenset[int] = frozenset()
 
 
 class Need:
-    """What a pod requests of all kinds; equal ones are interned. With a `problem`, no node can serve it."""
+    """What a pod requests of all kinds; equal ones are interned. With a `problem`, no node can serve it; if it
+    has `requests` too, a pod that is bound nevertheless holds its cards."""
 
     __slots__ = ("names_ids", "problem", "requests")
 
@@ -70,11 +71,15 @@ class Chooser:
     """Chooses cards under one configuration.
 
     Outcomes are cached by need, state number and barred cards. The key has all inputs but the card costs, so entries
-    are dropped only when those change or there are too many.
+    are dropped only when those change or there are too many. With `ignores_plugins`, pods get cards also if the device
+    plugin cannot serve them.
     """
 
-    def __init__(self, kinds: Mapping[str, Kind], policy: str, states: States, numa: NumaNodes) -> None:
+    def __init__(
+        self, kinds: Mapping[str, Kind], policy: str, states: States, numa: NumaNodes, *, ignores_plugins: bool = False
+    ) -> None:
         self.kinds = kinds
+        self._ignores_plugins = ignores_plugins
         self._policy = policy
         self._states = states
         self._numa = numa
@@ -108,6 +113,9 @@ class Chooser:
             requests = tuple([found for kind in self.kinds.values() if (found := kind.request(limits)) is not None])
         except SharingError as error:
             return Need((), str(error))
+        for kind in () if self._ignores_plugins else self.kinds.values():
+            if problem := kind.unservable(limits):
+                return Need(requests, problem)
         return self._interned.setdefault(requests, Need(requests, "")) if requests else None
 
     def outcome(self, need: Need, number: float, barred: Barred = ()) -> CardChoice:

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 class SharedDevices:
     """Without `settings` the ledger is empty. `chooser` is replaced whenever the kinds of devices change, and
     `changed` collects the names of the nodes whose metrics are out of date. With `counts_requests`, pods are charged
-    only for what they request, as in Volcano.
+    only for what they request, as in Volcano. `ignores_plugins` is the switch `ignoresDevicePlugins`.
 
     `read_again` has a node taken in again, and `judge` reports what is wrong with the device configuration.
     """
@@ -71,6 +71,7 @@ class SharedDevices:
         self._last_ns = 0
         self._sizes = CardSizes()
         self.counts_requests = False
+        self.ignores_plugins = False
 
     # ------------------------------------------------------------------ configuration
 
@@ -112,7 +113,8 @@ class SharedDevices:
     def _rebuild(self) -> None:
         state, settings = self._cluster_state, self.settings
         kinds = {} if settings is None else enabled_kinds(settings, self._config)
-        self.chooser = Chooser(kinds, settings.policy if settings else "", self.states, state.numa)
+        policy = settings.policy if settings else ""
+        self.chooser = Chooser(kinds, policy, self.states, state.numa, ignores_plugins=self.ignores_plugins)
         state.global_version += 1
         self._granted_to.clear()
         self._sizes.has_changed = True
@@ -398,8 +400,20 @@ class SharedDevices:
 
     def locks(self, task: Task) -> list[str]:
         """Return the node annotations that must be taken before a pod is bound."""
-        holding, need = task.cards, self.need(task.form)
-        if holding is None or need is None or self.settings is None or not self.settings.locks_nodes:
+        return [key for key in dict.fromkeys(self._lock_of_each_kind(task)) if key]
+
+    def awaits_admissions(self, task: Task) -> bool:
+        """Return whether a pod's bind waits until the kubelet has admitted the earlier pods with cards, because no
+        lock keeps a device plugin from confusing them."""
+        return not self.ignores_plugins and "" in self._lock_of_each_kind(task)
+
+    def _lock_of_each_kind(self, task: Task) -> list[str]:
+        """Return a node annotation, or "", for each kind of which a pod has cards."""
+        holding, need, settings = task.cards, self.need(task.form), self.settings
+        if holding is None or need is None or settings is None:
             return []
-        keys = [self.chooser.kinds[each.kind].lock(each) for each in need.requests if each.kind in holding.shares]
-        return [key for key in dict.fromkeys(keys) if key]
+        kinds = [(self.chooser.kinds[each.kind], each) for each in need.requests if each.kind in holding.shares]
+        return [
+            kind.lock(request) if settings.locks_nodes or (kind.reads_lock and not self.ignores_plugins) else ""
+            for kind, request in kinds
+        ]

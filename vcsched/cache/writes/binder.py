@@ -134,7 +134,7 @@ class Binder:
 
     def _ended(self, task: Task, wrote: Wrote) -> None:
         job = task.job
-        self.node_locks.bind_ended(wrote)
+        self.node_locks.bind_ended(task, wrote)
         if wrote.ok:
             if wrote.ended:
                 self.times.append((wrote.seconds, wrote.ended - task.created))

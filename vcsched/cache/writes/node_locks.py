@@ -1,8 +1,9 @@
-"""Node locks: a pod with shared devices is bound only while it holds an annotation of its node (spec 07 §6.6).
+"""Node locks: the pods with shared devices are bound to a node one after another (spec 07 §6.6).
 
-A device plugin cannot tell which pod the kubelet is asking for, so it serves the one that is pending on its node, and
-then removes the annotation. The binds of a node therefore leave one after another. This happens between sessions, when
-the gang has its nodes and cards for good. A lock whose bind fails is released here.
+A device plugin cannot tell which pod the kubelet is asking for, so only one may await it. A bind either takes an
+annotation of its node, which the plugin removes when it has served the pod, or waits until the kubelet has admitted
+the earlier pods. This happens between sessions, when the gang has its nodes and cards for good. A lock is also released
+here when its bind fails, or its pod is admitted or gone.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final
 
+from vcsched.kube.keys import HAMI_LOCK
 from vcsched.kube.link import LockNode, Wrote
 from vcsched.model.status import BINDING
 
@@ -24,16 +26,20 @@ if TYPE_CHECKING:
 
 RETRY_S: Final = 10.0
 """A lock that is not seen to be released is tried this often, because it expires."""
+ADMISSION_S: Final = 60.0
+"""When a kubelet has not admitted a pod in this time, the binds that wait for it are taken back."""
 
 
 class LockedBind:
     """A bind with the locks that it still needs, and the values of those that it has."""
 
-    def __init__(self, task: Task, node: Node, message: Bind, keys: list[str]) -> None:
+    def __init__(self, task: Task, node: Node, message: Bind, keys: list[str], awaits_admissions: bool) -> None:
         self.task = task
         self.node = node
         self.message = message
         self.keys = keys
+        self.awaits_admissions = awaits_admissions
+        self.first_since: float | None = None  # when it was first found waiting at the head of its queue
         self.taken: dict[str, str] = {}
         self.value = ""  # of the write that is under way
         self.tried_at: float | None = None
@@ -56,32 +62,73 @@ class NodeLocks:
         self._failed = failed
         self.clock: Callable[[], float] | None = None  # None: no locks are taken, as in a trial
         self._waiting: dict[str, deque[LockedBind]] = {}  # by node name
-        self._sent: dict[int, LockedBind] = {}  # by number of the bind
+        self._sent: dict[str, LockedBind] = {}  # by uid, until the pod is admitted
         self._last_us = 0
 
     def send(self, task: Task, node: Node, message: Bind) -> None:
-        """Send a bind, or queue it for its node's locks."""
-        keys = [key for kind in task.held for key in kind.locks(task)] if self.clock is not None else None
-        if keys:
-            self._waiting.setdefault(node.name, deque()).append(LockedBind(task, node, message, keys))
-        else:
+        """Send a bind, or queue it for its turn on its node."""
+        keys = [key for kind in task.held for key in kind.locks(task)]
+        awaits = self._cluster_state.shared.awaits_admissions(task)
+        if self.clock is None or not (keys or awaits):
             self._outbox.send(message)
+            return
+        bind = LockedBind(task, node, message, keys, awaits)
+        if keys or node.name in self._waiting or self._has_unadmitted_pod(node):
+            self._waiting.setdefault(node.name, deque()).append(bind)
+        else:
+            self._send(bind)
 
     def advance(self) -> None:
-        """Try to lock each node for the first bind that waits for it."""
+        """Send the first bind that waits for each node, or try to lock the node for it."""
+        if self.clock is None:
+            return
+        for uid in list(self._sent):
+            task = self._cluster_state.tasks.get(uid)
+            if task is None or _is_admitted(task):
+                self._release(self._sent.pop(uid))
         for name, queue in list(self._waiting.items()):
             while queue and not queue[0].value and not self._is_wanted(queue[0]):
                 self._outbox.abandon(queue[0].message.no)
                 self._release(queue.popleft())
             if not queue:
                 del self._waiting[name]
-            elif self.clock is not None and self._is_due(queue[0]):
+            elif queue[0].awaits_admissions and self._has_unadmitted_pod(queue[0].node):
+                self._time_out(queue)
+            elif not queue[0].keys:
+                self._send(queue.popleft())
+            elif self._is_due(queue[0]):
                 first = queue[0]
                 self._last_us = max(self._last_us + 1, int(self.clock() * 1e6))  # so that each value is unique
                 second = datetime.fromtimestamp(self._last_us // 1_000_000, UTC)
                 first.value = f"{second:%Y-%m-%dT%H:%M:%S}.{self._last_us % 1_000_000:06d}Z"
+                if first.keys[0] == HAMI_LOCK:  # the other locks are read as a bare time
+                    first.value += f",{first.task.namespace},{first.task.name}"
                 first.tried_at, first.tried_on = self._steady(), first.node.obj
                 self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
+
+    def _send(self, bind: LockedBind) -> None:
+        self._sent[bind.task.uid] = bind
+        self._outbox.send(bind.message)
+
+    def _has_unadmitted_pod(self, node: Node) -> bool:
+        """Return whether a pod with cards awaits the kubelet, also one that another scheduler has bound."""
+        return any(
+            task.cards is not None
+            and (task.uid in self._sent or task.pod.spec.node_name != "")
+            and not _is_admitted(task)
+            for task in node.tasks.values()
+        )
+
+    def _time_out(self, queue: deque[LockedBind]) -> None:
+        """Take back the binds of a node if the first has waited too long. Its kubelet is probably down."""
+        first = queue[0]
+        if first.first_since is None:
+            first.first_since = self._steady()
+        elif self._steady() - first.first_since >= ADMISSION_S:
+            reason = f"its kubelet has not admitted an earlier pod with shared cards for {ADMISSION_S:.0f} s"
+            for bind in queue:
+                if self._is_wanted(bind):
+                    self._failed(bind.task, Wrote(bind.message.no, False, 408, reason))
 
     def _is_wanted(self, bind: LockedBind) -> bool:
         task = bind.task
@@ -101,21 +148,25 @@ class NodeLocks:
             bind.taken[bind.keys.pop(0)] = value
             bind.tried_at = None
             if not bind.keys and self._is_wanted(bind):
-                self._sent[bind.message.no] = self._waiting[bind.node.name].popleft()
-                self._outbox.send(bind.message)
+                self._send(self._waiting[bind.node.name].popleft())
         elif wrote.status != 409 and self._is_wanted(bind):
             reason = f"node lock {bind.keys[0]}: {wrote.reason}"
             self._failed(bind.task, Wrote(bind.message.no, False, wrote.status, reason))
 
-    def bind_ended(self, wrote: Wrote) -> None:
+    def bind_ended(self, task: Task, wrote: Wrote) -> None:
         """Release the locks of a bind that has failed."""
-        bind = self._sent.pop(wrote.no, None) if self._sent else None
-        if bind is not None and not wrote.ok:
-            self._release(bind)
+        if not wrote.ok and task.uid in self._sent and self._sent[task.uid].message.no == wrote.no:
+            self._release(self._sent.pop(task.uid))
 
     def _release(self, bind: LockedBind) -> None:
         for key, value in bind.taken.items():
             self._outbox.send(LockNode(self._outbox.number(_ignore, bind), bind.node.name, key, value, releases=True))
+
+
+def _is_admitted(task: Task) -> bool:
+    """Return whether the kubelet has reported on a pod, which it does after it has called the device plugins."""
+    status = task.pod.status
+    return status.start_time is not None or status.phase not in ("", "Pending")
 
 
 def _ignore(bind: LockedBind, wrote: Wrote) -> None:

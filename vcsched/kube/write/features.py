@@ -93,7 +93,8 @@ class FeatureWriter:
             return  # an earlier attempt has succeeded, or the lock to release is not ours any more
         if found is not None and not write.releases:
             try:  # HAMi appends the namespace and name of a pod
-                age = datetime.fromisoformat(write.value) - datetime.fromisoformat(found.partition(",")[0])
+                ours, theirs = [datetime.fromisoformat(each.partition(",")[0]) for each in (write.value, found)]
+                age = ours - theirs
             except (ValueError, TypeError):
                 text = f"annotation {write.key} of node {write.name} is {found[:60]!r}, not an RFC 3339 time; remove it"
                 raise ApiError(422, "Invalid", text) from None

@@ -30,7 +30,7 @@ def read_settings(args: Arguments) -> Settings:
     locks = args.bool(
         "deviceshare.NodeLockEnable",
         False,
-        about="Bind one pod a node at a time, until its device plugin has served it.",
+        about="Lock a node for each bind with vGPUs or `gpu-memory`, as for HAMi's NPUs.",
     )
     policy = args.str(_POLICY, about="`binpack` prefers the fullest card, `spread` the one with the fewest pods.")
     if policy not in ("", BINPACK, SPREAD):

@@ -67,6 +67,8 @@ class Ascend(Kind):
 
     noun = "NPU"
     shares_within_pod = False
+    serves_several = True
+    reads_lock = True
 
     def __init__(self, config: NpuConfig, *, has_core_mode: bool) -> None:
         self.name = config.common_word

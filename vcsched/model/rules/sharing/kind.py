@@ -41,8 +41,8 @@ class Candidate(NamedTuple):
 
 
 class Kind:
-    """The protocol of one device plugin. `resources` are the names by which pods request its cards, and `memory` and
-    `cores` those of them that queues are charged for as granted, if any."""
+    """The protocol of one device plugin. `resources` are the names by which pods request its cards; the kubelet calls
+    the plugin for the first. `memory` and `cores` are those of them that queues are charged for as granted, if any."""
 
     noun: ClassVar[str] = "GPU"
     memory_noun: ClassVar[str] = "memory"
@@ -50,6 +50,10 @@ class Kind:
     """Whether two containers of a pod may get the same card."""
     shows_grants: ClassVar[bool] = False
     """Whether a queue's status has the granted amounts also under `chargesRequests`."""
+    serves_several: ClassVar[bool] = False
+    """Whether the device plugin finds a pod again for its second container."""
+    reads_lock: ClassVar[bool] = False
+    """Whether the device plugin finds the pod by its name in the node lock."""
 
     name = ""
     resources: tuple[str, ...] = ()
@@ -73,6 +77,19 @@ class Kind:
     def request(self, limits: Limits) -> Request | None:
         """Return what a pod requests of this kind, or None. Raises `SharingError`."""
         raise NotImplementedError
+
+    def unservable(self, limits: Limits) -> str:
+        """Return why the device plugin would fail a pod or overlook it, or ""."""
+        count, containers = self.resources[0], list(map(dict, limits.containers))
+        if any(each.get(self.memory) and not each.get(count) for each in containers):
+            return f"a container has a limit for {self.memory} but none for {count}; add one"
+        if any(dict(each).get(count) for each in limits.init_containers):
+            found = "an init container or sidecar has"
+        elif not self.serves_several and sum(bool(each.get(count)) for each in containers) > 1:
+            found = "several containers have"
+        else:
+            return ""
+        return f"{found} a limit for {count}; its device plugin serves only one regular container of a pod"
 
     def annotations(self, request: Request, shares: Shares, node: str, now_ns: int) -> dict[str, str]:
         """Return the annotations from which the device plugin reads a pod's cards."""

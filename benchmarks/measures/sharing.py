@@ -20,6 +20,7 @@ PLUGIN = "{name: deviceshare, arguments: {deviceshare.VGPUEnable: true}}"
 WITH_PLUGIN = f"{BUILT_IN}  - {PLUGIN}\n"
 PACKING = f"""\
 actions: allocate
+compatibility: {{ignoresDevicePlugins: true}}  # no kubelet admits the pods
 tiers:
 - plugins: [{{name: priority}}, {{name: gang}}, {{name: drf}}, {{name: predicates}}, {PLUGIN},
             {{name: nodeorder}}, {{name: binpack}}, {{name: fragmentation}}]

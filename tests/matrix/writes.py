@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 
 from tests.device_plugins.kubelet import admit
+from tests.device_plugins.plugins import notes
 from tests.harness import wire
 from tests.matrix.checker import GivenTwice
 from tests.matrix.objects import consumers, is_terminating, node_of
@@ -17,6 +18,7 @@ from vcsched.kube.link import (
     Bind,
     Evict,
     KeepVolume,
+    LockNode,
     PodGroupStatus,
     PodStatus,
     QueueStatus,
@@ -48,6 +50,8 @@ def apply(store: Store, write: Write) -> Wrote:
         match write:
             case Bind():
                 _bind(store, write)
+            case LockNode():
+                _lock_node(store, write)
             case Evict():
                 _evict(store, write)
             case PodStatus():
@@ -89,10 +93,25 @@ def _bind(store: Store, write: Bind) -> None:
     pod["spec"]["nodeName"] = write.node
     pod["metadata"].setdefault("annotations", {}).update(write.annotations or {})
     if (node := store.find("Node", write.node)) is not None:
+        before = dict(notes(node))
         admit(pod, node, store.of("Pod"))
+        if notes(node) != before:
+            store.update(node)
     pod["status"].pop("nominatedNodeName", None)
     pod["status"] |= running_status(stamp_of(store.now))
     store.update(pod)
+
+
+def _lock_node(store: Store, write: LockNode) -> None:
+    """Take or release a lock. None lasts long enough to expire."""
+    node = _existing(store, "Node", write.name)
+    if not write.releases:
+        if notes(node).setdefault(write.key, write.value) != write.value:
+            raise Rejected(409, f"node {write.name} is locked")
+        store.update(node)
+    elif notes(node).get(write.key) == write.value:
+        del notes(node)[write.key]
+        store.update(node)
 
 
 def _evict(store: Store, write: Evict) -> None:

@@ -189,7 +189,7 @@ class DeviceClaim(_Complete, frozen=True, kw_only=True):
     requests: tuple[DeviceRequest, ...] = ()
     constraints: tuple[DeviceConstraint, ...] = ()
     config: tuple[DeviceConfig, ...] = ()
-    unknown_fields: tuple[str, ...] = ()
+    unknown_fields: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
 
 
 class ResourceClaimSpec(_Complete, frozen=True, kw_only=True):

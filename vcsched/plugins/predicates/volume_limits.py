@@ -13,7 +13,6 @@ from vcsched.framework.plugin import Ask, Nodes, OneNode, Plugin
 from vcsched.model.status import RELEASING, UNRESOLVABLE, UNSCHEDULABLE
 
 if TYPE_CHECKING:
-    from vcsched.cache.volumes.attachments import Handle
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
 
@@ -78,7 +77,7 @@ class VolumeLimitsFilter:
         return any(self._attachments.is_beyond(node, resource, count) for resource, count in more.items())
 
 
-def _is_leaving(node: Node, handle: Handle) -> bool:
+def _is_leaving(node: Node, handle: tuple[str, str]) -> bool:
     """Return whether all pods of a node that use a volume are terminating."""
     staying = [task for task in node.tasks.values() if task.status != RELEASING]
     return not any(handle in task.disks or handle in [claim.handle for claim in task.volume_claims] for task in staying)

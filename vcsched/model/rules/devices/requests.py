@@ -138,7 +138,7 @@ class Spec:
     @property
     def flaw(self) -> str:
         """Why no node can satisfy the claim, whatever classes and devices there are, or ""."""
-        if self.obj.unknown_fields:
+        if self.obj.unknown_fields is not msgspec.UNSET and self.obj.unknown_fields:
             return f"{self.obj.unknown_fields[0]} is not supported by this scheduler"
         for request, options in zip(self.obj.requests, self.requests, strict=False):
             if not options or not all(option.class_name for option in options):

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import json
+
+import msgspec
 import pytest
 
+from tests.e2e.api import path
 from tests.e2e.conftest import OUR_ACCOUNT, REFERENCE_ACCOUNT
 from tests.e2e.evicting import CAPACITY, PREEMPT
 from tests.e2e.test_survival import SHORT_LEASE
 from vcsched.kube.keys import CLAIM_FINALIZER
-from vcsched.simulator.devices import DRIVER
+from vcsched.simulator.devices import DRIVER, claim_spec
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.usefixtures("claim_controller")]
 
 GPUS, CORES = f"deviceclass/{DRIVER}", f"cores.deviceclass/{DRIVER}"
 CONDITIONS = {"bindingConditions": ["Attached"], "bindingFailureConditions": ["Broken"]}
+OPAQUE = {"opaque": {"driver": DRIVER, "parameters": "@"}}
+PARAMETERS = '{"kind": "GpuConfig", "apiVersion": "v1", "limit": 1.50, "note": "a<b"}'
 
 
 def gpu_nodes(cluster, count, gpus, **options):
@@ -78,6 +84,69 @@ def test_claims_of_every_kind_are_allocated_and_freed_when_their_pods_end(cluste
     assert cluster.pods("extended")[0]["status"]["extendedResourceClaimStatus"]["requestMappings"]
     cluster.api.delete_all("Pod", cluster.default_namespace, gracePeriodSeconds="0")
     cluster.wait(lambda: not allocated(cluster) and len(claims(cluster)) == 1)
+
+
+def unformatted(obj):
+    """Return a request body in which "@" stands for JSON that no encoder of the API server would write."""
+    return msgspec.Raw(json.dumps(obj).replace('"@"', PARAMETERS).encode())
+
+
+def create_configured_claim(cluster, name):
+    claim = {"metadata": {"name": name}, "spec": claim_spec({"config": [OPAQUE]})}
+    where = path("ResourceClaim", cluster.default_namespace)
+    return cluster.api.call(cluster.api.request("POST", where, unformatted(claim)))
+
+
+def delete_pods_and_claims(cluster):
+    """Leave it to the claim controller to remove finalizers, which no patch can do for these claims."""
+    for kind in ("Pod", "ResourceClaim"):
+        cluster.api.delete_all(kind, cluster.default_namespace, gracePeriodSeconds="0")
+    cluster.wait(lambda: not claims(cluster))
+
+
+@pytest.mark.parametrize("account", [OUR_ACCOUNT, REFERENCE_ACCOUNT])
+def test_a_claim_with_parameters_in_any_format_is_allocated_released_and_allocated_again(cluster, daemon, account):
+    gpu_nodes(cluster, 1, 1, fields=CONDITIONS)
+    cluster.gang("g", cpu=1, devices=["c"])
+    cluster.submit()
+    create_configured_claim(cluster, "c")
+    daemon(account=account)
+    cluster.wait(lambda: allocated(cluster))
+
+    report(cluster, allocated(cluster)[0], "Broken")
+    cluster.wait(lambda: any("devices" not in claim["status"] for claim in allocated(cluster)))
+    report(cluster, allocated(cluster)[0], "Attached")
+
+    cluster.wait(lambda: cluster.bound("g"))
+    claim = allocated(cluster)[0]
+    assert claim["metadata"]["finalizers"] == [CLAIM_FINALIZER]
+    assert claim["status"]["allocation"]["devices"]["config"][0]["opaque"]["parameters"] == json.loads(PARAMETERS)
+    delete_pods_and_claims(cluster)
+
+
+@pytest.mark.parametrize("part", ["allocation", "data of the driver"])
+def test_a_pod_joins_a_claim_whose_status_has_json_in_any_format(cluster, daemon, part):
+    gpu_nodes(cluster, 1, 1)
+    cluster.running("first", on="n-0", cpu=1, devices=["c"])
+    cluster.gang("second", cpu=1, devices=["c"])
+    cluster.submit()
+    claim, first = create_configured_claim(cluster, "c"), cluster.pods("first")[0]["metadata"]
+    device = {"driver": DRIVER, "pool": "n-0", "device": "gpu-0"}
+    devices = {"results": [{"request": claim["spec"]["devices"]["requests"][0]["name"], **device}]}
+    consumers = [{"resource": "pods", "name": first["name"], "uid": first["uid"]}]
+    claim["status"] = {"allocation": {"devices": devices}, "reservedFor": consumers}
+    if part == "allocation":
+        devices["config"] = [{"source": "FromClaim", **OPAQUE}]
+    else:
+        claim["status"]["devices"] = [{**device, "data": "@"}]
+    where = path("ResourceClaim", cluster.default_namespace, "c/status")
+    cluster.api.call(cluster.api.request("PUT", where, unformatted(claim)))
+
+    daemon()
+
+    cluster.wait(lambda: cluster.bound("second"))
+    assert [each["name"] for each in allocated(cluster)[0]["status"]["reservedFor"]] == ["first-0", "second-0"]
+    delete_pods_and_claims(cluster)
 
 
 def test_ten_pods_use_one_device_one_after_the_other(cluster, daemon):

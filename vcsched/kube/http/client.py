@@ -63,7 +63,7 @@ class Client:
         self._timeout_s = timeout_s
         self._session: aiohttp.ClientSession | None = None  # for watches
         self._curl: Curl | None = None  # for everything else
-        self._headers: dict[tuple[str, str], list[str]] = {}
+        self._headers: dict[tuple[str, str, str], list[str]] = {}
         self.tally = Tally(URL(login.server).authority)
         self.on_written: Callable[[float], None] = _forget
         """Called with the response time of each write, without our own waiting time."""
@@ -132,6 +132,7 @@ class Client:
         params: Params | None = None,
         timeout_s: float | None = None,
         via: Bucket | None = None,
+        accept: str = JSON,
     ) -> bytes:
         """Send one request and return the body of a 2xx answer."""
         self.fence.check()
@@ -145,7 +146,7 @@ class Client:
                     method,
                     self.login.url + self._target(path, params),
                     body,
-                    self._lines(used.header, content_type),
+                    self._lines(used.header, content_type, accept),
                     timeout_s or self._timeout_s,
                 )
             finally:
@@ -242,14 +243,14 @@ class Client:
     def _target(self, path: str, params: Params | None) -> str:
         return f"{path}?{urlencode(params)}" if params else path
 
-    def _lines(self, authorization: str, content_type: str) -> list[str]:
+    def _lines(self, authorization: str, content_type: str, accept: str) -> list[str]:
         """Header lines of a single request, made once per credential and type."""
-        key = (authorization, content_type)
+        key = (authorization, content_type, accept)
         made = self._headers.get(key)
         if made is None:
             if len(self._headers) > 8:  # a rotated token leaves its old entries behind
                 self._headers.clear()
-            made = [f"Content-Type: {content_type}", f"Accept: {JSON}", "Expect:"]
+            made = [f"Content-Type: {content_type}", f"Accept: {accept}", "Expect:"]
             made += [f"{name}: {value}" for name, value in self.login.headers]
             if self.login.server_name:
                 made.append(f"Host: {urlsplit(self.login.server).netloc.rpartition('@')[2]}")

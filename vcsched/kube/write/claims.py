@@ -2,29 +2,49 @@
 
 The status is put back whole, with the resource version that it was read with, so what a driver has written to
 `status.devices` stays. Every step can be repeated, because a try may have succeeded without an answer.
+
+A claim can contain JSON of a driver: opaque parameters in the spec and the allocation, and data in `status.devices`.
+The API server stores it as it was sent, and compares immutable fields byte for byte. Every patch and every answer in
+JSON formats it anew, so a write that has to keep such JSON goes through protobuf. The server ignores the spec in a
+write of the status, and a claim without an allocation has no JSON in its status.
 """
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import msgspec
 
-from vcsched.kube import keys
-from vcsched.kube.http.client import STRATEGIC_PATCH, Client
+from vcsched.kube import keys, protobuf
+from vcsched.kube.http.client import JSON, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import ReleaseClaim, ReserveClaim
 from vcsched.kube.objects import KINDS, Pod, ResourceClaim, decode
+from vcsched.kube.protobuf import field
 from vcsched.kube.write import bodies
 
 Raw = dict[str, Any]
 
 _CLAIMS, _PODS = KINDS[ResourceClaim], KINDS[Pod]
-_encode = msgspec.json.encode
+
+# Field numbers in Kubernetes' generated.proto: of a claim, its metadata, its status, and a consumer.
+_METADATA, _STATUS = 1, 3
+_RESOURCE_VERSION, _FINALIZERS = 6, 14
+_RESERVED_FOR = 2
+_CONSUMER = {"resource": 3, "name": 4, "uid": 5}
 
 
 class ObsoleteError(Exception):
     """The claim or its pod has changed, so that the write must not be made."""
+
+
+def _encode(obj: Raw) -> bytes:
+    """Return JSON as the API server formats it, so that an allocation stays equal when a driver patches the status."""
+    text = msgspec.json.encode(obj, order="sorted")
+    for character in "<>&\u2028\u2029":
+        text = text.replace(character.encode(), b"\\u%04x" % ord(character))
+    return text
 
 
 async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
@@ -44,7 +64,12 @@ async def reserve(client: Client, write: ReserveClaim, try_s: float) -> bytes:
     listed = {consumer.get("uid") for consumer in consumers}
     further = [{"resource": "pods", "name": name, "uid": uid} for name, uid in write.pods if uid not in listed]
     status["reservedFor"] = consumers + further
-    written = await client.put(_CLAIMS.path(write.namespace, write.name, "status"), _encode(raw), try_s)
+    if known is not None and (status.get("devices") or (known.get("devices") or {}).get("config")):
+        entries = [b"".join(field(_CONSUMER[name], value) for name, value in each.items()) for each in further]
+        addition = field(_STATUS, b"".join(field(_RESERVED_FOR, entry) for entry in entries))
+        written = await _append(client, raw, addition, "status", try_s)
+    else:
+        written = await client.put(_CLAIMS.path(write.namespace, write.name, "status"), _encode(raw), try_s)
     if write.requests:
         await _tell_pod(client, write, try_s)
     return written
@@ -62,7 +87,30 @@ async def _protected(client: Client, write: ReserveClaim, try_s: float) -> Raw:
     if write.allocation is None:
         return _read(await client.get(path), write)
     patch = {"metadata": {"finalizers": [keys.CLAIM_FINALIZER], **({"uid": write.uid} if write.uid else {})}}
-    return _read(await client.patch(path, _encode(patch), STRATEGIC_PATCH, try_s), write)
+    try:
+        return _read(await client.patch(path, _encode(patch), STRATEGIC_PATCH, try_s), write)
+    except ApiError as error:
+        if error.status != 422:  # otherwise the patch would have changed the bytes of the spec
+            raise
+    raw = _read(await client.get(path), write)
+    metadata = raw["metadata"]
+    if metadata.get("deletionTimestamp") or keys.CLAIM_FINALIZER in metadata.setdefault("finalizers", []):
+        return raw
+    metadata["finalizers"].append(keys.CLAIM_FINALIZER)
+    addition = field(_METADATA, field(_FINALIZERS, keys.CLAIM_FINALIZER))
+    return _read(await _append(client, raw, addition, "", try_s), write)
+
+
+async def _append(client: Client, raw: Raw, addition: bytes, subresource: str, try_s: float) -> bytes:
+    """Add list entries to a claim and keep all its other bytes. `raw` is the claim with these entries, and `addition`
+    has them in protobuf. Returns the claim. The write conflicts if the claim has changed since `raw` was read."""
+    metadata = raw["metadata"]
+    path = partial(_CLAIMS.path, metadata["namespace"], metadata["name"])
+    stored = await client.request("GET", path(), timeout_s=try_s, accept=f"{protobuf.CONTENT_TYPE}, {JSON}")
+    if not stored.startswith(protobuf.MAGIC):  # a server or proxy that speaks only JSON
+        return await client.put(path(subresource), _encode(raw), try_s)
+    body = protobuf.merged(stored, addition + field(_METADATA, field(_RESOURCE_VERSION, metadata["resourceVersion"])))
+    return await client.request("PUT", path(subresource), body, protobuf.CONTENT_TYPE, timeout_s=try_s)
 
 
 def _read(body: bytes, write: ReserveClaim | ReleaseClaim) -> Raw:
@@ -75,7 +123,7 @@ def _read(body: bytes, write: ReserveClaim | ReleaseClaim) -> Raw:
 
 def _devices(allocation: Raw) -> list[tuple[Any, ...]]:
     results = (allocation.get("devices") or {}).get("results") or ()
-    return [tuple(result.get(field) for field in ("request", "driver", "pool", "device")) for result in results]
+    return [tuple(result.get(key) for key in ("request", "driver", "pool", "device")) for result in results]
 
 
 def _extended(write: ReserveClaim) -> Raw:

@@ -16,6 +16,7 @@ from typing import Any
 import msgspec
 from aiohttp import web
 
+from vcsched.kube import protobuf
 from vcsched.simulator.http import discovery, lists, patch, proto, scale, tables
 from vcsched.simulator.http.faults import Fault, Faults
 from vcsched.simulator.http.lists import Lists
@@ -227,7 +228,7 @@ def _json(content: Any, code: int = 200, headers: dict[str, str] | None = None) 
 def _body(request: web.BaseRequest, data: bytes, empty: Obj | None = None) -> Any:
     if not data and empty is not None:
         return dict(empty)
-    if data[:1] == b"k" and request.content_type == proto.CONTENT_TYPE:
+    if data[:1] == b"k" and request.content_type == protobuf.CONTENT_TYPE:
         return proto.decode(data)
     try:
         return _decode(data)

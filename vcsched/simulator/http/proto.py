@@ -8,14 +8,11 @@ of the published `generated.proto` files.
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator
 from typing import Any
 
+from vcsched.kube.protobuf import MAGIC, fields
 from vcsched.simulator.storage.errors import ApiError
 from vcsched.simulator.storage.store import Obj
-
-CONTENT_TYPE = "application/vnd.kubernetes.protobuf"
-_MAGIC = b"k8s\x00"
 
 # message -> field number -> (JSON name, type); a type is a scalar, a message, "[type]" or "{type}" for a map
 _MESSAGES: dict[str, dict[int, tuple[str, str]]] = {
@@ -108,10 +105,10 @@ _MESSAGES: dict[str, dict[int, tuple[str, str]]] = {
 
 def decode(body: bytes) -> Obj:
     """The object as JSON would have it. ApiError 415 for a kind unknown here, 400 for what is no message."""
-    if not body.startswith(_MAGIC):
+    if not body.startswith(MAGIC):
         raise ApiError(400, "the body is not in Kubernetes' protobuf form")
     try:
-        outer = _message("Unknown", body[len(_MAGIC) :])
+        outer = _message("Unknown", body[len(MAGIC) :])
         header = outer["typeMeta"]
         if header.get("kind") not in _MESSAGES:
             raise ApiError(415, f"protobuf is not understood for {header.get('kind')}; send JSON")
@@ -121,16 +118,16 @@ def decode(body: bytes) -> Obj:
 
 
 def _message(name: str, data: bytes) -> Obj:
-    fields = _MESSAGES[name]
+    known = _MESSAGES[name]
     made: Obj = {}
-    for number, value in _fields(data):
-        if number not in fields:
+    for number, value in fields(data):
+        if number not in known:
             continue
-        field, kind = fields[number]
+        field, kind = known[number]
         if kind[0] == "[":
             made.setdefault(field, []).append(_value(kind[1:-1], value))
         elif kind[0] == "{":
-            entry = dict(_fields(value))
+            entry = dict(fields(value))
             made.setdefault(field, {})[_value("text", entry.get(1, b""))] = _value(kind[1:-1], entry.get(2, b""))
         elif value != b"" or kind in _MESSAGES:
             made[field] = _value(kind, value)
@@ -150,38 +147,8 @@ def _value(kind: str, value: Any) -> Any:
         case "int":
             return value - (1 << 64) if value >> 63 else value
         case "quantity":
-            return dict(_fields(value)).get(1, b"0").decode()
+            return dict(fields(value)).get(1, b"0").decode()
         case "int-or-text":
-            parts = dict(_fields(value))
+            parts = dict(fields(value))
             return parts.get(3, b"").decode() if parts.get(1) else parts.get(2, 0)
     return _message(kind, value)
-
-
-def _fields(data: bytes) -> Iterator[tuple[int, Any]]:
-    """Field numbers and values (int for varints, bytes for the rest) of a message."""
-    place = 0
-    while place < len(data):
-        tag, place = _varint(data, place)
-        match tag & 7:
-            case 0:
-                value, place = _varint(data, place)
-                yield tag >> 3, value
-            case 2:
-                size, place = _varint(data, place)
-                yield tag >> 3, data[place : place + size]
-                place += size
-            case 1 | 5 as wire:
-                place += 8 if wire == 1 else 4
-            case wire:
-                raise ValueError(f"wire type {wire}")
-
-
-def _varint(data: bytes, place: int) -> tuple[int, int]:
-    value = shift = 0
-    while True:
-        byte = data[place]
-        place += 1
-        value |= (byte & 127) << shift
-        if byte < 128:
-            return value, place
-        shift += 7

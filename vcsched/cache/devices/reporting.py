@@ -81,9 +81,12 @@ def _matching(inventory: Inventory, option: Option) -> tuple[list[Device], str]:
     left = [device for pool in inventory.pools.values() for device in pool.devices]
     if not left:
         return [], f"no driver publishes devices for class {of.name}"
-    stages = [(each, f"of class {of.name} ", "published devices") for each in of.selectors]
-    for each, whose, among in [*stages, *[(each, "", f"devices of class {of.name}") for each in option.selectors]]:
-        results = [result_of((each,), device) for device in left]
+    stages = [(each, of.budget, f"of class {of.name} ", "published devices") for each in of.selectors]
+    stages += [(each, option.budget, "", f"devices of class {of.name}") for each in option.selectors]
+    if matching := [device for device in left if of.result(device) is True and option.result(device) is True]:
+        left, stages = matching, []  # no selector is to blame, so none is evaluated alone
+    for each, budget, whose, among in stages:
+        results = [result_of((each,), device, budget) for device in left]
         if True not in results:
             error = next((result.partition(": ")[2] for result in results if isinstance(result, str)), "")
             told = f"selector {_quoted(each)} {whose}matches none of the {len(left):,} {among}"

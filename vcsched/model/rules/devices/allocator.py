@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from vcsched.model.rules.devices.amounts import amount
 from vcsched.model.rules.devices.pools import Usage
 from vcsched.model.rules.devices.pruning import EqualRequests, equal_requests, within_constraints
-from vcsched.model.rules.devices.requests import MOST_DEVICES, result_of
+from vcsched.model.rules.devices.requests import MOST_DEVICES
 
 if TYPE_CHECKING:
     from vcsched.kube.objects.devices import DeviceAttribute
@@ -144,10 +144,10 @@ class _Search:
 
     def _result(self, option: Option, device: Device) -> bool | str:
         """Return whether the selectors of class and request accept a device, or the error of one."""
-        result = result_of(self._classes[option.class_name].selectors, device)
+        result = self._classes[option.class_name].result(device)
         if result is not True:
             return result and f"class {option.class_name}: {result}"
-        result = result_of(option.selectors, device)
+        result = option.result(device)
         return result if isinstance(result, bool) else f"request {option.name}: {result}"
 
     def _all_for(self, option: Option) -> list[Device]:

@@ -49,7 +49,7 @@ class Device:
     """One device of a pool. `counters` is what it takes of the pool's shared counters while it is allocated.
     `taints` are those of its slice and of DeviceTaintRules."""
 
-    __slots__ = ("counters", "driver", "name", "obj", "pool", "scope", "taints")
+    __slots__ = ("__weakref__", "counters", "driver", "name", "obj", "pool", "scope", "taints")
 
     def __init__(self, pool: Pool, obj: SliceDevice, scope: Scope) -> None:
         self.pool = pool

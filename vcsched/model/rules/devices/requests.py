@@ -9,7 +9,7 @@ import msgspec
 
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.rules.devices.amounts import ONE, amount, resource_of
-from vcsched.model.rules.devices.selectors import Selector, selector
+from vcsched.model.rules.devices.selectors import Budget, Selector, joined, selector
 
 if TYPE_CHECKING:
     from vcsched.kube.objects.devices import (
@@ -29,18 +29,22 @@ MOST_DEVICES = 32
 MOST_ALTERNATIVES = 8
 """The limit for `firstAvailable`. The first alternative scores this much, and each later one less."""
 
+LONGEST_SELECTORS = 32 * 1024
+"""The limit for the characters of all selectors of a claim, which bounds the time to compile them."""
+
 _BLOCKING = ("NoSchedule", "NoExecute")
 
 
 class Class:
     """A DeviceClass."""
 
-    __slots__ = ("name", "obj", "selectors")
+    __slots__ = ("budget", "name", "obj", "selectors")
 
     def __init__(self, obj: DeviceClass) -> None:
         self.obj = obj
         self.name = obj.metadata.name
         self.selectors = tuple(selector(each.cel.expression) for each in obj.spec.selectors)
+        self.budget = Budget()
 
     @property
     def flaw(self) -> str:
@@ -49,13 +53,13 @@ class Class:
 
     def result(self, device: Device) -> bool | str:
         """Return whether a device is of this class, or the error of a selector."""
-        return result_of(self.selectors, device)
+        return result_of(self.selectors, device, self.budget)
 
 
-def result_of(selectors: tuple[Selector, ...], device: Device) -> bool | str:
+def result_of(selectors: tuple[Selector, ...], device: Device, budget: Budget) -> bool | str:
     """Return whether a device matches all selectors, or the error of the first that neither accepts nor refuses."""
     for each in selectors:
-        result = each.result(device)
+        result = each.result(device, budget)
         if result is not True:
             return result and f"selector #{selectors.index(each)}: {result}"
     return True
@@ -69,17 +73,33 @@ class Option:
     """One way to satisfy a request: its `exactly`, or an entry of its `firstAvailable`.
 
     `name` is the one in allocation results. `count` is None for all matching devices. `constraints` has the indexes of
-    the claim's constraints that apply.
+    the claim's constraints that apply. All options of a claim share one `budget`.
     """
 
-    __slots__ = ("capacity", "class_name", "constraints", "count", "is_admin", "name", "obj", "score", "selectors")
+    __slots__ = (
+        "budget",
+        "capacity",
+        "class_name",
+        "constraints",
+        "count",
+        "is_admin",
+        "joined",
+        "name",
+        "obj",
+        "score",
+        "selectors",
+    )
 
-    def __init__(self, request: str, obj: ExactRequest, score: int, constraints: tuple[DeviceConstraint, ...]) -> None:
+    def __init__(
+        self, request: str, obj: ExactRequest, score: int, constraints: tuple[DeviceConstraint, ...], budget: Budget
+    ) -> None:
         self.obj = obj
+        self.budget = budget
         self.name = f"{request}/{obj.name}" if score else request
         self.score = score
         self.class_name = obj.device_class_name
         self.selectors = tuple(selector(each.cel.expression) for each in obj.selectors)
+        self.joined = joined(self.selectors)
         self.count = None if obj.allocation_mode == "All" else obj.count or 1
         self.is_admin = obj.admin_access
         self.capacity = {name: amount(value) for name, value in obj.capacity.requests.items()} if obj.capacity else {}
@@ -97,6 +117,12 @@ class Option:
         if self.obj.count < 0 or any(asked < 0 for asked in self.capacity.values()):
             return "a count or capacity is negative"
         return _flaw_of(self.selectors)
+
+    def result(self, device: Device) -> bool | str:
+        """Return whether the option's own selectors accept a device, or the error of one."""
+        if self.joined is not None and isinstance(result := self.joined.result(device, self.budget), bool):
+            return result
+        return result_of(self.selectors, device, self.budget)
 
     def tolerates(self, device: Device) -> bool:
         """Return whether the option tolerates all taints of a device that keep others away."""
@@ -123,8 +149,12 @@ class Spec:
         self.obj = obj
         self._unread = ""
         self.requests: tuple[tuple[Option, ...], ...] = ()
+        budget = Budget()
         try:
-            self.requests = tuple(_options(request, obj.constraints) for request in obj.requests)
+            if _selector_length(obj) > LONGEST_SELECTORS:
+                self._unread = f"its selectors have more than {LONGEST_SELECTORS:,} characters in all"
+            else:
+                self.requests = tuple(_options(request, obj.constraints, budget) for request in obj.requests)
         except QuantityError as error:
             self._unread = f"capacity.requests: {error}"
         self.options = tuple(option for options in self.requests for option in options)
@@ -155,11 +185,16 @@ class Spec:
         return self._unread
 
 
-def _options(request: DeviceRequest, constraints: tuple[DeviceConstraint, ...]) -> tuple[Option, ...]:
+def _selector_length(obj: DeviceClaim) -> int:
+    options = [each for request in obj.requests for each in (request.exactly, *request.first_available) if each]
+    return sum(map(len, {each.cel.expression for option in options for each in option.selectors}))
+
+
+def _options(request: DeviceRequest, constraints: tuple[DeviceConstraint, ...], budget: Budget) -> tuple[Option, ...]:
     if request.exactly is not None:
-        return (Option(request.name, request.exactly, 0, constraints),)
+        return (Option(request.name, request.exactly, 0, constraints, budget),)
     ranked = zip(range(MOST_ALTERNATIVES, 0, -1), request.first_available, strict=False)
-    return tuple(Option(request.name, each, score, constraints) for score, each in ranked)
+    return tuple(Option(request.name, each, score, constraints, budget) for score, each in ranked)
 
 
 _SPECS: WeakValueDictionary[bytes, Spec] = WeakValueDictionary()

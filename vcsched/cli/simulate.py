@@ -17,6 +17,7 @@ import click
 import uvloop
 import yaml
 
+from vcsched.kube import yaml_text
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig, serve
 from vcsched.simulator.fragments import number
 from vcsched.simulator.storage.errors import ApiError
@@ -111,7 +112,7 @@ def simulate(
 def read(file: Path) -> list[Obj]:
     """The objects of a YAML file, those inside `List`s too. ClickException if it is no YAML."""
     try:
-        documents = [each for each in yaml.load_all(file.read_text(), yaml.CSafeLoader) if each]
+        documents = [each for each in yaml.load_all(file.read_text(), yaml_text.FastLoader) if each]
     except yaml.YAMLError as error:
         raise click.ClickException(f"{file}: {error}") from None
     found: list[Obj] = []

@@ -17,7 +17,7 @@ from vcsched.controllers.pods import Pods
 from vcsched.controllers.settings import Settings
 from vcsched.controllers.watches import Outlines, Reflection
 from vcsched.controllers.workqueue import WorkQueue
-from vcsched.kube import keys
+from vcsched.kube import keys, yaml_text
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import Node
 from vcsched.kube.objects.base import LabelSelector, Wire, part
@@ -57,7 +57,7 @@ class _Conf(Wire, frozen=True, kw_only=True):
 def read_conf(text: str) -> tuple[Topologies | None, list[str]]:
     """Return the topology types, or None if discovery is off or unusable, and what was ignored."""
     try:
-        conf = msgspec.convert(without_nulls(yaml.safe_load(text) or {}), _Conf)
+        conf = msgspec.convert(without_nulls(yaml.load(text, yaml_text.Loader) or {}), _Conf)
     except (yaml.YAMLError, msgspec.ValidationError, RecursionError) as error:
         return None, [" ".join(str(error).split())]
     topologies: Topologies = {}

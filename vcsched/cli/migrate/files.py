@@ -11,12 +11,11 @@ from typing import Any
 import yaml
 
 from vcsched.cli.migrate.model import InputError, Obj, Source
+from vcsched.kube import yaml_text
 
 SUFFIXES = (".yaml", ".yml", ".json", ".conf")
 LARGEST_BYTES = 64 << 20
 _NAMED = ("Queue", "Cohort", "PriorityClass")  # kinds that are translated, and so need a name
-_DEEPEST = 100
-_MOST_ALIASED = 100_000  # values that the aliases of one text may expand to
 
 
 def read(paths: Iterable[Path]) -> list[Source]:
@@ -41,35 +40,14 @@ def source_of(obj: Obj) -> Source:
 def documents(text: str, where: str) -> Iterator[Any]:
     """Yield the documents of a YAML text that are not empty. Raises `InputError`."""
     try:
-        _check_size(text, where)
-        yield from filter(None, yaml.load_all(text, yaml.CSafeLoader))
+        yield from yaml_text.documents(text)
+    except yaml_text.TooLargeError as error:
+        raise InputError(f"{where}: {error}") from None
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark is not None else 1
         raise InputError(f"{where}: line {line}: not YAML: {error.problem}") from None
     except (yaml.YAMLError, ValueError) as error:
         raise InputError(f"{where}: not YAML: {' '.join(str(error).split())}") from None
-
-
-def _check_size(text: str, where: str) -> None:
-    """Refuse deep nesting and aliases that multiply, before anything is built from them."""
-    sizes: dict[str | None, int] = {}
-    opened: list[tuple[str | None, int]] = []
-    values = aliased = 0
-    for event in yaml.parse(text, yaml.CSafeLoader):
-        if isinstance(event, yaml.AliasEvent):
-            size = sizes.get(event.anchor, 1)
-            values, aliased = values + size, aliased + size
-        elif isinstance(event, yaml.CollectionStartEvent):
-            opened.append((event.anchor, values))
-            sizes[event.anchor] = _MOST_ALIASED + 1  # an alias inside its own anchor never ends
-        elif isinstance(event, yaml.CollectionEndEvent):
-            anchor, before = opened.pop()
-            sizes[anchor] = values - before + 1
-        values += 1
-        if aliased > _MOST_ALIASED or len(opened) > _DEEPEST:
-            raise InputError(
-                f"{where}: nested over {_DEEPEST} deep, or aliases expand to over {_MOST_ALIASED:,} values"
-            )
 
 
 def _text(file: Path) -> str:

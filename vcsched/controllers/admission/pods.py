@@ -9,7 +9,7 @@ import msgspec
 import yaml
 
 from vcsched.controllers.objects import Obj, annotations_of, namespace_of, without_nulls
-from vcsched.kube import keys
+from vcsched.kube import keys, yaml_text
 from vcsched.kube.objects.base import Wire, part
 
 
@@ -50,7 +50,7 @@ class _Conf(Wire, frozen=True, kw_only=True):
 def read_groups(text: str) -> tuple[ResourceGroup, ...]:
     """Read the text of `--admission-conf`. Raises `ValueError`."""
     try:
-        groups = msgspec.convert(without_nulls(yaml.safe_load(text) or {}), _Conf).resource_groups
+        groups = msgspec.convert(without_nulls(yaml.load(text, yaml_text.Loader) or {}), _Conf).resource_groups
         return tuple(msgspec.structs.replace(group, affinity=group.pod_affinity) for group in groups)
     except (yaml.YAMLError, msgspec.DecodeError, RecursionError) as error:
         raise ValueError(" ".join(str(error).split())) from None

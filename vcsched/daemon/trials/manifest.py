@@ -15,6 +15,7 @@ import yaml
 from vcsched.conf import go_yaml
 from vcsched.daemon.trials.defaults import ManifestError, Obj, default_pod, default_spec
 from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
+from vcsched.kube import yaml_text
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
@@ -103,13 +104,15 @@ def read_manifest(
         raise ManifestError(" ".join(str(error).split())) from None
     except RecursionError:
         raise ManifestError("it is nested too deeply") from None
+    except OverflowError as error:
+        raise ManifestError(f"a number is too large: {error}") from None
     except (AttributeError, TypeError, ValueError) as error:
         raise ManifestError(f"a field has the wrong type: {error}") from None
 
 
 def _documents(text: str) -> Iterator[Any]:
     """The YAML documents of a text, each counted before it is built."""
-    loader, values = yaml.SafeLoader(text), 0
+    loader, values = yaml_text.Loader(text), 0
     while loader.check_node() and (node := loader.get_node()) is not None:
         values += go_yaml.weigh(node)
         if values > MOST_VALUES:

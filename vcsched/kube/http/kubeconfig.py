@@ -14,6 +14,7 @@ import msgspec
 import yaml
 from msgspec.structs import replace
 
+from vcsched.kube import yaml_text
 from vcsched.kube.http.errors import LoginError
 
 MAX_BYTES = 16 << 20
@@ -136,7 +137,7 @@ def _read(path: Path) -> dict[str, Any]:
         try:
             found = msgspec.json.decode(content)  # JSON may be indented with tabs, which PyYAML refuses
         except msgspec.DecodeError:
-            found = next(yaml.safe_load_all(content), None)
+            found = next(yaml.load_all(content, yaml_text.Loader), None)
     except (yaml.YAMLError, ValueError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         raise LoginError(f"{path.name} is not YAML" + (f" (line {mark.line + 1})" if mark else "")) from None

@@ -73,7 +73,7 @@ class _Version(msgspec.Struct, rename="camel"):
 def read(path: Path) -> Workload:
     """A file that the daemon wrote: snapshot-….json."""
     lines = path.read_bytes().splitlines()
-    with suppress(msgspec.DecodeError):
+    with suppress(msgspec.DecodeError, RecursionError):
         if lines and (flaw := too_new(msgspec.json.decode(lines[-1], type=_Version).format_version, DUMP)):
             raise SourceError(f"{path}: {flaw}")
     if len(lines) != _LINES:
@@ -84,7 +84,7 @@ def read(path: Path) -> Workload:
         jobs = msgspec.json.decode(lines[5], type=dict[str, _Job])
         hypernodes = msgspec.json.decode(lines[4], type=dict[str, _HyperNode])
         beyond = msgspec.json.decode(lines[6], type=_Beyond)
-    except msgspec.DecodeError as error:
+    except (msgspec.DecodeError, RecursionError) as error:
         raise SourceError(f"{path} is no dump that can be read: {error}") from None
     tasks = [each.tasks for each in nodes.values()] + [each.tasks for each in jobs.values()]
     pods = {task.pod.metadata.uid: task.pod for there in tasks for task in there.values()}

@@ -19,6 +19,7 @@ from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.sources.values import LONGEST_S
 from vcsched.cli.replay.workload import START, Arrival, Workload, in_order, queue
+from vcsched.kube import yaml_text
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.kube.objects import KINDS, ConfigMap, Lease, Object, PersistentVolumeClaim, Pod, PodGroup, Queue, decode
 from vcsched.kube.objects.pod import PodStatus
@@ -35,7 +36,8 @@ _NOT_STATE = (ConfigMap, Lease)
 def read(path: Path) -> Workload:
     """A file of documents or lists."""
     try:
-        documents = [each for each in yaml.load_all(text_of(path), yaml.CSafeLoader) if each]
+        text = text_of(path)
+        documents = yaml_text.documents(text, yaml_text.MOST_ALIASED + 100 * len(text))  # pods may share a template
         found = [obj for document in documents for obj in _read(document)]
     except (yaml.YAMLError, msgspec.ValidationError, AttributeError, TypeError, ValueError) as error:
         raise SourceError(f"{path}: {' '.join(str(error).split())}") from None

@@ -17,6 +17,7 @@ from vcsched.cli.replay.sources.values import Values
 T = TypeVar("T")
 
 _HEADER_WITHIN = 50
+_LONGEST_VALUE = 1_000  # characters; the patterns for numbers and dates take quadratic time
 _EMPTY = frozenset(("", "-", "none", "null", "n/a", "na", "unknown"))
 _TOTAL = re.compile(r"(grand |sub)?(totals?|sum|summe|gesamt|average|mean)\b:?", re.IGNORECASE)
 
@@ -66,7 +67,8 @@ class Sheet:
         self.columns = self._columns()
         self.rows = list(self._rows(lines, delimiter))
         numeric = [column.position for role, column in self.columns.items() if not roles[role].is_text]
-        self.values = Values({row.cells[position] for row in self.rows for position in numeric}, delimiter)
+        cells = {row.cells[position] for row in self.rows for position in numeric}
+        self.values = Values([cell for cell in cells if len(cell) <= _LONGEST_VALUE], delimiter)
 
     def text(self, row: Row, role: str) -> str:
         """Return a cell; "" if there is no such column or the cell says that nothing is known."""
@@ -76,6 +78,8 @@ class Sheet:
     def read(self, row: Row, role: str, parse: Callable[[str, str], T]) -> T | None:
         """Return `parse(cell, unit)`, or None for an empty cell. Raises `SourceError` with line and column."""
         text = self.text(row, role)
+        if len(text) > _LONGEST_VALUE:
+            raise self.error(row, role, f"a value may have {_LONGEST_VALUE:,} characters at most")
         try:
             return parse(text, self.columns[role].unit) if text else None
         except (ValueError, OverflowError) as error:

@@ -1,0 +1,54 @@
+"""PyYAML's safe loaders for texts that users write, with a `yaml.YAMLError` for every text that cannot be read."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import yaml
+
+DEEPEST = 100
+MOST_ALIASED = 100_000  # values that the aliases of one text may expand to
+
+
+class _Constructor(yaml.constructor.SafeConstructor):
+    def construct_object(self, node: yaml.Node, deep: bool = False) -> Any:
+        try:
+            return super().construct_object(node, deep)
+        except (LookupError, AttributeError, ValueError):  # PyYAML does not check `!!bool x` or `2026-13-01`
+            problem = f"{str(node.value)[:40]!r} is not a valid {node.tag.rpartition(':')[2]}"
+            raise yaml.MarkedYAMLError(problem=problem, problem_mark=node.start_mark) from None
+
+
+class Loader(_Constructor, yaml.SafeLoader):
+    """The loader in Python, whose errors quote the line."""
+
+
+class FastLoader(_Constructor, yaml.CSafeLoader):
+    """The loader in C, for large files."""
+
+
+def documents(text: str, most_aliased: int = MOST_ALIASED) -> Iterator[Any]:
+    """Return the documents that are not empty. Deep nesting and aliases that multiply are refused before anything is
+    built from them."""
+    sizes: dict[str | None, int] = {}
+    opened: list[tuple[str | None, int]] = []
+    values = aliased = 0
+    for event in yaml.parse(text, yaml.CSafeLoader):
+        if isinstance(event, yaml.AliasEvent):
+            size = sizes.get(event.anchor, 1)
+            values, aliased = values + size, aliased + size
+        elif isinstance(event, yaml.CollectionStartEvent):
+            opened.append((event.anchor, values))
+            sizes[event.anchor] = most_aliased + 1  # an alias inside its own anchor never ends
+        elif isinstance(event, yaml.CollectionEndEvent):
+            anchor, before = opened.pop()
+            sizes[anchor] = values - before + 1
+        values += 1
+        if aliased > most_aliased or len(opened) > DEEPEST:
+            raise TooLargeError(f"nested over {DEEPEST} deep, or aliases expand to over {most_aliased:,} values")
+    return filter(None, yaml.load_all(text, FastLoader))
+
+
+class TooLargeError(yaml.YAMLError):
+    """A text is valid YAML, but would expand to too much."""

@@ -12,6 +12,8 @@ from vcsched.cli.replay.sources import SourceError, read
 from vcsched.controllers.admission.pods import read_groups
 from vcsched.controllers.hypernode import read_conf
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
+from vcsched.model.rules.sharing.cards import SharingError
+from vcsched.model.rules.sharing.config import parse_config
 
 POD = "kind: Pod\napiVersion: v1\n"
 ALIASES = POD + "a0: &a0 [x, x]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(40))
@@ -29,6 +31,7 @@ def test_a_scalar_that_is_not_of_its_yaml_type_is_named(value: str, tmp_path: Pa
         (InputError, lambda: files.read([file])),
         (click.ClickException, lambda: simulate.read(file)),
         (ValueError, lambda: read_groups(text)),
+        (SharingError, lambda: parse_config(text)),
     ):
         with pytest.raises(error, match=reason):
             reading()
@@ -60,3 +63,8 @@ def test_a_history_that_would_take_unbounded_work_is_refused(name: str, text: st
 
     with pytest.raises(SourceError, match=reason):
         read(tmp_path / name, None)
+
+
+def test_a_device_configuration_with_a_huge_amount_is_refused() -> None:
+    with pytest.raises(SharingError, match="gpuMemoryFactor"):
+        parse_config(f"nvidia: {{gpuMemoryFactor: {2**63}}}")

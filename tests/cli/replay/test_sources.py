@@ -148,6 +148,10 @@ def test_what_cannot_be_read_is_one_line(tmp_path: Path, name: str, text: str, p
 
 def test_a_config_map_among_objects_is_no_part_of_the_cluster(tmp_path: Path) -> None:
     path = tmp_path / "all.yaml"
-    path.write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: volcano-scheduler-configmap}}")
+    path.write_text(
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: volcano-scheduler-configmap}}\n---\n"
+        "{apiVersion: v1, kind: Node, metadata: {name: node}}\n---\n"
+        "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano}}"
+    )
 
-    assert [type(obj) for obj in read(path, None).cluster] == [Queue]
+    assert [type(obj) for obj in read(path, None).cluster] == [Node, Queue]

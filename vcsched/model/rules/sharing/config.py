@@ -7,12 +7,12 @@ from typing import Annotated, NamedTuple
 import msgspec
 import yaml
 
-from vcsched.kube import keys
+from vcsched.kube import keys, yaml_text
 from vcsched.model.rules.sharing.cards import SharingError
 
 CONFIG_KEY = "device-config.yaml"
 
-_Natural = Annotated[int, msgspec.Meta(ge=0)]
+_Natural = Annotated[int, msgspec.Meta(ge=0, le=1 << 40)]
 
 
 class Settings(NamedTuple):
@@ -93,6 +93,6 @@ DEFAULT_CONFIG = DeviceConfig(vnpus=(NpuConfig("Ascend310P", _310P, f"{_310P}-me
 def parse_config(text: str) -> DeviceConfig:
     """Read `device-config.yaml`. Raises `SharingError`."""
     try:
-        return msgspec.convert(yaml.safe_load(text) or {}, DeviceConfig, strict=False)
+        return msgspec.convert(yaml.load(text, yaml_text.Loader) or {}, DeviceConfig, strict=False)
     except (yaml.YAMLError, ValueError, RecursionError, msgspec.ValidationError) as error:
         raise SharingError(" ".join(str(error).split())) from None

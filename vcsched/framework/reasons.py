@@ -157,8 +157,8 @@ def _at_gate(job: Job) -> Why:
 
 
 def waits_for_volumes(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return the reason of a job that has nodes and is bound once its volumes exist, or None."""
-    told = cache.binder.volume_binds.told(job.key)
+    """Return the reason of a job that has nodes and is bound once its volumes, devices or cards are ready, or None."""
+    told = cache.binder.volume_binds.told(job.key) or cache.binder.node_locks.told(job.key)
     return Why("volumes", told) if told else None
 
 

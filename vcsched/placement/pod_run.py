@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-REFUSED = "node(s) to which the API server refused binds"
+REFUSED = "node(s) to which the API server refused binds, or whose kubelet admits no pod"
 
 
 class Mode(NamedTuple):

@@ -13,6 +13,7 @@ from tests.device_plugins.kubelet import WrongCards
 from tests.device_plugins.plugins import AllocateFailed, Share, notes
 from tests.plugins.deviceshare.test_other_kinds import NPU, NPU_MEMORY, RING
 from tests.plugins.deviceshare.worlds import CardWorld, vgpu
+from vcsched.framework.reasons import waits_for_volumes
 from vcsched.kube import keys
 from vcsched.kube.link import LockNode, Wrote
 
@@ -192,6 +193,25 @@ def test_pods_go_elsewhere_if_a_kubelet_admits_nothing() -> None:
     world.run()
 
     assert world.given == {f"serve-{index}/main": [Share("GPU-other-0", 1000)] for index in range(2)}
+
+
+@pytest.mark.parametrize("locks", [False, True])
+def test_a_waiting_bind_has_a_reason_and_later_gangs_avoid_a_kubelet_that_admits_nothing(locks: bool) -> None:
+    world = three_cards(VGPU, locks=locks)
+    world.has_kubelets = False
+    world.gang("first", pods=2, requests=vgpu(1000))
+    world.run()
+    for lock in world.of_type(LockNode):
+        world.cache.link.put(Wrote(lock.no, True, 200))
+    world.session()
+    assert "wait until earlier pods there" in waits_for_volumes(world.cache, world.job("first")).sentence
+
+    world.now += 60
+    world.vgpus(world.node("other"))
+    world.gang("later", pods=2, requests=vgpu(9000))  # one card for each, so it would need both nodes
+    world.run()
+
+    assert "whose kubelet admits no pod" in world.why("later")
 
 
 def test_a_failed_bind_gives_its_turn_to_the_next() -> None:

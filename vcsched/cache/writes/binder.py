@@ -67,7 +67,7 @@ class Binder:
         self.sent = 0
         self.failed = 0
         self.refusing = RefusingNodes()
-        self.node_locks = NodeLocks(outbox, cluster_state, steady, self._ended)
+        self.node_locks = NodeLocks(outbox, cluster_state, steady, self._ended, self.refusing)
         self.volume_binds = VolumeBinds(
             outbox, cluster_state, status_writer, steady, self._lacks_volumes, self.node_locks.send
         )

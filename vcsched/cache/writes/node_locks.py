@@ -20,6 +20,7 @@ from vcsched.model.status import BINDING
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
+    from vcsched.cache.writes.refusing import RefusingNodes
     from vcsched.kube.link import Bind
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
 RETRY_S: Final = 10.0
 """A lock that is not seen to be released is tried this often, because it expires."""
 ADMISSION_S: Final = 60.0
-"""When a kubelet has not admitted a pod in this time, the binds that wait for it are taken back."""
+"""When a kubelet has not admitted a pod in this time, its node is passed over and waiting binds are taken back."""
 
 
 class LockedBind:
@@ -40,6 +41,7 @@ class LockedBind:
         self.keys = keys
         self.awaits_admissions = awaits_admissions
         self.first_since: float | None = None  # when it was first found waiting at the head of its queue
+        self.sent_at = 0.0
         self.taken: dict[str, str] = {}
         self.value = ""  # of the write that is under way
         self.tried_at: float | None = None
@@ -55,11 +57,13 @@ class NodeLocks:
         cluster_state: ClusterState,
         steady: Callable[[], float],
         failed: Callable[[Task, Wrote], None],
+        refusing: RefusingNodes,
     ) -> None:
         self._outbox = outbox
         self._cluster_state = cluster_state
         self._steady = steady
         self._failed = failed
+        self._refusing = refusing
         self.clock: Callable[[], float] | None = None  # None: no locks are taken, as in a trial
         self._waiting: dict[str, deque[LockedBind]] = {}  # by node name
         self._sent: dict[str, LockedBind] = {}  # by uid, until the pod is admitted
@@ -86,6 +90,8 @@ class NodeLocks:
             task = self._cluster_state.tasks.get(uid)
             if task is None or _is_admitted(task):
                 self._release(self._sent.pop(uid))
+            elif self._steady() - self._sent[uid].sent_at >= ADMISSION_S:
+                self._refusing.stalled(self._sent[uid].node.name, self._steady())
         for name, queue in list(self._waiting.items()):
             while queue and not queue[0].value and not self._is_wanted(queue[0]):
                 self._outbox.abandon(queue[0].message.no)
@@ -106,8 +112,14 @@ class NodeLocks:
                 first.tried_at, first.tried_on = self._steady(), first.node.obj
                 self._outbox.send(LockNode(self._outbox.number(self._locked, first), name, first.keys[0], first.value))
 
+    def told(self, job_key: str) -> str:
+        """Return which binds of a job wait for their turn, or ""."""
+        own = [bind for queue in self._waiting.values() for bind in queue if bind.task.job_key == job_key]
+        text = f"{len(own)} pods have their nodes, and wait until earlier pods there have been given their cards"
+        return f"{text}, as on node {own[0].node.name}" if own else ""
+
     def _send(self, bind: LockedBind) -> None:
-        self._sent[bind.task.uid] = bind
+        self._sent[bind.task.uid], bind.sent_at = bind, self._steady()
         self._outbox.send(bind.message)
 
     def _has_unadmitted_pod(self, node: Node) -> bool:

@@ -56,6 +56,11 @@ class RefusingNodes:
         if len(entry.since_a_bind) > 1:
             entry.for_all.lengthen(now)
 
+    def stalled(self, node: str, now: float) -> None:
+        """The node's kubelet admits no pods, so all jobs pass it over for a while."""
+        pause = self._nodes.setdefault(node, _Node()).for_all
+        pause.until = max(pause.until, now + FIRST_S)
+
     def took(self, node: str, job: str) -> None:
         """The node took a pod of this job."""
         entry = self._nodes.get(node)

@@ -59,6 +59,7 @@ def test_a_pod_is_retried_when_its_class_changes(world):
             {"exactly": {"derivedAttributes": [{"name": "example.com/numa", "expression": "1"}]}},
             "resource claim default/c: spec.devices.requests[0].exactly.derivedAttributes is not supported",
         ),
+        ({"config": [{"later": {}}]}, "spec.devices.config[0].later is not supported"),
         ({"constraints": [{"nearAttribute": "a/b"}]}, "spec.devices.constraints[0].nearAttribute is not supported"),
     ],
 )
@@ -156,3 +157,13 @@ def test_the_device_of_a_claim_with_an_unknown_field_counts_as_used_if_another_s
     world.run()
 
     assert world.bound("g") == 0
+
+
+def test_a_class_with_an_unknown_field_is_still_read(world):
+    world.device_class()["spec"]["selectors"][0]["cel"]["later"] = 1
+    world.gpu_nodes(1, 1)
+    world.resource_claim("c")
+    world.gang("g", cpu=1, devices=["c"])
+    world.run()
+
+    assert world.bound("g") == 1

@@ -1,6 +1,6 @@
-"""Reads JSON that is nested more deeply than Python can decode.
+"""Reads JSON that is nested more deeply than Python can decode, or whose strings are not valid Unicode.
 
-The API server stores 10,000 levels in a field without a schema. One such object must not end the watch of its kind.
+The API server stores both in a field without a schema. One such object must not end the watch of its kind.
 """
 
 from __future__ import annotations
@@ -15,10 +15,23 @@ T = TypeVar("T")
 
 KEPT_LEVELS = 100
 _TOKEN = re.compile(rb'"(?:[^"\\]++|\\.)*+"|(?P<open>[\[{])|(?P<close>[\]}])')
+_ESCAPE = re.compile(rb"(\\\\|\\ud[89ab]\w\w\\ud[c-f]\w\w)|\\ud[89a-f]\w\w", re.IGNORECASE)
+"""A backslash or a surrogate pair, in group 1; or a lone surrogate."""
 
 
 def read_nested(read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
-    """Return `read(raw)`. If that runs out of stack, read again with null for all that lies below `KEPT_LEVELS`."""
+    """Return `read(raw)`. If that runs out of stack, read again with null for all that lies below `KEPT_LEVELS`.
+    Invalid characters are replaced, as Go's decoder does."""
+    try:
+        return _read_pruned(read, raw)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        valid = _ESCAPE.sub(lambda found: found[1] or rb"\ufffd", bytes(raw)).decode(errors="replace").encode()
+        if valid == bytes(raw):
+            raise
+        return _read_pruned(read, valid)
+
+
+def _read_pruned(read: Callable[[bytes | msgspec.Raw], T], raw: bytes | msgspec.Raw) -> T:
     try:
         return read(raw)
     except RecursionError:

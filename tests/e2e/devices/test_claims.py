@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from contextlib import suppress
 
 import msgspec
 import pytest
@@ -121,6 +122,36 @@ def test_a_claim_with_parameters_in_any_format_is_allocated_released_and_allocat
     claim = allocated(cluster)[0]
     assert claim["metadata"]["finalizers"] == [CLAIM_FINALIZER]
     assert claim["status"]["allocation"]["devices"]["config"][0]["opaque"]["parameters"] == json.loads(PARAMETERS)
+    delete_pods_and_claims(cluster)
+
+
+def test_claims_with_odd_json_stop_no_other(cluster, daemon):
+    odd = [b'{"limit": 100000000000000000000}', b'{"text": "\\ud800 \\\\ud800 \\ud83d\\ude00"}', b'{"text": "\xff"}']
+    gpu_nodes(cluster, 1, 8)
+    cluster.submit()
+
+    def create(prefix):
+        for number, parameters in enumerate(odd):
+            claim = {"metadata": {"name": f"{prefix}{number}"}, "spec": claim_spec({"config": [OPAQUE]})}
+            body = msgspec.Raw(json.dumps(claim).encode().replace(b'"@"', parameters))
+            request = cluster.api.request("POST", path("ResourceClaim", cluster.default_namespace), body)
+            with suppress(msgspec.DecodeError, UnicodeDecodeError):  # the answer repeats the parameters
+                cluster.api.call(request)
+        cluster.gang(prefix, cpu=1, devices={"gpu": "one"})
+        cluster.submit()
+
+    create("listed")
+    daemon()
+    cluster.wait(lambda: cluster.bound("listed"))
+    create("watched")
+    cluster.wait(lambda: cluster.bound("watched"))
+    cluster.gang("own", cpu=1, devices=["watched0"])
+    cluster.submit()
+
+    cluster.wait(lambda: cluster.bound("own"))
+    for name in [f"{prefix}{number}" for prefix in ("listed", "watched") for number in (1, 2)]:
+        with suppress(msgspec.DecodeError, UnicodeDecodeError):
+            cluster.api.delete("ResourceClaim", name, cluster.default_namespace)
     delete_pods_and_claims(cluster)
 
 

@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Any
 
 import msgspec
+from msgspec.structs import force_setattr
 
 from vcsched.kube.objects.affinity import NodeSelector
 from vcsched.kube.objects.base import Object, Quantities, Quantity, Wire, part
@@ -121,19 +122,31 @@ class _Complete(Wire, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A part of a claim's spec. A field of a later Kubernetes may change its meaning, so `decode` must notice it."""
 
 
-class CelSelector(Wire, frozen=True, kw_only=True):
+class CelSelector(_Complete, frozen=True, kw_only=True):
     expression: str = ""
 
 
-class DeviceSelector(Wire, frozen=True, kw_only=True):
+class DeviceSelector(_Complete, frozen=True, kw_only=True):
     cel: CelSelector = part(CelSelector)
 
 
-class DeviceConfig(Wire, frozen=True, kw_only=True):
+class DeviceConfig(_Complete, frozen=True, kw_only=True):
     """`opaque` is the driver's, and is copied into allocations unread."""
 
     requests: tuple[str, ...] = ()
     opaque: Any = None
+
+    def __post_init__(self) -> None:
+        force_setattr(self, "opaque", _within_64_bits(self.opaque))
+
+
+def _within_64_bits(value: Any) -> Any:
+    """Return JSON values in which larger integers are floats, as in Go. The link cannot carry them otherwise."""
+    if isinstance(value, dict):
+        return {key: _within_64_bits(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return [_within_64_bits(each) for each in value]
+    return float(value) if isinstance(value, int) and 64 <= value.bit_length() < 1024 else value
 
 
 class DeviceClassSpec(Wire, frozen=True, kw_only=True):

@@ -12,7 +12,13 @@ from typing import Any
 
 from msgspec import inspect
 
-from vcsched.kube.objects.devices import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
+from vcsched.kube.objects.devices import (
+    DeviceClass,
+    DeviceClassSpec,
+    ResourceClaim,
+    ResourceClaimSpec,
+    ResourceClaimTemplate,
+)
 
 _PATHS: dict[type, tuple[str, ...]] = {ResourceClaim: ("spec",), ResourceClaimTemplate: ("spec", "spec")}
 _type_info = cache(inspect.type_info)
@@ -20,6 +26,8 @@ _type_info = cache(inspect.type_info)
 
 def set_aside_unknown_fields(kind: type, obj: Any) -> None:
     """Replace the unknown fields in the spec of a claim or template, given as plain values, by their paths."""
+    if kind is DeviceClass and isinstance(obj, dict):  # it shares structs with claims, and is read without such fields
+        list(_remove_unknown(obj.get("spec"), _type_info(DeviceClassSpec), "spec"))
     if kind not in _PATHS:
         return
     for key in _PATHS[kind]:
@@ -36,7 +44,7 @@ def _remove_unknown(value: Any, info: inspect.Type, path: str) -> Iterator[str]:
     elif isinstance(info, inspect.VarTupleType) and isinstance(value, list):
         for index, item in enumerate(value):
             yield from _remove_unknown(item, info.item_type, f"{path}[{index}]")
-    elif isinstance(info, inspect.StructType) and info.forbid_unknown_fields and isinstance(value, dict):
+    elif isinstance(info, inspect.StructType) and isinstance(value, dict):
         known = {field.encode_name: field.type for field in info.fields}
         for name in list(value):
             if name in known:

@@ -155,7 +155,11 @@ class Known(Generic[O]):
         """What is remembered of an object."""
         if is_asked_for(obj):
             return obj
-        return hash(_encode((self._meta(obj.metadata), [getattr(obj, name) for name in self._body])))
+        read = self._meta(obj.metadata), [getattr(obj, name) for name in self._body]
+        try:
+            return hash(_encode(read))
+        except OverflowError:  # a number beyond 64 bits, for which the link refuses this one object
+            return obj
 
     def _same(self, a: O | int | str, b: O) -> bool:
         """Whether all read fields are equal, the resourceVersion aside."""

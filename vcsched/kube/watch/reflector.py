@@ -259,7 +259,7 @@ class Reflector(Generic[O]):
 
     def _take(self, line: bytes | msgspec.Raw) -> None:
         try:
-            event = _EVENT.decode(line)
+            event = read_nested(_EVENT.decode, line)
         except msgspec.DecodeError as error:
             raise ApiError(0, "Unreadable", f"watch {self._path}: {error}") from error
         if event.type in ("ADDED", "MODIFIED"):

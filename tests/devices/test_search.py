@@ -7,9 +7,11 @@ from itertools import combinations, product
 import msgspec
 import pytest
 
+from vcsched.cache.devices.turns import MOST
 from vcsched.kube.objects.devices import DeviceClaim, DeviceClass, ResourceSliceSpec
 from vcsched.model.rules.devices import allocator
 from vcsched.model.rules.devices.allocator import FEW_STEPS, LONG_SEARCHES, STEPS, allocate
+from vcsched.model.rules.devices.effort import EFFORT
 from vcsched.model.rules.devices.pools import Pool
 from vcsched.model.rules.devices.requests import Class, spec_of
 from vcsched.simulator.devices import DRIVER
@@ -62,6 +64,17 @@ def test_seven_equal_requests_get_the_one_gpu_that_has_seven_free_partitions_in_
     assert names(allocate([seven], site, CLASSES, steps=FEW_STEPS)) == [[f"7-{n}" for n in range(7)]]
 
 
+def test_a_large_partition_that_is_asked_for_last_is_found_in_few_steps():
+    site = gpus_in_partitions(8, 7)
+    for gpu in range(7):
+        site[0][0].usage.add(f"{gpu}-6", None, 1)
+    small = [request(f"r{n}", selector="size == 1") for n in range(5)]
+
+    picks = allocate([spec([*small, request("x", selector="size == 2")], SAME_GPU)], site, CLASSES, steps=FEW_STEPS)
+
+    assert names(picks) == [[*[f"7-{n}" for n in range(2, 7)], "7-double"]]
+
+
 ANY_SIX = [request(f"r{n}") for n in range(6)]
 UNSOLVABLE = {
     "last request": lambda: [
@@ -90,6 +103,26 @@ def test_the_searches_for_one_claim_share_their_steps_on_any_number_of_nodes(wor
 
     assert (world.bound("bad"), world.bound("good")) == (0, 1)
     assert STEPS < sum(spent) < LONG_SEARCHES * STEPS + 60 * (FEW_STEPS + (allocator.PASSES + 1) * 7 * 8)
+
+
+def test_many_hard_claims_of_one_namespace_take_turns_and_delay_no_other(world):
+    world.gpu_nodes(20, 8)
+    for number in range(8):
+        hard = [request(f"r{n}", selector=f"index < 6 && {n + 10 * number} >= 0") for n in range(7)]
+        world.resource_claim(f"c{number}", namespace="hard", requests=hard)
+        world.gang(f"g{number}", namespace="hard", cpu=1, devices=[f"c{number}"])
+    for namespace in ("hard", "default"):
+        world.claim_template("one", namespace=namespace, selector=f"{A}.index >= 0 && '{namespace}' != ''")
+        world.gang("good", namespace=namespace, pods=2, cpu=1, devices={"gpu": "one"})
+
+    before = EFFORT.units
+    world.run()
+    assert MOST < EFFORT.units - before < 2 * MOST
+    assert sorted(world.binds()) == ["default/good-0", "default/good-1"]
+    assert "has not had its turn" in world.marks()["hard/good-0"].conditions[0].message
+
+    world.run(4)
+    assert "hard/good-1" in world.binds()
 
 
 def first_solution(specs, pool):
@@ -124,7 +157,7 @@ def test_pruning_leaves_the_first_solution_as_it_is():
         site = gpus_in_partitions(draw.choice([2, 3]), 2)
         site[0][0].usage.add(draw.choice(site[0][1]).name, None, draw.choice([0, 1]))
         selectors, specs = draw.sample(["", "size == 1", "size == 2", "index < 3", "gpu != 0"], 2), []
-        for size in draw.choice([[3], [2, 1], [1, 2], [1, 1, 1], [2]]):
+        for size in draw.choice([[3], [3], [2, 1], [1, 2], [1, 1, 1], [2]]):
             requests = [request(f"r{n}", draw.choice([1, 1, 1, 2]), draw.choice(selectors)) for n in range(size)]
             constraint = {draw.choice(["matchAttribute", "distinctAttribute"]): f"{DRIVER}/gpu"}
             constraint["requests"] = draw.choice([[], ["r0", f"r{size - 1}"]])

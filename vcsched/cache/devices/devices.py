@@ -16,6 +16,7 @@ from vcsched.cache.devices.fits import Fits
 from vcsched.cache.devices.inventory import Inventory
 from vcsched.cache.devices.needs import Needs
 from vcsched.cache.devices.reporting import free_devices
+from vcsched.cache.devices.turns import NamespaceTurns
 from vcsched.kube.keys import EXTENDED_RESOURCE_CLAIM
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.rules.devices import amounts
@@ -57,6 +58,7 @@ class Devices:
         self.allocations = Allocations(self, lambda: accounting.tentative, steady)
         self.charges = Charges(self, self._cluster_state)
         self.needs = Needs(self)
+        self.turns = NamespaceTurns()
         self.outdated: dict[str, Task] = {}
         self.changed: dict[ResourceClaim, None] = {}
         self.is_simulated = False
@@ -76,6 +78,10 @@ class Devices:
             fits = self._fits[need] = Fits(self._cluster_state, self.inventory)
         return fits
 
+    def defers(self, task: Task, need: DeviceNeed) -> bool:
+        """Return whether a pod waits for the next session, because its need is new and its namespace's turn is over."""
+        return self.turns.is_over(task.namespace) and need not in self._fits and not self.is_simulated
+
     def availability(self, task: Task) -> str:
         """Return for each open request of a pod how many devices match, and how many of them are free."""
         return free_devices(self, task)
@@ -88,6 +94,7 @@ class Devices:
     def begin_session(self) -> None:
         """Start to look after reserved claims with the first session. A standby must leave them to the leader."""
         self.allocations.expire()
+        self._cluster_state.changes += self.turns.begin_session()  # deferred pods are retried on any change
         if not self._is_deciding:
             self._is_deciding = True
             for claim in self.claims.values():

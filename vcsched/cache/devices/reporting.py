@@ -6,6 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from vcsched.model.rules.devices import amounts
+from vcsched.model.rules.devices.effort import EFFORT
 from vcsched.model.rules.devices.requests import result_of
 from vcsched.model.rules.node_affinity import NAME_FIELD
 
@@ -32,7 +33,11 @@ def about_devices(devices: Devices, task: Task) -> str:
         else:
             version, told = devices.reports.get(claim.spec, (-1, ""))
             if version != devices.inventory.version:  # it reads every device, and many jobs share a spec
+                if devices.turns.is_over(task.namespace):
+                    return ""
+                before = EFFORT.units
                 told = _about_spec(devices.inventory, claim.spec)
+                devices.turns.spend(task.namespace, EFFORT.units - before)
                 devices.reports[claim.spec] = devices.inventory.version, told
         if told:
             return f"claim {claim.name}{told}"

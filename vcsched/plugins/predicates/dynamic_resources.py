@@ -12,6 +12,7 @@ import numpy as np
 
 from vcsched.framework.plugin import ALLOCATE, EVICT, Ask, Ledger, Nodes, OneNode, Op, Plugin, Verdict
 from vcsched.model.rules.devices.claims import DeviceNeed
+from vcsched.model.rules.devices.effort import EFFORT
 from vcsched.model.status import UNRESOLVABLE
 from vcsched.plugins.predicates.node_affinity import matching
 
@@ -76,7 +77,9 @@ class DynamicResources:
                 verdict.fail(code, reason, code)
             return
         rows = _rows(nodes)
+        before = EFFORT.units
         fits.refresh(need, rows)
+        self._devices.turns.spend(ask.task.namespace, EFFORT.units - before)
         outcomes = fits.outcomes[rows]
         for number, (code, reason) in enumerate(fits.refusals):
             if code:

@@ -36,6 +36,8 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.task import Task
 
+_DEFERRED = "the claims of its namespace are costly to evaluate, and it has not had its turn yet"
+
 
 class Predicates(Plugin):
     """`predicate.<Filter>Enable: false` leaves a filter out.
@@ -79,7 +81,7 @@ class Predicates(Plugin):
     def open(self, ssn: Session) -> None:
         self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
         self._nodes = ssn.nodes
-        self._shared = ssn.cluster.shared
+        self._shared, self._claims = ssn.cluster.shared, ssn.cluster.devices
         self._ask = ssn.search.ask
         ssn.pre_predicate.add(self, self.problem)
         add = ssn.predicate.add
@@ -138,6 +140,8 @@ class Predicates(Plugin):
             devices = self._ask(task).shape.devices
             if devices is not None and devices.problem:
                 return _failed("DynamicResources", devices.problem)._replace(stands=not task.devices.is_shared)
+            if devices is not None and self._claims.defers(task, devices):
+                return _failed("DynamicResources", _DEFERRED)
         form: Form = task.form
         try:
             return self._problems[form]

@@ -11,8 +11,9 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model.rules.devices.amounts import amount
+from vcsched.model.rules.devices.effort import EFFORT, STEP
 from vcsched.model.rules.devices.pools import Usage
-from vcsched.model.rules.devices.pruning import EqualRequests, equal_requests, within_constraints
+from vcsched.model.rules.devices.pruning import EqualRequests, by_attribute, equal_requests, within_constraints
 from vcsched.model.rules.devices.requests import MOST_DEVICES
 
 if TYPE_CHECKING:
@@ -92,8 +93,8 @@ def allocate(
 
 class _Search:
     __slots__ = (
-        "_all", "_as_if_empty", "_classes", "_consumed", "_equal", "_free", "_holders", "_last", "_left", "_requests",
-        "_shares", "_site", "_specs", "_values", "picks", "steps",
+        "_all", "_as_if_empty", "_classes", "_consumed", "_equal", "_free", "_groups", "_holders", "_last", "_left",
+        "_requests", "_shares", "_site", "_specs", "_values", "picks", "steps",
     )  # fmt: skip
 
     def __init__(
@@ -106,6 +107,7 @@ class _Search:
         self._all: dict[Option, list[Device]] = {}
         # Only in a thorough search:
         self._free: dict[Option, tuple[list[Device], str]] = {}  # `_candidates` before anything is picked
+        self._groups: dict[tuple[Option, str], dict[DeviceAttribute | None, list[Device]]] = {}  # those by attribute
         self._equal: list[EqualRequests] = []  # by request
         # What this search has picked so far:
         self._last: dict[int, Device] = {}  # by request
@@ -191,11 +193,12 @@ class _Search:
 
     def _viable(self, number: int, option: Option, count: int) -> tuple[list[Device], int]:
         """Return the devices that a request may still get, and how many of them the equal requests after it need."""
-        claim, equal, devices = self._requests[number][0], self._equal[number], self._free[option][0]
+        claim, equal = self._requests[number][0], self._equal[number]
+        devices = self._matching(claim, option)
         self._spend(len(devices))
         last = self._last.get(equal.previous)
         is_exclusive = not any(device.obj.allow_multiple_allocations for device in devices)
-        if is_exclusive and last is not None:
+        if is_exclusive and last in devices:
             devices = devices[devices.index(last) + 1 :]
         devices = [
             each for each in devices if not self._is_held(claim, option, each) and self._fits(claim, option, each)
@@ -204,6 +207,28 @@ class _Search:
         constraints = [self._specs[claim].obj.constraints[index] for index in option.constraints]
         return within_constraints(devices, constraints, count + later), later
 
+    def _matching(self, claim: int, option: Option) -> list[Device]:
+        """Return an option's candidates, or those that have the value of a `matchAttribute` which a pick has fixed."""
+        for index in option.constraints:
+            name, values = self._specs[claim].obj.constraints[index].match_attribute, self._values.get((claim, index))
+            if name and values:
+                if (option, name) not in self._groups:
+                    self._groups[option, name] = by_attribute(self._free[option][0], name)
+                return self._groups[option, name].get(values[0], [])
+        return self._free[option][0]
+
+    def _leaves_enough(self, number: int, option: Option) -> bool:
+        """Return whether each later request of the claim that shares a constraint with this one can still be served."""
+        claim = self._requests[number][0]
+        for later in range(number + 2, len(self._requests)) if self._equal and option.constraints else ():
+            of, (other, *alternatives) = self._requests[later]
+            if of != claim or alternatives or self._equal[later].previous > number or self._free[other][1]:
+                continue
+            is_tied = not set(option.constraints).isdisjoint(other.constraints)
+            if is_tied and other.count is not None and not self._viable(later, other, other.count)[0]:
+                return False
+        return True
+
     def _is_held(self, claim: int, option: Option, device: Device) -> bool:
         """Return whether this search has picked a device, so that the option cannot get it."""
         holders = self._holders.get(device, ())
@@ -211,6 +236,7 @@ class _Search:
 
     def _spend(self, steps: int) -> None:
         self.steps -= steps
+        EFFORT.units += STEP * steps if self._equal else 0
         if self.steps < 0:
             raise TooManyStepsError
 
@@ -250,7 +276,7 @@ class _Search:
                 continue
             self._last[number] = devices[index]
             if missing == 1:
-                is_solved = self._request(number + 1)
+                is_solved = self._leaves_enough(number, option) and self._request(number + 1)
             else:
                 is_solved = self._devices(
                     number, option, self._beside(claim, option, devices[index + 1 :]), missing - 1, later

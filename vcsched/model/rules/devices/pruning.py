@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 if TYPE_CHECKING:
     from collections.abc import Hashable, Sequence
 
-    from vcsched.kube.objects.devices import DeviceConstraint
+    from vcsched.kube.objects.devices import DeviceAttribute, DeviceConstraint
     from vcsched.model.rules.devices.pools import Device
     from vcsched.model.rules.devices.requests import Option
 
@@ -44,6 +44,14 @@ def _signature(claim: int, options: tuple[Option, ...]) -> Hashable | None:
         return None
     wanted = option.class_name, option.selectors, option.obj.tolerations, frozenset(option.capacity.items())
     return wanted, option.constraints and (claim, option.constraints)
+
+
+def by_attribute(devices: list[Device], name: str) -> dict[DeviceAttribute | None, list[Device]]:
+    """Group devices by the value of an attribute, keeping their order."""
+    groups: dict[DeviceAttribute | None, list[Device]] = {}
+    for device in devices:
+        groups.setdefault(device.attribute(name), []).append(device)
+    return groups
 
 
 def within_constraints(devices: list[Device], constraints: Sequence[DeviceConstraint], count: int) -> list[Device]:

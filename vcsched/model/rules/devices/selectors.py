@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakSet, WeakValueDictionary
 
 from vcsched.model.rules.devices.cel.cost import CostError
+from vcsched.model.rules.devices.effort import EFFORT
 
 if TYPE_CHECKING:
     from vcsched.model.rules.devices.cel.program import Program
@@ -90,6 +91,7 @@ class Selector:
             if len(self._results) >= MOST_KINDS:
                 self._results.clear()
             found = self._results[key] = self._run(program, device, key[2:])
+            EFFORT.units += program.spent
             if budget is not None:
                 budget.left -= program.spent
         return found

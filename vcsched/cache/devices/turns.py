@@ -1,0 +1,29 @@
+"""Limits the effort for the claims of one namespace in a session, so that many hard claims do not delay other pods."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Final
+
+MOST: Final = 25_000_000
+"""After so many units of `effort`, a namespace's further claims wait for the next session."""
+
+
+class NamespaceTurns:
+    """The effort of this session by namespace."""
+
+    def __init__(self) -> None:
+        self._spent: Counter[str] = Counter()
+
+    def spend(self, namespace: str, units: int) -> None:
+        if units:
+            self._spent[namespace] += units
+
+    def is_over(self, namespace: str) -> bool:
+        """Return whether a namespace has used up this session's effort."""
+        return self._spent[namespace] > MOST
+
+    def begin_session(self) -> bool:
+        """Start anew, and return whether some pods may have been deferred."""
+        spent, self._spent = self._spent, Counter()
+        return any(units > MOST for units in spent.values())

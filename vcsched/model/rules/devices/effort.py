@@ -1,0 +1,16 @@
+"""A count of the work that selectors and backtracking have done. Callers measure its increase."""
+
+from __future__ import annotations
+
+STEP = 250
+"""A step of the allocator takes about as long as so many units of a selector's cost."""
+
+
+class Effort:
+    """`units` are those of `cel.cost`."""
+
+    def __init__(self) -> None:
+        self.units = 0
+
+
+EFFORT = Effort()

@@ -12,10 +12,11 @@ from typing import Any
 
 import pytest
 
+from tests.workloads.operators import indexed, made
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.io import IO
 from vcsched.kube.link import Bind, Deleted, Link, Synced, Unreadable, Upsert, Wrote
-from vcsched.kube.objects import Node, Pod, PodGroup, Queue, key_of
+from vcsched.kube.objects import Node, Pod, PodGroup, Queue, Workload, key_of
 from vcsched.kube.process.parent import IOProcess
 from vcsched.kube.settings import IOSettings, LeaseSettings, Pace, Patience
 from vcsched.simulator.cluster import ApiServer
@@ -101,10 +102,10 @@ both = pytest.mark.parametrize("make", [thread, process])
 
 
 def world(pods: int = 60) -> World:
-    made = World()
-    made.nodes(4, cpu=64)
-    made.gang("train", pods=pods, cpu=1)
-    return made
+    cluster = World()
+    cluster.nodes(4, cpu=64)
+    cluster.gang("train", pods=pods, cpu=1)
+    return cluster
 
 
 def test_the_login_by_kubeconfig_gives_the_version_and_a_wrong_address_an_error(tmp_path: Path) -> None:
@@ -117,6 +118,21 @@ def test_the_login_by_kubeconfig_gives_the_version_and_a_wrong_address_an_error(
     with pytest.raises(ApiError):
         io.start()
     io.stop()
+
+
+def test_workloads_are_listed_in_the_version_that_discovery_names() -> None:
+    link = Link()
+    with ApiServer([made("batch/v1", "Job", "train", indexed(2))]) as server:
+        io = IO(link, IOSettings("", server.url, ("volcano",), pace=PACE, gangs_from=("owners",)))
+        io.start()
+        try:
+            io.follow(KINDS)
+            session = Session(link)
+            session.until(lambda: Workload in session.synced)
+        finally:
+            io.stop(5.0)
+
+    assert [obj.metadata.name for (kind, _), obj in session.objects.items() if kind is Workload] == ["train"]
 
 
 @both

@@ -106,9 +106,7 @@ class Reflector(Generic[O]):
         self._vital = vital
         self._pace = pace or Pace()
         self._resource = resource or KINDS[kind]
-        versions = self._resource.version, *OLDER_VERSIONS.get(kind, ())
-        self._paths = [self._resource._replace(version=each).path() for each in versions]
-        self._path = self._paths[0]
+        self._path = ""  # of the API version that was listed last
         self._version = ""  # where the watch goes on
         self._listed = False  # whether the server has ever given a whole list, and may still have the kind
         self._missing_since = 0.0
@@ -154,12 +152,13 @@ class Reflector(Generic[O]):
 
     async def _list_newest(self) -> None:
         """List the newest API version of the kind that the cluster serves."""
-        for path in self._paths:
-            self._path = path
+        versions = self._resource.version, *OLDER_VERSIONS.get(self.kind, ())
+        for version in versions:
+            self._path = self._resource._replace(version=version).path()
             try:
                 return await self._list()
             except ApiError as error:
-                if error.status != 404 or path == self._paths[-1]:
+                if error.status != 404 or version == versions[-1]:
                     raise
         return None
 

@@ -50,7 +50,6 @@ class _Watch(Reflector[Workload]):
     def use(self, version: str) -> None:
         """Read the kind in this version from the next list on."""
         self.version, self._resource = version, self._source.resource(version)
-        self._path = self._resource.path()
         self.known.decode = partial(read, self._source, self._resource.api_version)
         self.known.versions_restart()
 

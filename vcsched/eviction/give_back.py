@@ -85,7 +85,7 @@ def _first_displaced(ssn: Session, statement: Statement, pipelined: list[_Pipeli
         for number, placement in enumerate(group):
             ask = ssn.search.ask(placement.task)
             assert ask.queue is not None
-            with WithoutLeaving(ssn, placement.node, ssn.search.ask(placement.task)):
+            with WithoutLeaving(ssn, placement.node, ask):
                 fits = fit_test(ssn, ask, placement.node, ask.queue)()
             if not (fits and _pipeline(statement, placement)):
                 return group[number:]

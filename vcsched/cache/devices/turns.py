@@ -24,6 +24,6 @@ class NamespaceTurns:
         return self._spent[namespace] > MOST
 
     def begin_session(self) -> bool:
-        """Start anew, and return whether some pods may have been deferred."""
+        """Reset the counts, and return whether some pods may have been deferred."""
         spent, self._spent = self._spent, Counter()
         return any(units > MOST for units in spent.values())

@@ -5,7 +5,7 @@ The status is put back whole, with the resource version that it was read with, s
 
 A claim can contain JSON of a driver: opaque parameters in the spec and the allocation, and data in `status.devices`.
 The API server stores it as it was sent, and compares immutable fields byte for byte. Every patch and every answer in
-JSON formats it anew, so a write that has to keep such JSON goes through protobuf. The server ignores the spec in a
+JSON reformats it, so a write that has to keep such JSON goes through protobuf. The server ignores the spec in a
 write of the status, and a claim without an allocation has no JSON in its status.
 """
 

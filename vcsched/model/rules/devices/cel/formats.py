@@ -102,7 +102,7 @@ def host_and_port(value: bytes) -> tuple[str, str]:
 
 
 def escaped_path(value: bytes) -> str:
-    """Return a URL's path as it was written if that is a valid encoding, and else encoded anew."""
+    """Return a URL's path as it was written if that is a valid encoding, and else re-encoded."""
     path = url(value).path
     return path if quote(path, "/$&+,:;=@!'()*[]%") == path else quote(unquote(path), "/$&+,:;=@")
 

@@ -8,11 +8,13 @@ from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.objects import name_of
 from tests.matrix.situations import PREEMPT_ACTIONS, state_of
+from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 
 PROTECTED = {"annotations": {keys.PREEMPTABLE: "false"}}
+ONE_HOUR = {"annotations": {keys.RUNNING_ESTIMATE: "1h"}}
 
 
 def lasts(seconds: int) -> dict:
@@ -80,6 +82,64 @@ def test_when_counts_a_reservation_that_is_made_between_the_ends_of_pods(first_e
     cluster.step()
 
     assert cluster.ask(when, key="default/big")["seconds"] == pytest.approx(start_s, abs=5)
+
+
+@pytest.mark.parametrize("run_s", [10, 3600])
+def test_when_finds_the_start_of_each_job_in_a_line(run_s):
+    cluster = Cluster(configuration())
+    cluster.node("n", cpu=4)
+    for name in "abcd":
+        cluster.gang(name, cpu=4, **lasts(run_s))
+    cluster.step()
+
+    starts = [cluster.ask(when, key=f"default/{name}")["seconds"] for name in "bcd"]
+
+    assert starts == pytest.approx([run_s, 2 * run_s, 3 * run_s], abs=2)
+
+
+def test_when_answers_during_a_recording(tmp_path):
+    cluster = two_nodes_of_which_one_is_free_after_100_s(**PROTECTED)
+    cluster.gang("waits", cpu=2, priority_class="low")
+    Recorder(str(tmp_path)).begin(cluster.cache, cluster.scheduler, {"seconds": 60})
+    cluster.step()
+
+    assert 90 <= cluster.ask(when, key="default/waits")["seconds"] <= 100
+    cluster.step(60)  # the recording ends
+
+
+def add_gang_that_has_lost_a_node(cluster: Cluster, **options) -> None:
+    cluster.nodes(2, cpu=4)
+    lost = cluster.gang("big", pods=2, cpu=4, **options).pods[0]
+    cluster.step(times=2)
+    cluster.delete(cluster.get("Node", lost["spec"]["nodeName"]))
+    cluster.delete(lost)
+    cluster.replace_pod(lost)
+
+
+@pytest.mark.parametrize("options", [{}, ONE_HOUR, lasts(3600)], ids=["assumed", "estimate", "deadline"])
+def test_when_does_not_complete_a_gang_by_the_end_of_its_own_pods(options):
+    cluster = Cluster(configuration())
+    add_gang_that_has_lost_a_node(cluster, **options)
+    cluster.step(times=2)
+
+    answer = cluster.ask(when, key="default/big")
+
+    assert answer["seconds"] is None
+    assert answer["why"]
+
+
+def test_when_lets_the_pods_of_an_incomplete_gang_end_once_it_is_complete():
+    cluster = Cluster(configuration())
+    cluster.node("other", cpu=4)
+    cluster.gang("busy", cpu=4, **lasts(100))
+    cluster.step()
+    add_gang_that_has_lost_a_node(cluster, **ONE_HOUR)
+    cluster.gang("next", pods=2, cpu=4)
+    cluster.step(times=2)
+
+    big, following = [cluster.ask(when, key=f"default/{name}")["seconds"] for name in ("big", "next")]
+
+    assert following - big == pytest.approx(3600, abs=2)
 
 
 def test_a_gang_that_its_share_has_held_back_reserves_nodes_again_and_starts():

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Iterable
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.kube.link import Inbound
     from vcsched.kube.objects import Object
     from vcsched.model.job import Job
+    from vcsched.model.task import Task
 
 
 class Life:
@@ -37,10 +39,10 @@ class Life:
         self.hidden = hidden  # namespaces whose jobs the caller may not see
         self.scheduler = scheduler
         self.evicted: Counter[str] = Counter()  # pods by job
-        self.placed: list[str] = []  # uids of pods
+        self._binds: list[Bind] = []  # of the pods that have not started
         self._first: Job | None = None
         # What is replaced is kept for good: to take it down would touch, and so copy, most of the cluster.
-        self._before: list[object] = [self, cache.link, scheduler.metrics, scheduler.blocked_jobs]
+        self._before: list[object] = [self, cache.link, cache.on_events, scheduler.metrics, scheduler.blocked_jobs]
         self._link = cache.detach()
         scheduler.metrics = Metrics()  # another thread may have held a lock of the old ones
 
@@ -73,10 +75,23 @@ class Life:
             if type(message) is Evict:
                 news += self._successor(message)
             elif type(message) is Bind:
-                self.placed.append(message.uid)
+                self._binds.append(message)
             if number := getattr(message, "no", 0):
                 news.append(Wrote(number, True, 200))
         self.happen(news)
+
+    def start_bound_pods(self) -> list[Task]:
+        """Let the pods run that were bound since the last call, and return them. Until then they have no start time and
+        cannot be evicted, and their jobs count as admitted too."""
+        tasks, now = self.cache.cluster_state.tasks, datetime.fromtimestamp(self.cache.clock(), UTC)
+        binds, self._binds = [bind for bind in self._binds if bind.uid in tasks], []
+        if binds:
+            self.happen(upserts([_running(tasks[bind.uid].pod, bind, now) for bind in binds]))
+        started = [tasks[bind.uid] for bind in binds]
+        for task in started:
+            if task.job is not None and task.job.has_started():
+                self.cache.accounting.set_phase(task.job, "Running")  # it may end before the next session
+        return started
 
     def _keep_others_waiting(self) -> None:
         cluster_state, first = self.cache.cluster_state, self._first
@@ -103,6 +118,12 @@ class Life:
         if pod.metadata.owner_references:
             news.append(Upsert(made_anew(pod)))
         return news
+
+
+def _running(pod: Pod, bind: Bind, now: datetime) -> Pod:
+    meta = replace(pod.metadata, annotations=pod.metadata.annotations | (bind.annotations or {}))
+    status = replace(pod.status, phase="Running", start_time=now)
+    return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=bind.node), status=status)
 
 
 def made_anew(pod: Pod) -> Pod:

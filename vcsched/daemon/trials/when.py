@@ -127,6 +127,7 @@ class Future:
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
         self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
+        self._stalled: dict[str, list[Task]] = {}  # by job: pods that do not end while their gang is incomplete
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
 
     def basis(self) -> dict[str, Any]:
@@ -152,15 +153,14 @@ class Future:
 
     def _decide(self) -> Iterator[float]:
         """Run a session, and further ones while they evict pods. Yield the seconds passed after each."""
-        life, tasks = self._life, self._life.cache.cluster_state.tasks
+        life = self._life
         for _ in range(EVICTING_SESSIONS):
             evicted = life.evicted.total()
             life.session()
-            for uid in life.placed:
-                if uid in tasks:
-                    self._plan_end(tasks[uid])
-            life.placed.clear()
             yield self._passed
+            for task in life.start_bound_pods():
+                for each in [task, *self._stalled.pop(task.job_key, ())]:
+                    self._plan_end(each)
             if life.evicted.total() == evicted:
                 return
 
@@ -176,7 +176,8 @@ class Future:
             if task.status in ON_NODES:
                 self.ended += 1
                 self.known += is_known
-                yield replace(task.pod, status=replace(task.pod.status, phase="Succeeded"))
+                phase = "Failed" if _awaits_its_gang(task) else "Succeeded"
+                yield replace(task.pod, status=replace(task.pod.status, phase=phase))
             elif task.status == PENDING and task.job is not None and at > self._passed:
                 heapq.heappush(self._ends, (at, uid, is_known))  # it may still start in the next session
                 return
@@ -188,6 +189,9 @@ class Future:
         now, lengths = self._began + self._passed, self._life.cache.cluster_state.lengths
         if task.status == RELEASING:
             heapq.heappush(self._ends, (self._passed + GRACE_S, task.uid, True))
+            return
+        if _awaits_its_gang(task) and not task.pod.spec.active_deadline_seconds and self._deadline(task) is None:
+            self._stalled.setdefault(task.job_key, []).append(task)
             return
         ran_s, length_s = age_s(task, now), lengths.said_s(task) or lengths.regular_s(task.form)
         stated = [length_s - ran_s] if length_s is not None and length_s > ran_s else []
@@ -208,3 +212,8 @@ class Future:
             if deadline := watched.deadline if watched is not None else self._deadlines.get(owner.uid):
                 return deadline
         return None
+
+
+def _awaits_its_gang(task: Task) -> bool:
+    """Return whether a pod on a node cannot do its work, because pods of its gang's minimum are pending."""
+    return task.job is not None and bool(task.job.pending) and not task.job.has_started()

@@ -24,7 +24,8 @@ def reported(cluster: Cluster, job: str) -> str:
     return " | ".join(each.get("message", "") for obj in objects for each in obj["status"].get("conditions", ()))
 
 
-def test_a_node_that_is_held_for_the_replacement_of_a_pod_that_terminates_for_a_year_is_released_within_the_hour():
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_node_held_for_the_replacement_of_a_pod_that_terminates_for_a_year_is_released_within_the_hour(restarts):
     cluster = Cluster(configuration())
     cluster.kubelets.shutdown_s = YEAR_S
     cluster.nodes(3, cpu=4)
@@ -36,7 +37,12 @@ def test_a_node_that_is_held_for_the_replacement_of_a_pod_that_terminates_for_a_
 
     cluster.step(times=2)
     assert not cluster.nodes_of("waits")
-    cluster.step(600, times=6)
+    cluster.step(600, times=4)
+    if restarts:
+        cluster.restart()
+    cluster.step(600)
+    assert not cluster.nodes_of("waits")
+    cluster.step(600)
     assert cluster.nodes_of("waits") == ["n-2"]
 
 

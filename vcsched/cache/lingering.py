@@ -13,6 +13,7 @@ from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
+    from vcsched.kube.objects import Pod
     from vcsched.model.task import Task
 
 OVERDUE_S: Final = 120.0
@@ -20,6 +21,15 @@ OVERDUE_S: Final = 120.0
 AT_LEAST_S: Final = 30.0
 """A pod is awaited for this long in any case, because this machine's clock may be ahead of the API server's."""
 AT_MOST_S: Final = 3_600.0
+
+
+def longest_wait_s(pod: Pod, now: float) -> float:
+    """Return what is left of `AT_MOST_S` since a pod's deletion was requested, so that a restart does not renew it."""
+    meta = pod.metadata
+    if meta.deletion_timestamp is None:
+        return AT_MOST_S
+    requested = meta.deletion_timestamp.timestamp() - (meta.deletion_grace_period_seconds or 0)
+    return AT_MOST_S - max(0.0, now - requested)
 
 
 class LingeringPods:
@@ -34,7 +44,7 @@ class LingeringPods:
         """Start the time limit of a pod that the API server shows as terminating on a node."""
         deleted = task.pod.metadata.deletion_timestamp
         if deleted is not None and task.node_name and not self.are_awaited:
-            wait_s = min(max(deleted.timestamp() - now + OVERDUE_S, AT_LEAST_S), AT_MOST_S)
+            wait_s = max(min(deleted.timestamp() - now + OVERDUE_S, longest_wait_s(task.pod, now)), AT_LEAST_S)
             heappush(self._deadlines, (steady + wait_s, task.uid))
 
     def expire(self, steady: float) -> None:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.cache.handlers import pods
-from vcsched.cache.lingering import AT_MOST_S
+from vcsched.cache.lingering import longest_wait_s
 from vcsched.kube.keys import TASK_SPEC
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
@@ -66,7 +66,8 @@ class Successors:
             return
         within_s = _within_s(job)
         if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
-            within_s = min(within_s + podflags.ends_in_s(pod, self._cache.clock()), AT_MOST_S)
+            now = self._cache.clock()
+            within_s = max(within_s, min(within_s + podflags.ends_in_s(pod, now), longest_wait_s(pod, now)))
         self._expect(job, Lost(pod, task.role, self._cache.steady() + within_s))
 
     def _expect(self, job: Job, lost: Lost) -> None:

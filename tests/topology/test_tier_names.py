@@ -51,3 +51,14 @@ def test_a_hard_topology_in_a_cluster_without_domains_is_reported():
 
     (event,) = world.events("TopologyIgnored")
     assert "a hard networkTopology needs HyperNodes" in event.message
+
+
+def test_a_gang_that_waits_for_labelled_nodes_is_not_told_that_its_topology_is_ignored():
+    plugins = "{name: gang}, {name: network-topology-aware, arguments: {levels: [example.com/rack]}}"
+    world = SessionWorld(f"actions: enqueue, allocate\ntiers: [{{plugins: [{plugins}]}}]")
+    world.nodes(2, cpu=8)
+    add_gang(world, 2, highestTierAllowed=1)
+
+    world.session()
+
+    assert (world.why("train"), world.events("TopologyIgnored")) == ("needs one rack, and none has a node", [])

@@ -119,7 +119,8 @@ class Topology:
             limit = self.tier_limit(job, asked) if self._ssn.gradient_for_job else None
             if limit is not None:
                 part.constraint = self._constraint(job, asked, limit)
-                unresolved = unresolved or self._why_without_effect(asked)
+                if part.constraint.allowed.any():  # otherwise the job waits for a domain, and says so
+                    unresolved = unresolved or self._why_without_effect(asked)
             elif asked is not None and asked.mode != "soft":
                 unresolved = unresolved or self._why_unresolved(asked)
         if self._ssn.compat.volcano_topology and not self._ssn.cluster_state.domains.is_proper():

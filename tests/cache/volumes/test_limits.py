@@ -157,3 +157,18 @@ def test_a_node_takes_no_volume_of_a_driver_that_its_csi_node_lacks_until_the_dr
     world.session()
 
     assert world.binds() == {"default/web-0": "n-1"}
+
+
+def test_no_node_takes_a_volume_of_a_declared_driver_that_is_installed_nowhere() -> None:
+    world = SessionWorld()
+    world.node("n", cpu=8)
+    world.storage_class()
+    world.volume("disk")
+    world.claim("data", volume="disk")
+    world.add(limit("n", 8, driver=EBS))
+    world.add({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": PROVISIONER}, "spec": {}})
+    world.gang("web", cpu=1, claims=["data"])
+
+    world.session()
+
+    assert f"without the CSI driver {PROVISIONER}" in world.why("web")

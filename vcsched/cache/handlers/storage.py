@@ -55,7 +55,10 @@ def delete_class(cache: SchedulerCache, key: str, uid: str) -> None:
 
 
 def upsert_driver(cache: SchedulerCache, obj: CSIDriver) -> None:
-    cache.cluster_state.storage.offers.driver_came(obj)
+    storage = cache.cluster_state.storage
+    storage.offers.driver_came(obj)
+    if storage.topologies.declared(obj.metadata.name):
+        _tell(cache, [user for claim in storage.claims.values() for user in claim.users])
 
 
 def delete_driver(cache: SchedulerCache, key: str, uid: str) -> None:

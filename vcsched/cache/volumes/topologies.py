@@ -23,13 +23,15 @@ if TYPE_CHECKING:
 
 
 class Topologies:
-    """By node and driver. `partial` has the drivers that have been seen on some CSINodes and not on others."""
+    """By node and driver. `partial` has the drivers that some CSINode has lacked, although another one lists
+    them or they have a CSIDriver."""
 
     def __init__(self, nodes: Mapping[str, Node], reading: Reading) -> None:
         self._nodes = nodes
         self._reading = reading
         self._keys: dict[str, dict[str, tuple[str, ...]]] = {}
         self._listed: Counter[str] = Counter()  # by driver, how many CSINodes list it
+        self._declared: set[str] = set()  # by a CSIDriver; the provisioner of a class need not be a CSI driver
         self.partial: set[str] = set()
 
     def came(self, obj: CSINode) -> bool:
@@ -37,7 +39,16 @@ class Topologies:
         self.gone(obj.metadata.name)
         self._keys[obj.metadata.name] = {driver.name: driver.topology_keys for driver in obj.spec.drivers}
         self._listed.update(self._keys[obj.metadata.name].keys())
-        new = {driver for driver, count in self._listed.items() if count < len(self._keys)} - self.partial
+        return self._find_partial()
+
+    def declared(self, driver: str) -> bool:
+        """Take in the name of a CSIDriver. Returns whether it has become `partial`."""
+        self._declared.add(driver)
+        return self._find_partial()
+
+    def _find_partial(self) -> bool:
+        drivers = self._declared.union(self._listed) - self.partial
+        new = {driver for driver in drivers if self._listed[driver] < len(self._keys)}
         self.partial |= new
         return bool(new)
 

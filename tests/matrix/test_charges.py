@@ -166,6 +166,23 @@ def test_pending_pods_that_name_a_claim_do_not_lower_what_it_costs():
     assert (cluster.nodes_of("runs"), cluster.nodes_of("more")) == (["n"], [])
 
 
+@pytest.mark.parametrize("shares", SHARE_PLUGINS)
+@pytest.mark.parametrize(("holder", "limit", "bound"), [("a", 1, 0), ("a", 7, 0), ("a", 8, 3), ("b", 8, 3)])
+def test_pods_join_a_claim_only_if_the_limit_of_their_queue_covers_all_of_it(shares, holder, limit, bound):
+    cluster = with_two_names(8, shares=shares)
+    cluster.resource_claim("common", count=8)
+    cluster.queue("a")
+    cluster.queue("b", capability={DEVICE_CLASS: limit})
+    cluster.gang("first", queue=holder, cpu=1, devices=["common"])
+    cluster.step(times=2)
+
+    cluster.gang("joins", pods=3, queue="b", cpu=1, devices=["common"])
+    cluster.step(times=3)
+
+    assert len(cluster.nodes_of("joins")) == bound, state_of(cluster, "joins")
+    assert bound or "limit of the queue" in cluster.why("joins")
+
+
 def test_devices_that_all_nodes_reach_are_divided_once():
     cluster = Cluster(configuration())
     cluster.device_class()
@@ -308,3 +325,34 @@ def test_a_share_is_reclaimed_for_a_claim_whose_alternatives_are_of_different_cl
     cluster.settle()
 
     assert (cluster.nodes_of("big"), len(cluster.victims)) == (["n"], 1), state_of(cluster)
+
+
+@pytest.mark.parametrize("shares", SHARE_PLUGINS)
+@pytest.mark.parametrize(
+    "requests",
+    [{keys.VGPU_NUMBER: 1, keys.VGPU_MEMORY_PERCENTAGE: 100}, {keys.NVIDIA_GPU: 1}],
+    ids=["percentage", "extended resource"],
+)
+@pytest.mark.parametrize(("cards", "phase"), [(2, "Inqueue"), (3, "Pending")])
+def test_a_job_without_pods_is_admitted_to_reclaim_a_share_that_is_stated_in_other_terms(
+    shares, requests, cards, phase
+):
+    cluster = with_two_names(4, evicts="reclaim", shares=shares, plugins=VgpuMemory.plugins)
+    cluster.vgpus(cluster.get("Node", "n"), 4, memory=16_000)
+    for queue in "ab":
+        cluster.queue(queue, deserved={keys.VGPU_MEMORY: 32_000, DEVICE_CLASS: 2})
+    for name in small_jobs(4):
+        cluster.gang(name, queue="a", cpu=1, requests=requests)
+    cluster.settle()
+    big = cluster.gang("big", pods=cards, queue="b", cpu=1, requests=requests)
+    cluster.sync()
+    for pod in big.pods:
+        cluster.delete(pod)
+
+    cluster.step(times=3)
+    assert cluster.job("big").phase == phase
+    for pod in big.pods:
+        cluster.replace_pod(pod)
+    cluster.settle()
+
+    assert len(cluster.nodes_of("big")) == len(cluster.victims) == (cards if phase == "Inqueue" else 0)

@@ -17,6 +17,8 @@ from vcsched.eviction.obtainable import Obtainable, lower_jobs
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -57,7 +59,7 @@ class EvictionProspects:
         if self._preempts and self._by_preempting(job, queue, asked):
             return True
         if len(job.pending) < max(1, job.min_available):
-            return self._by_reclaiming_later(queue, asked)
+            return self._by_reclaiming_later(queue, minimum)
         return self._by_reclaiming(job, queue)
 
     def admitted(self, job: Job) -> None:
@@ -102,14 +104,17 @@ class EvictionProspects:
         self.hint = self._ssn.blocked_jobs.later_if_changed()
         return False
 
-    def _by_reclaiming_later(self, queue: Queue, asked: list[tuple[int, float]]) -> bool:
+    def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
         pods exist. The controller of a vcjob creates them only after admission."""
         ssn = self._ssn
         if not self._reclaims or ssn.would_reclaim is None:
             return False
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
-        wanted = {column: amount + float(before[column]) for column, amount in asked if amount > 0 and column != PODS}
+        index = ssn.space.index
+        asked = {name: amount + float(before[index[name]]) for name, amount in minimum.items() if amount > 0}
+        charged = ssn.cluster_state.held.charged_for(asked)
+        wanted = {index[name]: amount for name, amount in charged.items() if amount and index.get(name, PODS) != PODS}
         return ssn.would_reclaim(queue, wanted)
 
     def _by_reclaiming(self, job: Job, queue: Queue) -> bool:

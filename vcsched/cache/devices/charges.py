@@ -6,6 +6,7 @@ classes, whatever its selectors are. The pods that share a claim divide its char
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
@@ -17,7 +18,7 @@ from vcsched.model.rules.devices.requests import MOST_DEVICES
 from vcsched.model.status import PENDING
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Mapping
 
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.devices.devices import Devices
@@ -74,15 +75,22 @@ class Charges:
             return None
         parts = [self._of_devices(Choice(each, node.name).held, node.name) for each in picks]
         fixed = [claim for claim in own.claims if not (claim.is_extended or claim.is_open)]
-        unpaid = [claim for claim in fixed if not any(CHARGED[user.status] for user in claim.users.values())]
-        parts += [self._of_claim(claim, node.name) for claim in unpaid]
+        parts += [self._unpaid_by_queue(claim, task, node) for claim in fixed]
         served = served_on(node, own.backed)
         return all_of([*parts, *[_as_requested(task, each) for each in own.backed if each not in served]]).most
+
+    def for_extended(self, asked: Mapping[str, float]) -> Amounts:
+        """Return requests for extended resources under all names of their classes, unless device plugins serve some."""
+        if self._inventory.counts_requests:
+            return {}
+        wanted = asked.keys() - {name for name, _ in self._offers.plugins}
+        backing = self._inventory.backing
+        return self._offers.amounts([((backing[name], ""), int(asked[name])) for name in backing if name in wanted])
 
     # ------------------------------------------------------------------ claims
 
     def _share_of(self, claim: ResourceClaim, task: Task) -> Charge:
-        """Return a pod's part of a claim. A pending pod that would be the first to hold it may have to take it all."""
+        """Return a pod's part of a claim. A pending pod may have to take it all, unless only its job holds it."""
         assert task.devices is not None
         if claim.spec is None:
             return NO_CHARGE
@@ -92,12 +100,21 @@ class Charges:
             whole = self._of_claim(claim, task.node.name if task.node is not None else task.node_name)
         if len(claim.users) == 1:
             return whole
-        if claim.payers is None:
-            claim.payers = {user: number for number, user in enumerate(_payers(claim.users.values()))}
-        number, count = claim.payers.get(task), len(claim.payers)
+        payers = _numbered_payers(claim)
+        number, count = payers.get(task), len(payers)
         part = {} if number is None else {name: _part(amount, number, count) for name, amount in whole.least.items()}
-        is_paid = count > 0 and CHARGED[next(iter(claim.payers)).status]
+        is_paid = count > 0 and claim.paying_jobs.get(task.job_key) == count
         return Charge(part, whole.most if task.status == PENDING and not is_paid else part)
+
+    def _unpaid_by_queue(self, claim: ResourceClaim, task: Task, node: Node) -> Charge:
+        """Return the part of an allocated claim that a pending pod's queue is not charged for yet. Its limit must cover
+        all of that, because the pods of other queues may end first."""
+        whole, jobs = self._of_claim(claim, node.name), self._cluster_state.jobs
+        if len(claim.users) == 1 or task.job is None:
+            return whole
+        count, queue = len(_numbered_payers(claim)), task.job.queue
+        own = sum([pods for key, pods in claim.paying_jobs.items() if key in jobs and jobs[key].queue is queue])
+        return exactly({name: amount * (count - own) // count for name, amount in whole.most.items()}) if own else whole
 
     def _of_claim(self, claim: ResourceClaim, node_name: str) -> Charge:
         """Return what a claim takes. One whose devices are not all published takes at least what it asks for."""
@@ -193,6 +210,14 @@ def _as_written(spec: Spec, resources: Collection[str]) -> Amounts:
 
 def _as_requested(task: Task, backed: Backed) -> Charge:
     return exactly({backed.resource: task.form.as_asked().request.get(backed.resource)})
+
+
+def _numbered_payers(claim: ResourceClaim) -> dict[Task, int]:
+    """Return `claim.payers`, after bringing it and `claim.paying_jobs` up to date."""
+    if claim.payers is None:
+        claim.payers = {user: number for number, user in enumerate(_payers(claim.users.values()))}
+        claim.paying_jobs = Counter([user.job_key for user in claim.payers if CHARGED[user.status]])
+    return claim.payers
 
 
 def _payers(users: Collection[Task]) -> list[Task]:

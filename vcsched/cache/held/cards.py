@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 from vcsched.cache.held.kind import HeldResource
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from vcsched.model.amounts.charge import Charge
     from vcsched.model.amounts.resources import Amounts
     from vcsched.model.node import Node
@@ -47,6 +49,9 @@ class HeldCards(HeldResource):
 
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
         return self.state.shared.charge_on(task, node)
+
+    def charge_for(self, asked: Mapping[str, float]) -> Amounts:
+        return self.state.shared.charge_for(asked)
 
     def locks(self, task: Task) -> list[str]:
         return self.state.shared.locks(task)

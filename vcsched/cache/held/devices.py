@@ -79,6 +79,9 @@ class HeldDevices(HeldResource):
     def charge_on(self, task: Task, node: Node) -> Amounts | None:
         return self.state.devices.charges.on(task, node)
 
+    def charge_for(self, asked: Mapping[str, float]) -> Amounts:
+        return self.state.devices.charges.for_extended(asked)
+
     def hide_leftovers(self, node: Node) -> bool:
         return self.state.devices.allocations.hide_vacated(node, True)
 

@@ -92,6 +92,10 @@ class HeldResource:
         """Return what a pending task would take on a node; None if it does not fit, or its charge does not vary."""
         return None
 
+    def charge_for(self, asked: Mapping[str, float]) -> Amounts:
+        """Return the least that pods which do not exist yet would take, given the sum of their requests."""
+        return {}
+
     # ------------------------------------------------------------------ what a leaving pod frees
 
     def hide_leftovers(self, node: Node) -> bool:

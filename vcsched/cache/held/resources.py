@@ -13,7 +13,7 @@ from vcsched.cache.status_sums import CHARGED
 from vcsched.model.amounts.charge import Charge
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.held.kind import HeldResource
@@ -74,6 +74,13 @@ class HeldResources:
                 most.update(charge.most)
         asked = task.form.as_asked().request
         return self._forms.charged(asked, Charge(least, most)) if most else asked
+
+    def charged_for(self, asked: Mapping[str, float]) -> Amounts:
+        """Return the sum of the requests of pods that do not exist yet, with the least that the kinds would charge."""
+        amounts = dict(asked)
+        for kind in self.in_use:
+            amounts.update(kind.charge_for(asked))
+        return amounts
 
     def recharge(self, ledgers: Sequence[Ledger] = ()) -> None:
         """Bring the requests of the outdated tasks up to date. In a session, call it when all `ledgers` have seen the

@@ -72,6 +72,17 @@ class CardSizes:
             found = self._bounds[need] = all_of([self._of_part(*each) for each in parts])
         return found
 
+    def least_memory(self, asked: Mapping[str, float]) -> Amounts:
+        """Return the memory that requests for amounts, percentages or whole cards take on the smallest card."""
+        least: Amounts = {}
+        for kind, card, is_counted in self._cards:
+            if kind.memory and (cards := asked.get(kind.resources[0])):
+                memory, percent = asked.get(kind.memory, 0.0), asked.get(kind.percent, 0.0)
+                if is_counted:
+                    memory += card.memory * (percent if memory or percent else 100 * cards) // 100
+                least[kind.memory] = min(memory, least.get(kind.memory, memory))
+        return least
+
     def _of_part(self, kind: Kind, request: Request, part: ContainerRequest) -> Charge:
         possible = [NO_CHARGE] if request.is_optional else []  # on a node that registers no cards
         for other, card, is_counted in self._cards:

@@ -23,7 +23,7 @@ from vcsched.model.rules.sharing.kinds import enabled_kinds, not_enabled
 from vcsched.model.status import HOLDING, RELEASING
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable
+    from collections.abc import Hashable, Mapping
 
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.sharing.chooser import Need
@@ -325,6 +325,10 @@ class SharedDevices:
             return None
         picks = self.chooser.outcome(need, self._table.cells.cards[node.row], need.barred(pools)).picks
         return taken(task, [(pools[place], [g for _, g in each]) for place, each in picks]) if picks else None
+
+    def charge_for(self, asked: Mapping[str, float]) -> Amounts:
+        """Return the least memory of cards that pods with this sum of requests would take."""
+        return {} if self.counts_requests else self._sizes.least_memory(asked)
 
     def beyond_requests(self) -> dict[Queue, dict[str, int]]:
         """Return by queue how much more its pods were granted than they are charged for, which is nothing without

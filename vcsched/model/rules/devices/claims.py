@@ -48,8 +48,8 @@ class ResourceClaim:
 
     __slots__ = (
         "allocated", "awaited", "charged_for", "choice", "exists", "held", "hidden", "holders", "is_extended",
-        "is_leaving", "is_vacated", "is_writing", "name", "namespace", "owner", "payers", "spec", "status", "uid",
-        "users", "visible",
+        "is_leaving", "is_vacated", "is_writing", "name", "namespace", "owner", "payers", "paying_jobs", "spec",
+        "status", "uid", "users", "visible",
     )  # fmt: skip
 
     def __init__(self, namespace: str, name: str) -> None:
@@ -74,6 +74,7 @@ class ResourceClaim:
         self.hidden = 0
         self.awaited = 0
         self.payers: dict[Task, int] | None = None  # the users that divide its charge, numbered; None if outdated
+        self.paying_jobs: dict[str, int] = {}  # how many of them hold it, by job key
 
     @property
     def key(self) -> str:

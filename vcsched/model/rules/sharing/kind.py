@@ -59,6 +59,7 @@ class Kind:
     resources: tuple[str, ...] = ()
     also_serves: tuple[str, ...] = ()  # resources that a pod may name beside those, without an effect on its cards
     memory = cores = ""
+    percent = ""  # the resource that requests memory as a percentage of a card
 
     # ------------------------------------------------------------------ objects
 

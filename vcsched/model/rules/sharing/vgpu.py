@@ -52,10 +52,10 @@ class Vgpu(Kind):
     def __init__(self, config: NvidiaConfig) -> None:
         self._config = config
         self._count = config.resource_count_name or keys.VGPU_NUMBER
-        self._percent = config.resource_memory_percentage_name or keys.VGPU_MEMORY_PERCENTAGE
+        self.percent = config.resource_memory_percentage_name or keys.VGPU_MEMORY_PERCENTAGE
         self.memory = config.resource_memory_name or keys.VGPU_MEMORY
         self.cores = config.resource_core_name or keys.VGPU_CORES
-        self.resources = self._count, self.memory, self._percent, self.cores
+        self.resources = self._count, self.memory, self.percent, self.cores
         self._factor = max(1, config.gpu_memory_factor)
 
     def registered(self, node: Node, maps: Maps) -> dict[str, Card]:
@@ -75,7 +75,7 @@ class Vgpu(Kind):
 
     def offered(self, cards: Cards) -> dict[str, int]:
         memory = sum(card.memory for card in cards)
-        return {self._percent: 100 * len(cards), self.cores: 100 * len(cards), self.memory: memory}
+        return {self.percent: 100 * len(cards), self.cores: 100 * len(cards), self.memory: memory}
 
     def request(self, limits: Limits) -> Request | None:
         parts = limits.parts(*self.resources)

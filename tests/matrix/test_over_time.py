@@ -9,7 +9,7 @@ from tests.matrix.configuration import configuration
 from tests.matrix.objects import name_of
 from tests.matrix.situations import PREEMPT_ACTIONS, state_of
 from vcsched.daemon.recorder import Recorder
-from vcsched.daemon.trials.when import when
+from vcsched.daemon.trials.when import GRAIN, when
 from vcsched.kube import keys
 from vcsched.simulator.volumes import PROVISIONER
 
@@ -139,7 +139,7 @@ def test_when_lets_the_pods_of_an_incomplete_gang_end_once_it_is_complete():
 
     big, following = [cluster.ask(when, key=f"default/{name}")["seconds"] for name in ("big", "next")]
 
-    assert following - big == pytest.approx(3600, abs=2)
+    assert [big, following] == pytest.approx([100, 3700], rel=GRAIN)
 
 
 def test_a_gang_that_its_share_has_held_back_reserves_nodes_again_and_starts():

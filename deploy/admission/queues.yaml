@@ -156,6 +156,9 @@ spec:
       messageExpression: >-
         "in subGroupPolicy '" + variables.offenders[0].?name.orValue('')
         + "': must not specify 'highestTierAllowed' and 'highestTierName' in networkTopology simultaneously."
+    - expression: >-
+        [object.?spec.minResources.orValue({})].all(l, l.all(r, !quantity(string(l[r])).isLessThan(quantity('0'))))
+      message: amounts in minResources must be greater than or equal to 0
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -74,6 +74,8 @@ def test_the_policies_check_queues_groups_pods_and_the_rest(user):
         (hierarchy("root/a", "1"), "same length"),
         (hierarchy("root/a", "1/0"), "larger than 0"),
         (group(queue="default", subGroupPolicy=sub_groups), ""),
+        (group(minResources={"cpu": "500m", "pods": 0}), ""),
+        (group(minResources={"cpu": "-5"}), "or equal to 0"),
         (group(networkTopology=BOTH_TIERS), "simultaneously"),
         (group(subGroupPolicy=[{"name": "s", "networkTopology": BOTH_TIERS}]), "in subGroupPolicy 's'"),
         *((pod({MIN: value}), "") for value in ("3", "50%")),

@@ -111,6 +111,15 @@ def test_a_pod_that_fails_because_it_is_deleted_is_evicted_and_has_not_failed():
     assert triggers(one, pod(0, "Failed", **stopped, departed_s=5)) == [("RestartJob", "", 0)]
 
 
+@pytest.mark.parametrize("departed_s", [0, 5], ids=["node pressure", "lost node"])
+def test_a_pod_that_kubernetes_fails_is_evicted_if_a_policy_covers_that(departed_s):
+    disrupted = pod(0, "Failed", exit_code=137, disrupted=True, departed_s=departed_s)
+    both = read(job(policies=[on("PodFailed", "TerminateJob"), on("PodEvicted", "RestartJob")]))
+    only_failures = read(job(policies=[on("PodFailed", "RestartJob")]))
+
+    assert triggers(both, disrupted) == triggers(only_failures, disrupted) == [("RestartJob", "", 0)]
+
+
 def test_unknown_fires_also_after_a_restart():
     assert triggers(read(job(policies=[on("Unknown", "RestartJob")]), version=2), group="Unknown")
 

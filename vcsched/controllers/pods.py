@@ -39,6 +39,7 @@ class JobPod(msgspec.Struct, gc=False):
     departed_s: float = 0.0  # when the pod was seen to disappear
     deleting: bool = False
     interrupted: bool = False  # its deletion began before it had finished
+    disrupted: bool = False  # Kubernetes ends it, as under node pressure or on a lost node
     marked: bool = False  # the controller itself deletes it
     replaces: str = ""  # the annotation `keys.REPLACES`
     version: int = 0
@@ -83,8 +84,14 @@ class _Spec(Wire, frozen=True, kw_only=True):
     containers: tuple[_Container, ...] = ()
 
 
+class _Condition(Wire, frozen=True, kw_only=True):
+    type: str = ""
+    status: str = ""
+
+
 class _Status(Wire, frozen=True, kw_only=True):
     phase: str = ""
+    conditions: tuple[_Condition, ...] = ()
     container_statuses: tuple[_Container, ...] = ()
     init_container_statuses: tuple[_Container, ...] = ()
 
@@ -246,6 +253,7 @@ def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
         finished_s=max((seconds(end.finished_at) for end in ends.values()), default=0.0),
         deleting=bool(meta.deletion_timestamp),
         interrupted=bool(meta.deletion_timestamp) and was_unfinished,
+        disrupted=_Condition(type=keys.DISRUPTION_TARGET, status="True") in pod.status.conditions,
         marked=keys.OUT_OF_SYNC in annotations,
         replaces=annotations.get(keys.REPLACES, ""),
     )

@@ -132,7 +132,7 @@ def _causes(job: Job, pods: Collection[JobPod], group_phase: str) -> Iterator[Ca
         if not pod.deleting and not pod.departed_s:
             by_task[pod.task].append(pod)
         if pod.job_version >= version:
-            yield from _pod_causes(pod)
+            yield from _pod_causes(job, pod)
     for name, members in by_task.items():
         task = job.tasks[name]
         current = [pod for pod in members if pod.job_version >= version]
@@ -146,13 +146,17 @@ def _causes(job: Job, pods: Collection[JobPod], group_phase: str) -> Iterator[Ca
         yield Cause(UNKNOWN)
 
 
-def _pod_causes(pod: JobPod) -> Iterator[Cause]:
+def _pod_causes(job: Job, pod: JobPod) -> Iterator[Cause]:
     if pod.phase == PENDING and pod.replaces.count(",") == 2:
         event, exit_code, since = pod.replaces.split(",")
         if event in (POD_FAILED, POD_EVICTED):
             yield Cause(event, pod, parse_int(since, 40) or 0, parse_int(exit_code) or 0)
     if pod.phase == FAILED and not pod.interrupted:  # the kubelet fails every pod that it stops for a deletion
-        yield Cause(POD_FAILED, pod, pod.finished_s, pod.exit_code)
+        evicted = Cause(POD_EVICTED, pod, pod.finished_s)
+        if not (pod.disrupted and _first_match(job, evicted)):  # without such a policy, nothing would replace the pod
+            yield Cause(POD_FAILED, pod, pod.finished_s, pod.exit_code)
+        elif not pod.departed_s:
+            yield evicted
     if pod.departed_s:
         yield Cause(POD_EVICTED, pod, pod.departed_s)
     elif pod.phase == PENDING and not pod.deleting:

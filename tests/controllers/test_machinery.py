@@ -107,6 +107,15 @@ def test_a_pod_is_interrupted_if_its_deletion_began_before_it_failed(watch, stat
     assert [pod.interrupted for pod in departed] == [interrupted]
 
 
+@pytest.mark.parametrize("status", ["True", "False"])
+def test_a_pod_is_disrupted_if_its_condition_says_so(watch, status):
+    pods, _ = watch
+    conditions = [{"type": "Initialized", "status": "True"}, {"type": "DisruptionTarget", "status": status}]
+    pods.upsert(raw_pod(1, phase="Failed", conditions=conditions))
+
+    assert pods.of("n/j")["j-w-0"].disrupted == (status == "True")
+
+
 @pytest.mark.parametrize(("watched", "evictions"), [(True, 1), (False, 0)])
 def test_a_pod_that_may_be_newer_than_a_list_is_not_evicted_by_it(watch, watched, evictions):
     pods, departed = watch
@@ -140,6 +149,46 @@ def test_a_broken_key_is_retried_and_stops_no_other():
 
     asyncio.run(scenario())
     assert calls == ["broken", "good", "broken", "broken"]
+
+
+def test_namespaces_take_turns():
+    async def scenario():
+        calls = asyncio.Queue()
+        work = WorkQueue("test", calls.put)
+        for key in ("a/1", "a/2", "a/3", "b/1", "b/2"):
+            work.add(key)
+        running = asyncio.create_task(work.run(1))
+        order = [await calls.get() for _ in range(5)]
+        running.cancel()
+        return order
+
+    assert asyncio.run(scenario()) == ["a/1", "b/1", "a/2", "b/2", "a/3"]
+
+
+def test_long_reconciliations_in_two_namespaces_leave_a_worker_for_a_third():
+    sweeps = {f"{namespace}/{number}" for namespace in "ab" for number in range(20)}
+
+    async def scenario():
+        done, has_begun, may_end = asyncio.Queue(), asyncio.Event(), asyncio.Event()
+
+        async def reconcile(key):
+            has_begun.set()
+            if key in sweeps:
+                await may_end.wait()
+            await done.put(key)
+
+        work = WorkQueue("test", reconcile)
+        for key in sweeps:
+            work.add(key)
+        running = asyncio.create_task(work.run(16))
+        await has_begun.wait()
+        work.add("c/small")
+        assert await done.get() == "c/small"
+        may_end.set()
+        assert {await done.get() for _ in sweeps} == sweeps
+        running.cancel()
+
+    asyncio.run(scenario())
 
 
 @pytest.mark.parametrize(

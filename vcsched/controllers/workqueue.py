@@ -1,9 +1,14 @@
-"""The work queue of a controller: keys without duplicates, one worker for a key at a time, retries with back-off."""
+"""The work queue of a controller: keys without duplicates, one worker for a key at a time, retries with back-off.
+
+Namespaces take turns. A quarter of the workers serve only namespaces that have no worker yet, so that long
+reconciliations in one namespace do not hold up the others.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import logging
+from collections import Counter, deque
 from collections.abc import Awaitable, Callable
 
 from vcsched.controllers import metrics
@@ -23,12 +28,14 @@ class WorkQueue:
     def __init__(self, name: str, reconcile: Callable[[str], Awaitable[None]]) -> None:
         self._name = name
         self._reconcile = reconcile
-        self._ready: asyncio.Queue[str] = asyncio.Queue()
+        self._ready: dict[str, deque[str]] = {}  # by namespace, in the order of their turns
+        self._busy: Counter[str] = Counter()  # workers by namespace
+        self._has_work = asyncio.Event()
         self._dirty: set[str] = set()
         self._active: set[str] = set()
         self._timers: dict[str, asyncio.TimerHandle] = {}
         self._failures: dict[str, tuple[int, str]] = {}  # key -> failures in a row, and the last error
-        metrics.QUEUE_DEPTH.labels(name).set_function(self._ready.qsize)
+        metrics.QUEUE_DEPTH.labels(name).set_function(lambda: sum(map(len, list(self._ready.values()))))
 
     def add(self, key: str, after_s: float = 0.0) -> None:
         """Have a key reconciled, at the latest after a delay. Each reconciliation cancels the key's timer."""
@@ -45,7 +52,7 @@ class WorkQueue:
         self._cancel_timer(key)
         self._dirty.add(key)
         if key not in self._active:
-            self._ready.put_nowait(key)
+            self._put(key)
 
     def add_changed(self, old: Obj | None, new: Obj | None) -> None:
         """Add the key of a changed object; a listener for `Store.subscribe`."""
@@ -53,11 +60,28 @@ class WorkQueue:
 
     async def run(self, workers: int) -> None:
         """Work until cancelled."""
-        await asyncio.gather(*(self._work() for _ in range(workers)))
+        await asyncio.gather(*(self._work(workers - workers // 4) for _ in range(workers)))
 
-    async def _work(self) -> None:
+    def _put(self, key: str) -> None:
+        self._ready.setdefault(_namespace_of(key), deque()).append(key)
+        self._has_work.set()
+
+    def _take(self, common_workers: int) -> str | None:
+        """Remove and return the first key of the next namespace that may have another worker."""
+        for namespace in self._ready:
+            if len(self._active) < common_workers or namespace not in self._busy:
+                keys = self._ready.pop(namespace)
+                if len(keys) > 1:
+                    self._ready[namespace] = keys
+                return keys.popleft()
+        return None
+
+    async def _work(self, common_workers: int) -> None:
         while True:
-            key = await self._ready.get()
+            while (key := self._take(common_workers)) is None:
+                self._has_work.clear()
+                await self._has_work.wait()
+            self._busy[_namespace_of(key)] += 1
             self._dirty.discard(key)
             self._active.add(key)
             try:
@@ -69,8 +93,11 @@ class WorkQueue:
                 self._retry(key, error)
             finally:
                 self._active.discard(key)
+                self._busy -= Counter([_namespace_of(key)])
+            if self._ready:  # this namespace and one other may have a worker again
+                self._has_work.set()
             if key in self._dirty:
-                self._ready.put_nowait(key)
+                self._put(key)
             await asyncio.sleep(0)  # a long backlog without requests must not hold up the lease
 
     def _retry(self, key: str, error: Exception) -> None:
@@ -90,3 +117,8 @@ class WorkQueue:
     def _cancel_timer(self, key: str) -> None:
         if timer := self._timers.pop(key, None):
             timer.cancel()
+
+
+def _namespace_of(key: str) -> str:
+    """Return a key's namespace. An object without one takes turns by itself."""
+    return key.partition("/")[0]

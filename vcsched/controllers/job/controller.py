@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TypeVar
+from weakref import WeakValueDictionary
 
 from vcsched.controllers import kinds, metrics
 from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
@@ -85,6 +86,7 @@ class JobController:
         self._resources = Resources(cluster)
         self._memories: dict[str, _Memory] = {}
         self._pod_requests = asyncio.Semaphore(_POD_REQUESTS)
+        self._namespace_requests: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
         self._work = WorkQueue("job", self._reconcile)
         self._commands = Commands(cluster, kinds.JOB, self._work.add)
         self._children = Index(self._queues, lambda queue: at(queue, "spec", "parent") or "")
@@ -316,7 +318,7 @@ class JobController:
         job, key = memory.job, key_of(memory.job.obj)
         if step.delete:
             self._work.add(key, _GATHER_S)
-            if error := await self._in_batches(step.delete, partial(self._delete_pod, job, step.status)):
+            if error := await self._in_batches(job, step.delete, partial(self._delete_pod, job, step.status)):
                 self._record(job, Note("FailedDelete", f"Error deleting pods: {error.message}"))
                 raise error
         if step.delete_group and group is not None:
@@ -334,7 +336,7 @@ class JobController:
                 if trigger.cause.pod and trigger.cause.pod.departed_s
             }
             create = partial(self._create_pod, memory, name_of(group), step.status, inherited)
-            if error := await self._in_batches(free, create):
+            if error := await self._in_batches(job, free, create):
                 self._refused(memory, Note(lifecycle.FAILED_CREATE, f"Error creating pods: {error.message}"), error)
 
     def _refused(self, memory: _Memory, note: Note, error: ApiError) -> Note:
@@ -368,11 +370,15 @@ class JobController:
             if phase in metrics.JOB_PHASES and key_of(job.obj) in self._memories:
                 metrics.JOB_PHASES[phase].labels(key_of(job.obj), job.spec.queue).inc()
 
-    async def _in_batches(self, items: Sequence[T], request: Callable[[T], Awaitable[None]]) -> ApiError | None:
-        """Send one request for each item; returns the first refusal."""
+    async def _in_batches(
+        self, job: Job, items: Sequence[T], request: Callable[[T], Awaitable[None]]
+    ) -> ApiError | None:
+        """Send one request for each item; returns the first refusal. A namespace's requests first wait for each other,
+        so that those of another namespace do not queue behind all of them."""
+        of_namespace = self._namespace_requests.setdefault(job.namespace, asyncio.Semaphore(_POD_REQUESTS))
 
         async def limited(item: T) -> None:
-            async with self._pod_requests:
+            async with of_namespace, self._pod_requests:
                 await request(item)
 
         for start in range(0, len(items), _BATCH):

@@ -291,3 +291,18 @@ def test_who_went_for_an_earlier_pod_is_given_back_when_a_later_one_makes_room_f
 
     assert world.victims() == ["large-0"]
     assert world.placed("urgent") == 2
+
+
+def test_a_preemptor_starts_although_its_share_shrinks_while_its_victims_terminate() -> None:
+    world = cluster(SHIPPED)
+    world.running("old", on="n-0", cpu=2, priority_class="low")
+    world.gang("urgent", cpu=2, priority_class="high", min_resources=None)
+    world.session()
+    world.answer()
+    assert world.evicted() == ["default/old-0"]
+
+    world.queue("other")
+    world.gang("newcomer", cpu=2, queue="other", min_resources=None)
+    world.play_until_quiet()
+
+    assert (world.placed("urgent"), world.victims()) == (1, ["old-0"])

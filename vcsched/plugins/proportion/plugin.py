@@ -34,6 +34,7 @@ from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
 from vcsched.model.waiting.blocked import STANDS, RetryHint
 from vcsched.model.waiting.notes import Why
+from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
 from vcsched.plugins.proportion.restarts import without_gaps
@@ -214,13 +215,15 @@ class Proportion(Plugin):
         """Whether the queue is open and may hold one more such task. Partially bound gangs may have more.
 
         A task that cannot start has no part in the allowance. It is let through, so that its reason comes from the
-        nodes and autoscalers see it.
+        nodes and autoscalers see it. So is one for which pods were evicted: shares follow requests, so the evictions
+        themselves can shrink its allowance.
         """
         if not self._is_open(queue):
             return False
         if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
             return True
-        return self._usable.is_unmet(queue, task) and self._covers(_cells(self.limit), queue, task)
+        is_nominated = self._ssn.eviction_policy.keeps_nominations and nominated_node(self._ssn, task) is not None
+        return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(_cells(self.limit), queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""

@@ -72,6 +72,7 @@ class SharedDevices:
         self._sizes = CardSizes()
         self.counts_requests = False
         self.ignores_plugins = False
+        self._may_lock = False  # whether a bind of some enabled kind can need a node lock
 
     # ------------------------------------------------------------------ configuration
 
@@ -115,6 +116,7 @@ class SharedDevices:
         kinds = {} if settings is None else enabled_kinds(settings, self._config)
         policy = settings.policy if settings else ""
         self.chooser = Chooser(kinds, policy, self.states, state.numa, ignores_plugins=self.ignores_plugins)
+        self._may_lock = bool(settings and settings.locks_nodes) or any(kind.reads_lock for kind in kinds.values())
         state.global_version += 1
         self._granted_to.clear()
         self._sizes.has_changed = True
@@ -404,12 +406,14 @@ class SharedDevices:
 
     def locks(self, task: Task) -> list[str]:
         """Return the node annotations that must be taken before a pod is bound."""
-        return [key for key in dict.fromkeys(self._lock_of_each_kind(task)) if key]
+        return [key for key in dict.fromkeys(self._lock_of_each_kind(task)) if key] if self._may_lock else []
 
     def awaits_admissions(self, task: Task) -> bool:
         """Return whether a pod's bind waits until the kubelet has admitted the earlier pods with cards, because no
         lock keeps a device plugin from confusing them."""
-        return not self.ignores_plugins and "" in self._lock_of_each_kind(task)
+        if self.ignores_plugins or task.cards is None:
+            return False
+        return not self._may_lock or "" in self._lock_of_each_kind(task)
 
     def _lock_of_each_kind(self, task: Task) -> list[str]:
         """Return a node annotation, or "", for each kind of which a pod has cards."""

@@ -158,3 +158,18 @@ def test_a_nominated_node_is_held_while_the_device_configuration_is_read_after_a
     cluster.step(times=5)
 
     assert (cluster.nodes_of("urgent"), len(cluster.victims)) == (["n"], 1)
+
+
+def test_terminating_pods_are_not_called_system_pods():
+    cluster = Cluster(configuration())
+    cluster.kubelets.shutdown_s = 30
+    cluster.node("n", cpu=4)
+    (old,) = cluster.gang("old", cpu=4).pods
+    cluster.step(times=2)
+    old["metadata"] |= {"deletionTimestamp": stamp_of(cluster.now + 30), "deletionGracePeriodSeconds": 30}
+    cluster.update(old)
+    cluster.gang("waits", cpu=4)
+
+    cluster.step()
+
+    assert "terminating pods use 4 of 4" in cluster.why("waits")

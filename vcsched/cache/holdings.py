@@ -61,6 +61,11 @@ class ResourceUsage:
             self._held_by[name] = self._held(name)
         return self._held_by[name]
 
+    def terminating(self, name: str) -> float:
+        """What terminating pods are about to free."""
+        nodes = self._cluster_state.nodes
+        return float(nodes.releasing[self._cluster_state.space.index[name], : nodes.n].sum())
+
     def largest_node(self, name: str) -> float:
         """The most that one node offers."""
         nodes, column = self._cluster_state.nodes, self._cluster_state.space.index.get(name)

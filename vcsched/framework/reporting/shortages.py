@@ -172,6 +172,8 @@ def _users(holdings: ResourceUsage, job: Job, name: str, total: float) -> str:
         return f"{named(held.largest, job)} uses {human(name, held.most)} of {human(name, total)}"
     if held.jobs:
         return f"{held.jobs:,} jobs use {human(name, held.used)} of {human(name, total)}"
+    if terminating := holdings.terminating(name):
+        return f"terminating pods use {human(name, terminating)} of {human(name, total)}"
     return f"pods outside the queues, such as system pods, use {human(name, held.used)} of {human(name, total)}"
 
 

@@ -1,1 +1,1 @@
-"""The one cluster state of the cluster, its sums, and what is written back to the API server."""
+"""The cluster state, its sums, and what is written back to the API server."""

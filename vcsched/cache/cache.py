@@ -1,4 +1,4 @@
-"""SchedulerCache: the scheduler's cluster state of the cluster; all input and output goes through it.
+"""SchedulerCache: the scheduler's cluster state; all input and output goes through it.
 
 Belongs to the session thread. `drain` takes in everything that arrived on the link; `begin_session` brings
 derived sums up to date; binder, evictor and status writer turn a session's decisions into messages. What a

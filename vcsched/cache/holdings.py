@@ -63,8 +63,7 @@ class ResourceUsage:
 
     def terminating(self, name: str) -> float:
         """What terminating pods are about to free."""
-        nodes = self._cluster_state.nodes
-        return float(nodes.releasing[self._cluster_state.space.index[name], : nodes.n].sum())
+        return float(self._cluster_state.total("releasing")[self._cluster_state.space.index[name]])
 
     def largest_node(self, name: str) -> float:
         """The most that one node offers."""

@@ -183,6 +183,50 @@ def test_pods_join_a_claim_only_if_the_limit_of_their_queue_covers_all_of_it(sha
     assert bound or "limit of the queue" in cluster.why("joins")
 
 
+def two_queues_on_a_claim_of_four(shares: str, **options) -> Cluster:
+    """Each queue may use 5 of 16 devices, and has a job of its name on the claim."""
+    cluster = with_two_names(16, shares=shares, **options)
+    cluster.resource_claim("common", count=4)
+    for queue in "ab":
+        cluster.queue(queue, capability={DEVICE_CLASS: 5})
+        cluster.gang(queue, queue=queue, cpu=1, devices=["common"], priority_class="high")
+        cluster.step(times=2)
+    return cluster
+
+
+@pytest.mark.parametrize("shares", ["proportion", "capacity"])
+@pytest.mark.parametrize("queue", ["a", "b"], ids=["first", "joined"])
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_queue_holds_its_limit_for_all_of_a_claim_until_it_leaves_it(shares, queue, restarts):
+    cluster = two_queues_on_a_claim_of_four(shares)
+    if restarts:
+        cluster.restart()
+    for name in "xyz":
+        cluster.gang(name, queue=queue, cpu=1, **BY_CLAIM)
+    cluster.step(times=3)
+    assert (cluster.count_running("ab"), cluster.count_running("xyz")) == (2, 1)
+    assert "2 more are held for devices that it shares with other queues" in cluster.why("z")
+
+    cluster.jobs.finish(queue)
+    cluster.step(times=3)
+
+    assert cluster.count_running("xyz") == 3
+
+
+@pytest.mark.parametrize("shares", ["proportion", "capacity"])
+@pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
+@pytest.mark.parametrize(("pods", "evicted"), [(1, 1), (2, 0)])
+def test_preemption_counts_the_limit_that_is_held_for_a_claim(shares, action, pods, evicted):
+    cluster = two_queues_on_a_claim_of_four(shares, evicts=action)
+    cluster.gang("old", queue="b", cpu=1, priority_class="low", **BY_CLAIM)
+    cluster.step(times=2)
+
+    cluster.gang("big", pods=pods, queue="b", cpu=1, priority_class="high", **BY_CLAIM)
+    cluster.settle()
+
+    assert len(cluster.victims) == len(cluster.nodes_of("big")) == evicted, state_of(cluster)
+
+
 def test_devices_that_all_nodes_reach_are_divided_once():
     cluster = Cluster(configuration())
     cluster.device_class()

@@ -12,7 +12,7 @@ from weakref import WeakKeyDictionary
 
 from vcsched.cache.devices.allocations import extended_spec, served_on
 from vcsched.cache.status_sums import CHARGED
-from vcsched.model.amounts.charge import NO_CHARGE, Charge, all_of, exactly, one_of
+from vcsched.model.amounts.charge import NO_CHARGE, Charge, DividedCharge, all_of, exactly, one_of
 from vcsched.model.rules.devices.claims import Choice
 from vcsched.model.rules.devices.requests import MOST_DEVICES
 from vcsched.model.status import PENDING
@@ -47,6 +47,7 @@ class Charges:
     def outdate(self, claim: ResourceClaim) -> None:
         """Have the pods of a claim charged again."""
         claim.payers = None
+        self._cluster_state.held.divided.pop(claim, None)
         self._cluster_state.held.outdated.update(dict.fromkeys(claim.users.values()))
 
     def follow(self, claim: ResourceClaim) -> None:
@@ -101,6 +102,8 @@ class Charges:
         if len(claim.users) == 1:
             return whole
         payers = _numbered_payers(claim)
+        if len(claim.paying_jobs) > 1 and task in payers:
+            self._cluster_state.held.divided[claim] = DividedCharge(whole.least, claim.paying_jobs, claim.users)
         number, count = payers.get(task), len(payers)
         part = {} if number is None else {name: _part(amount, number, count) for name, amount in whole.least.items()}
         is_paid = count > 0 and claim.paying_jobs.get(task.job_key) == count

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.cache.status_sums import CHARGED
-from vcsched.model.amounts.charge import Charge
+from vcsched.model.amounts.charge import Charge, DividedCharge
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -25,7 +25,8 @@ if TYPE_CHECKING:
 
 class HeldResources:
     """`kinds` has all kinds, and `in_use` those that have applied to a pod. `outdated` has the tasks whose charge may
-    have changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node."""
+    have changed, until `recharge`. `varies` is set once the charge of a pending pod has depended on its node.
+    A kind lists in `divided` what several jobs pay together, under keys of its own."""
 
     def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
         self._accounting, self._forms = cache.accounting, cache.forms
@@ -33,6 +34,7 @@ class HeldResources:
         self.in_use: list[HeldResource] = []
         self.outdated: dict[Task, None] = {}
         self.varies = False
+        self.divided: dict[object, DividedCharge] = {}
 
     # ------------------------------------------------------------------ pods
 

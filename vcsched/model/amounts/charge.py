@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable, Mapping
 from typing import NamedTuple
 
 from vcsched.model.amounts.resources import Amounts
@@ -26,6 +26,14 @@ class Charge(NamedTuple):
 
 
 NO_CHARGE = Charge({}, {})
+
+
+class DividedCharge(NamedTuple):
+    """Amounts that the pods of several jobs pay in equal parts."""
+
+    amounts: Amounts
+    payers: Mapping[str, int]  # pods by job key
+    users: Container[str]  # uids, also of pending pods
 
 
 def exactly(amounts: Amounts) -> Charge:

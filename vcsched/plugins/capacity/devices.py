@@ -6,10 +6,12 @@ They take no part in admission, so a job above its quota is admitted and then wa
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.devices import amounts
@@ -62,7 +64,12 @@ class DeviceQuota:
         return limits._replace(most=most, capability=capability)
 
     def excess(self, ssn: Session, books: Books, queue: Queue, task: Task) -> Why | None:
-        """Return why the claims of a pod break a quota in a way that its request does not show, or None."""
+        """Return why a pod's claims, or those that its queue shares with others, break a limit in a way that its
+        request does not show, or None."""
+        for row in books.ways.get(queue.name, ()) if ssn.cluster_state.held.divided else ():
+            owner, is_inside = books.tree.name_of[row], partial(_is_inside, books.tree, row)
+            if (why := excess_by_divided_charges(ssn, task, owner, is_inside, books.held, books.most)) is not None:
+                return why
         if not self._quotas or task.devices is None:
             return None
         written = [name for claim in task.devices.claims if claim.spec is not None for name in claim.spec.written]
@@ -86,6 +93,10 @@ class DeviceQuota:
         return self._has_capacities and of in map(amounts.class_of, quota)
 
 
+def _is_inside(tree: Tree, row: int, queue_name: str) -> bool:
+    return row in tree.paths.get(queue_name, ())
+
+
 def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
     """Return what the claims of a pending pod and of the placed pods in and below a queue name of a resource. Volcano
     limits also what no node offers, which is in no request."""
@@ -93,7 +104,7 @@ def _claimed(ssn: Session, tree: Tree, row: int, task: Task, name: str) -> int:
         claim: claim.spec.written.get(name, 0)
         for user in ssn.cluster.devices.users.values()
         if user is task or (user.node is not None and user.status != RELEASING)
-        if user.devices is not None and user.job is not None and row in tree.paths.get(user.job.queue_name, ())
+        if user.devices is not None and user.job is not None and _is_inside(tree, row, user.job.queue_name)
         for claim in user.devices.claims
         if claim.spec is not None
     }

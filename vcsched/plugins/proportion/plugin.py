@@ -16,6 +16,7 @@ from vcsched.columns.space import PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.queues.charge_filter import ChargeFilter
+from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
@@ -80,6 +81,7 @@ class Proportion(Plugin):
     def open(self, ssn: Session) -> None:
         self._ssn = ssn
         self._usable = ssn.usable
+        self._divided = ssn.cluster_state.held.divided
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
@@ -238,15 +240,21 @@ class Proportion(Plugin):
         for column, amount in task.request.items:
             if amount > 0 and column != PODS and charged[column][row] + amount > allowance[column][row]:
                 return False
-        return True
+        return not self._divided or self._divided_excess(queue, task) is None
 
-    def hint(self, queue: Queue, task: Task) -> RetryHint:
+    def _divided_excess(self, queue: Queue, task: Task) -> Why | None:
+        held, limit = self._charged, _cells(self.limit)
+        return excess_by_divided_charges(self._ssn, task, queue.name, lambda name: name == queue.name, held, limit)
+
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """What the queue may hold beyond what it does, of the resource that refuses the task."""
         if self._is_open(queue):
             for column, amount in task.request.items:
                 place = _is_partially_bound(task), queue.row, column
                 if amount > 0 and column != PODS and self._left(*place) < amount:
                     return RetryHint(partial(self._left, *place), amount, ("left", *place))
+            if self._divided:
+                return None
         return STANDS
 
     def _left(self, is_partially_bound: bool, row: int, column: int) -> float:
@@ -261,7 +269,7 @@ class Proportion(Plugin):
         if found := excesses(needs.amounts, held, partial(self._most, queue.row)):
             return self._why_no_more(queue, found, needs) or ""
         found = excesses(needs.amounts, held, lambda name: self._allowance[self._column[name]][queue.row])
-        return over_share(queue, dearest(found), needs) if found else ""
+        return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
     def limited(self, job: Job, needs: Needs) -> Why | None:
         """The queue's capability, if the gang needs more."""

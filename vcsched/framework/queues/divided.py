@@ -1,0 +1,47 @@
+"""Holds a part of a queue's limit for charges that its pods divide with pods outside it, as of a shared claim.
+
+The other pods may end first. The queue is then charged for all of it, and must still be within its limit.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.amounts.resources import human
+from vcsched.model.waiting.notes import LIMIT, Why
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.columns.table import Cells
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Task
+
+
+def excess_by_divided_charges(
+    ssn: Session, task: Task, owner: str, is_inside: Callable[[str], bool], held: Cells, limit: Cells
+) -> Why | None:
+    """Return why the limit of the queue `owner` would not cover a pending pod after the other pods have ended, or None.
+    `is_inside` says whether the queue of a given name counts against that limit."""
+    row = ssn.queues[owner].row
+    for column, amount in task.request.items:
+        most, name = limit[column][row], ssn.space.names[column]
+        if amount > 0 and most < ssn.total[column]:
+            rest = _paid_by_others(ssn, task, name, is_inside)
+            if rest and held[column][row] + rest + amount > most:
+                uses = f"queue {owner} may use {name} {human(name, most)} and uses {human(name, held[column][row])}"
+                shares = f"{human(name, rest)} more are held for devices that it shares with other queues"
+                return Why(LIMIT, f"{uses}; {shares}", name)
+    return None
+
+
+def _paid_by_others(ssn: Session, task: Task, name: str, is_inside: Callable[[str], bool]) -> float:
+    """Return the other pods' parts of a resource. A charge that the pod itself would join is in its own request."""
+    jobs, rest = ssn.cluster_state.jobs, 0.0
+    for charge in ssn.cluster_state.held.divided.values():
+        if name in charge.amounts and task.uid not in charge.users:
+            own = sum([pods for key, pods in charge.payers.items() if key in jobs and is_inside(jobs[key].queue_name)])
+            if own:
+                count = sum(charge.payers.values())
+                rest += charge.amounts[name] * (count - own) // count
+    return rest

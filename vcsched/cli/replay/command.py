@@ -15,7 +15,7 @@ from vcsched.built import built
 from vcsched.cli.asking import WrongUseError
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
-from vcsched.cli.replay.report import page
+from vcsched.cli.replay.report import DELAY_TITLES, delay_rows, page
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.workload import Workload
@@ -36,6 +36,7 @@ LONGEST_PERIOD_S = 7 * 86400.0
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
 @click.argument("source", type=FILE)
 @click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it is not beside SOURCE.")
+@click.option("--queues", type=FILE, help="For CSV and sacct: Queue manifests, as from `kubectl get queues -o yaml`.")
 @click.option(
     "--conf",
     "files",
@@ -52,6 +53,7 @@ LONGEST_PERIOD_S = 7 * 86400.0
 def replay(
     source: Path,
     nodes: Path | None,
+    queues: Path | None,
     files: tuple[Path, ...],
     plugins_dir: str,
     seed: int,
@@ -66,12 +68,12 @@ def replay(
     """
     if period is not None and not (math.isfinite(period) and period <= LONGEST_PERIOD_S):
         raise click.BadParameter(f"it must be at most {LONGEST_PERIOD_S:,.0f} seconds", param_hint="--period")
-    _check_output(output, [source, *files, *([nodes] if nodes else [])])
+    _check_output(output, [source, *files, *filter(None, (nodes, queues))])
     registry = Registry(plugins_dir)
     try:
         registry.load_custom()
         configurations = _configurations(files, registry)
-        workload = read(source, nodes)
+        workload = read(source, nodes, queues)
     except (SourceError, PluginLoadError, OSError) as error:
         raise click.ClickException(printable(str(error))) from None
     for note in workload.notes:
@@ -82,6 +84,9 @@ def replay(
         figures = _run(workload, Course(workload, configuration, seed=seed, period_s=period or 0.0, registry=registry))
         runs.append({"name": name, "figures": figures})
         click.echo(f"{name}: {_summary(figures)}; {time.perf_counter() - began:.0f} s")
+        for queue, *cells in delay_rows(figures):
+            said = ", ".join(f"{title} {cell}" for title, cell in zip(DELAY_TITLES, cells, strict=True))
+            click.echo(printable(f"  queue {queue}: {said}"))
     report: dict[str, Any] = {"formatVersion": REPORT, "source": source.name, "version": built().version}
     report |= {"seed": seed, "notes": list(workload.notes), "runs": runs}
     try:

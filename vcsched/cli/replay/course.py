@@ -44,6 +44,7 @@ class Moved(NamedTuple):
     job: int
     pods: tuple[Pod, ...]
     sign: int
+    is_eviction: bool = False
 
 
 class _Job:
@@ -135,6 +136,11 @@ class Course:
                 return
             self.now_s = max(self.now_s + self.period_s, min(events))
 
+    def delays_s(self) -> dict[int, float]:
+        """Return the delay of each job that has ended: its completion minus its submission and its run time."""
+        jobs = self.workload.arrivals
+        return {n: max(0.0, end_s - jobs[n].at_s - jobs[n].runs_s) for n, end_s in self.ended_s.items()}
+
     # ------------------------------------------------------------------ parts
 
     def _is_worth_it(self) -> bool:
@@ -202,7 +208,7 @@ class Course:
         pod = job.placed.pop(uid)
         self.evicted += 1
         self._put(Deleted(Pod, key_of(pod), uid))
-        yield Moved(self.now_s, job.number, (pod,), -1)
+        yield Moved(self.now_s, job.number, (pod,), -1, is_eviction=True)
         again = made_anew(pod)
         job.waiting[again.metadata.uid] = again
         self._jobs[again.metadata.uid] = job

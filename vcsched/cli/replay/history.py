@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter, defaultdict
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -48,6 +49,9 @@ class History:
         self._queue = [a.group.spec.queue if a.group is not None else "default" for a in workload.arrivals]
         self._moves: dict[str, list[tuple[float, float]]] = defaultdict(list)  # by queue: (when, change)
         self._pieces = Pieces()
+        self._bound_s: dict[str, float] = {}  # by the uid of each running pod
+        self._evicted_s: dict[int, set[float]] = defaultdict(set)  # by job: when it lost pods
+        self._lost: dict[int, float] = defaultdict(float)  # by job, in resource-seconds
 
     def take(self, moved: Moved) -> None:
         """Pods of a job began or ended to hold room."""
@@ -55,6 +59,22 @@ class History:
         self._moves[self._queue[moved.job]].append((moved.at_s, sum(sizes)))
         for pod, size in zip(moved.pods, sizes, strict=True):
             self._pieces.take(moved.at_s, pod.spec.node_name, size)
+            if moved.sign > 0:
+                self._bound_s[pod.metadata.uid] = moved.at_s
+                continue
+            ran_s = moved.at_s - self._bound_s.pop(pod.metadata.uid)
+            if moved.is_eviction:
+                self._evicted_s[moved.job].add(moved.at_s)
+                self._lost[moved.job] += abs(size) * ran_s
+
+    def interruptions(self, jobs: Sequence[int]) -> int:
+        """Return how often these jobs lost pods to eviction. Pods of one job that go together count once."""
+        return sum(len(self._evicted_s.get(number, ())) for number in jobs)
+
+    def work_lost(self, jobs: Sequence[int]) -> float:
+        """Return the work that the evicted pods of these jobs had done, as a part of the work that the jobs need."""
+        needed = sum(self._size[number] * self._workload.arrivals[number].runs_s for number in jobs)
+        return sum(self._lost.get(number, 0.0) for number in jobs) / needed if needed else 0.0
 
     def _asked(self, arrival: Arrival) -> float:
         """How much of the main resource the job asks."""
@@ -105,6 +125,7 @@ class History:
             "wait": _waits(waits),
             "bySize": self._by_size(course),
             "byQueue": self._by_queue(course),
+            "delayByQueue": self._delay_by_queue(course),
             "series": {
                 "hours": _rounded(times / HOUR_S),
                 "waiting": [int(count) for count in waiting(times)],
@@ -165,6 +186,22 @@ class History:
             }
             for name, rows in sorted(found.items())
         }
+
+    def _delay_by_queue(self, course: Course) -> dict[str, dict[str, float | None]]:
+        """Return delay, interruptions and work lost of each queue with jobs. Its delay is None if no job ended."""
+        jobs: dict[str, list[int]] = defaultdict(list)
+        for number, name in enumerate(self._queue):
+            jobs[name].append(number)
+        delays_s, found = course.delays_s(), {}
+        for name, numbers in sorted(jobs.items()):
+            minutes = [delays_s[number] / 60.0 for number in numbers if number in delays_s]
+            found[name] = {
+                "meanDelayMinutes": round(sum(minutes) / len(minutes), 1) if minutes else None,
+                "interruptions": self.interruptions(numbers),
+                "workLost": round(self.work_lost(numbers), 4),
+                "neverEnded": len(numbers) - len(minutes),
+            }
+        return found
 
 
 def _unit(name: str) -> float:

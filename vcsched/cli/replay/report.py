@@ -9,6 +9,7 @@ from typing import Any
 
 WIDTH, HEIGHT = 560, 180
 COLOURS = ("#2f6fed", "#12a594", "#e5484d", "#f5a623", "#8e4ec6", "#46a758", "#0091ff", "#ab6400", "#98a1ab")
+DELAY_TITLES = ("mean delay", "interruptions", "work lost", "unfinished jobs")
 
 _PAGE = Template("""\
 <!doctype html>
@@ -83,9 +84,24 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
                 ("queue", "jobs", "hours", "mean wait min", "slowdown"),
                 [(queue, *_cells(row)) for queue, row in figures["byQueue"].items()],
             ),
+            _table(("queue", *DELAY_TITLES), delay_rows(figures)) if "delayByQueue" in figures else "",
             "</section>",
         )
     )
+
+
+def delay_rows(figures: Mapping[str, Any]) -> list[tuple[str, ...]]:
+    """Return a row of text for each queue: its name, and a cell for each of `DELAY_TITLES`."""
+    return [
+        (
+            queue,
+            "unknown" if row["meanDelayMinutes"] is None else f"{row['meanDelayMinutes']:,.1f} min",
+            f"{row['interruptions']:,}",
+            f"{row['workLost']:.1%}",
+            f"{row['neverEnded']:,}",
+        )
+        for queue, row in figures["delayByQueue"].items()
+    ]
 
 
 def _cells(row: Mapping[str, float]) -> Iterator[str]:

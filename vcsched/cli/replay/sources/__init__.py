@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cli.replay.sources import dump, objects, recording, swf, table
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.queues import with_queues
 from vcsched.cli.replay.sources.sheet import NoHeaderError
 from vcsched.cli.replay.sources.text import UNPACK
 from vcsched.kube.link import Upsert
@@ -16,9 +17,9 @@ if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Workload
 
 
-def read(path: Path, nodes: Path | None) -> Workload:
+def read(path: Path, nodes: Path | None, queues: Path | None = None) -> Workload:
     """The workload in a file, whose name says what it is. SourceError if it cannot be read."""
-    workload = _read(path, nodes)
+    workload = _read(path, nodes, queues)
     if not workload.arrivals:
         raise SourceError(f"{path}: it has no jobs")
     came = [change.news.obj for change in workload.changes if isinstance(change.news, Upsert)]
@@ -27,17 +28,20 @@ def read(path: Path, nodes: Path | None) -> Workload:
     return workload
 
 
-def _read(path: Path, nodes: Path | None) -> Workload:
+def _read(path: Path, nodes: Path | None, queues: Path | None) -> Workload:
     name = path.name.lower()
     suffix = Path(path.stem if path.suffix.lower() in UNPACK else name).suffix.lower()
     if suffix not in (".rec", ".swf", ".yaml", ".yml", ".json"):
         try:
-            return table.read(path, nodes)
+            workload = table.read(path, nodes)
         except NoHeaderError as error:
             if suffix in (".csv", ".tsv"):
                 raise
             known = "snapshot-….json, or end with .rec.gz, .yaml, .csv or .swf"
             raise SourceError(f"{error}; the format is unknown: its name should be {known}") from None
+        return workload if queues is None else with_queues(workload, queues)
+    if queues is not None:
+        raise SourceError(f"{path} describes its own queues; --queues is for CSV and sacct")
     if nodes is not None:
         raise SourceError(f"{path} describes its own nodes; --nodes is for CSV and sacct")
     if suffix == ".rec":

@@ -181,11 +181,15 @@ def _from_start_to_end(sheet: Sheet, row: Row, at_s: float) -> float | None:
 
 
 def _queue(sheet: Sheet, row: Row) -> str:
-    """Return the name of a job's queue. Kubernetes has lower-case names only, so other spellings are the same queue.
+    return queue_name(sheet.text(row, "queue"))
+
+
+def queue_name(text: str) -> str:
+    """Return the name of a queue. Kubernetes has lower-case names only, so other spellings are the same queue.
 
     A slash becomes a dash, because the scheduler would take what precedes it for a namespace.
     """
-    name = unicodedata.normalize("NFKC", sheet.text(row, "queue"))
+    name = unicodedata.normalize("NFKC", text)
     return name.lower().rstrip(".").replace("/", "-") or "default"
 
 

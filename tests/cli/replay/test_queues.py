@@ -1,0 +1,100 @@
+"""`replay --queues`, and the delay, interruptions and work lost of each queue."""
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from vcsched.cli.migrate.model import configuration
+from vcsched.cli.replay import replay
+from vcsched.kube.keys import NVIDIA_GPU, SCHEDULING_API
+
+
+@pytest.fixture(autouse=True)
+def history(tmp_path, monkeypatch):
+    """Queue a fills the cluster for four hours. After one hour, queue b needs all of it for an hour."""
+    monkeypatch.chdir(tmp_path)
+    Path("nodes.csv").write_text("count,gpu\n2,8\n")
+    Path("jobs.csv").write_text("submit,runs,pods,gpu,queue\n0,4h,2,8,a\n3600,1h,2,8,B\n")
+    Path("tree.conf").write_text(configuration(preempt=False, reclaim=True))
+
+
+def queue(name, **spec):
+    return {"apiVersion": SCHEDULING_API, "kind": "Queue", "metadata": {"name": name}, "spec": spec}
+
+
+def run(*queues, source="jobs.csv", conf="tree.conf", output="replay.html"):
+    Path("queues.yaml").write_text(yaml.safe_dump({"kind": "List", "items": queues}))
+    arguments = [source, "--queues", "queues.yaml", "--conf", conf, "-o", output]
+    return CliRunner().invoke(replay, arguments, catch_exceptions=False)
+
+
+def figures():
+    return json.loads(Path("replay.json").read_text())["runs"][0]["figures"]["delayByQueue"]
+
+
+def test_a_queue_that_borrowed_loses_its_work_to_the_owner():
+    done = run(queue("a"), queue("B", deserved={NVIDIA_GPU: 16}))
+
+    assert figures() == {
+        "a": {"meanDelayMinutes": pytest.approx(120, abs=1), "interruptions": 1, "workLost": 0.25, "neverEnded": 0},
+        "b": {"meanDelayMinutes": pytest.approx(0, abs=1), "interruptions": 0, "workLost": 0, "neverEnded": 0},
+    }
+    assert "min, interruptions 1, work lost 25.0%" in done.output
+    assert "min</td><td>1</td><td>25.0%</td>" in Path("replay.html").read_text()
+
+
+def test_a_queue_whose_jobs_never_end_has_no_delay():
+    done = run(queue("lab", capability={NVIDIA_GPU: 8}), queue("a", parent="lab"), queue("b", parent="root"))
+
+    assert "queue a: mean delay unknown, interruptions 0, work lost 0.0%, unfinished jobs 1" in done.output
+    assert figures()["b"]["neverEnded"] == 0
+
+
+def test_a_closed_queue_of_other_namespaces_without_a_weight_runs_its_jobs():
+    run(queue("a", allowedNamespaces=["lab"]) | {"status": {"state": "Closed"}}, conf="shipped")
+
+    assert figures()["a"]["meanDelayMinutes"] == 0
+
+
+def test_missing_queues_and_unknown_fields_are_named():
+    said = run(queue("a", wieght=3)).output
+
+    assert "Queue a: spec.wieght is unknown" in said
+    assert "which get weight 1 and no limits: b\n" in said
+
+
+def test_the_name_of_a_queue_stays_text():
+    Path("jobs.csv").write_text("submit,runs,gpu,queue\n0,60,8,<script>\x1b[2m\n")
+
+    assert "queue <script>\\u001b[2m: mean delay" in run(queue("a")).output
+    assert "<script>" not in Path("replay.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("queues", "said"),
+    [
+        (["a,13"], "it has no Queue"),
+        ([queue("")], "a Queue has no metadata.name"),
+        ([queue("a"), queue("a", weight=2)], "Queue a is defined twice"),
+        ([queue("a") | {"apiVersion": "scheduling.run.ai/v2"}], "Queue a: apiVersion is scheduling.run.ai/v2"),
+        ([queue("a", weight=-1)], "Queue a: spec.weight is -1"),
+        ([queue("a", weight="half")], "Queue a: Expected `int`, got `str` - at `$.spec.weight`"),
+        ([queue("a", deserved={"memory": "8 GB"})], "Queue a: spec.deserved: memory"),
+        ([queue("a", deserved={"cpu": -1})], "Queue a: spec.deserved: cpu"),
+        ([queue("a", deserved={"gpu": 8})], "Queue a: spec.deserved: gpu is not a resource"),
+        ([queue("a", parent="lab")], "Queue a: spec.parent is lab"),
+    ],
+)
+def test_a_bad_file_is_refused(queues, said):
+    assert run(*queues).output.startswith(f"Error: queues.yaml: {said}")
+
+
+def test_a_source_with_its_own_queues_takes_no_others():
+    assert "--queues is for CSV and sacct" in run(queue("a"), source="queues.yaml").output
+
+
+def test_the_report_does_not_replace_the_queues():
+    assert "would replace the input" in run(queue("a"), output="queues.yaml").output

@@ -1,0 +1,101 @@
+"""The file of `--queues`: Queue manifests that give the queues of a job history their shares."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import yaml
+from msgspec.structs import fields, replace
+
+from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.table import queue_name
+from vcsched.cli.replay.sources.text import text_of
+from vcsched.cli.replay.workload import Workload, queue
+from vcsched.kube import yaml_text
+from vcsched.kube.keys import SCHEDULING_API
+from vcsched.kube.objects import Queue, decode
+from vcsched.kube.objects.scheduling import QueueSpec, QueueStatus
+from vcsched.model.amounts import resources
+from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.queue import OPEN, ROOT
+
+_FIELDS = {field.encode_name for field in fields(QueueSpec)}
+_MOST_WEIGHT = 2**31 - 1
+
+
+def with_queues(workload: Workload, path: Path) -> Workload:
+    """Return the workload with the queues of a file in place of those of the same names. Raises `SourceError`."""
+    given: dict[str, Queue] = {}
+    notes = []
+    try:
+        for manifest in _manifests(yaml_text.documents(text_of(path))):
+            obj = _queue(manifest)
+            name = obj.metadata.name
+            if given.setdefault(name, obj) != obj:
+                raise ValueError(f"Queue {name} is defined twice; remove one")
+            unknown = [key for key in manifest.get("spec") or () if key not in _FIELDS]
+            notes += [f"{path.name}: Queue {name}: spec.{key} is unknown, and ignored" for key in unknown]
+    except (yaml.YAMLError, ValueError) as error:
+        raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
+    if not given:
+        raise SourceError(f"{path}: it has no Queue; give manifests, as from `kubectl get queues -o yaml`")
+    given.setdefault(ROOT, queue(ROOT))  # as the daemon does
+    for name, obj in given.items():
+        if obj.spec.parent and obj.spec.parent not in given:
+            raise SourceError(f"{path}: Queue {name}: spec.parent is {obj.spec.parent}; add that Queue to the file")
+    if missing := sorted({job.group.spec.queue for job in workload.arrivals if job.group} - given.keys()):
+        notes.append(f"{path.name}: it lacks these queues, which get weight 1 and no limits: {', '.join(missing)}")
+    cluster = [given.pop(obj.metadata.name, obj) if type(obj) is Queue else obj for obj in workload.cluster]
+    return workload._replace(cluster=[*cluster, *given.values()], notes=(*workload.notes, *notes))
+
+
+def _manifests(documents: Iterable[Any]) -> Iterator[dict[str, Any]]:
+    """Yield the Queues among these documents and in their lists."""
+    for document in documents:
+        match document:
+            case {"kind": "Queue"}:
+                yield document
+            case {"items": list(items)}:
+                yield from _manifests(items)
+
+
+def _queue(manifest: dict[str, Any]) -> Queue:
+    """Return a Queue that is open to all jobs and nodes of a history. Raises `ValueError`."""
+    match manifest:
+        case {"metadata": {"name": str(written)}} if written:
+            name = queue_name(written)
+        case _:
+            raise ValueError("a Queue has no metadata.name, or one that is not a string")
+    try:
+        if manifest.get("apiVersion") != SCHEDULING_API:
+            raise ValueError(f"apiVersion is {manifest.get('apiVersion', 'missing')}; it must be {SCHEDULING_API}")
+        obj = decode(Queue, json.dumps(manifest, default=str).encode())
+        _check(obj.spec)
+    except (msgspec.DecodeError, TypeError, ValueError) as error:
+        raise ValueError(f"Queue {name}: {error}") from None
+    parent = obj.spec.parent and queue_name(obj.spec.parent)
+    return Queue(
+        metadata=replace(obj.metadata, name=name, uid=f"queue-{name}"),
+        spec=replace(obj.spec, weight=obj.spec.weight or 1, parent=parent, allowed_namespaces=(), affinity=None),
+        status=QueueStatus(state=OPEN),
+    )
+
+
+def _check(spec: QueueSpec) -> None:
+    """Raise `ValueError` for a share that the scheduler could not use."""
+    if not 0 <= spec.weight <= _MOST_WEIGHT:  # 0 is unset
+        raise ValueError(f"spec.weight is {spec.weight}; it must be from 1 to {_MOST_WEIGHT:,}")
+    limits = {"capability": spec.capability, "deserved": spec.deserved, "guarantee.resource": spec.guarantee.resource}
+    for field, quantities in limits.items():
+        try:
+            amounts = resources.amounts(quantities)
+        except QuantityError as error:
+            raise ValueError(f"spec.{field}: {error}") from None
+        if negative := [name for name, amount in amounts.items() if amount < 0]:
+            raise ValueError(f"spec.{field}: {negative[0]} is {quantities[negative[0]]}; it must be 0 or more")
+        if ignored := [name for name in quantities if resources.column(name) is None]:
+            raise ValueError(f"spec.{field}: {ignored[0]} is not a resource like cpu or nvidia.com/gpu; correct it")

@@ -32,7 +32,7 @@ from benchmarks.measures import (
     volumes,
 )
 from benchmarks.replay import command as replay
-from benchmarks.replay import waiting
+from benchmarks.replay import teams, waiting
 from benchmarks.worlds import measure as worlds
 
 Benchmark = Callable[[], list[Figure]]
@@ -102,7 +102,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "packing-all": packing.all_seeds,
         "packing-shares": sharing.mixes,
     },
-    "trace": {"waiting": waiting.waiting},
+    "trace": {"waiting": waiting.waiting, "teams": teams.teams},
     "replay": {"openb": replay.openb, "month": replay.month},
     "e2e": {
         "at-once": atonce.at_once,

@@ -177,10 +177,12 @@ spec:
       expression: "[oldObject.?spec.orValue({}), object.?spec.orValue({})]"
     - name: tasks
       expression: variables.specs.map(s, s.?tasks.orValue([]))
+    - name: awaitsQueue # the controller gives a new job the queue of its namespace
+      expression: "!oldObject.?spec.queue.hasValue() && !oldObject.?status.state.phase.hasValue()"
     - name: fixed
       expression: >-
         variables.specs.map(s, [
-          dyn(s.?queue.orValue('default')),
+          dyn(variables.awaitsQueue ? '' : s.?queue.orValue('default')),
           dyn(s.?maxRetry.orValue(0) == 0 ? 3 : s.maxRetry),
           dyn(s.?minSuccess.orValue(0)),
           dyn(s.?ttlSecondsAfterFinished.orValue(-1)),
@@ -229,7 +231,9 @@ spec:
         operations: [CREATE]
   variables:
     - name: queue
-      expression: object.?spec.queue.orValue('default')
+      expression: >-
+        object.?spec.queue.orValue(has(namespaceObject.metadata.annotations)
+          ? namespaceObject.metadata.annotations[?'scheduling.volcano.sh/queue-name'].orValue('default') : 'default')
   validations:
     - expression: params.metadata.name != variables.queue || params.?status.state.orValue('Open') == 'Open'
       messageExpression: >-

@@ -117,7 +117,7 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get]
-  # podgroup, webhook: the default queue of a namespace
+  # job, podgroup, webhook: the default queue of a namespace
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]

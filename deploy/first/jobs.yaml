@@ -44,9 +44,10 @@ spec:
                   type: string
                   maxLength: 63
                 queue:
-                  description: Name of the Queue whose share the job uses, or namespace/<name> of a NamespaceQueue.
+                  description: >-
+                    Name of the Queue whose share the job uses, or namespace/<name> of a NamespaceQueue. Default is the
+                    namespace's annotation scheduling.volcano.sh/queue-name, or else "default".
                   type: string
-                  default: default
                   maxLength: 253
                   pattern: ^(namespace/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 minAvailable:

@@ -9,8 +9,10 @@ from typing import Any
 
 import msgspec
 
-from vcsched.controllers.objects import Note, Obj, key_of, name_of, namespace_of, picked, uid_of
+from vcsched.controllers import kinds
+from vcsched.controllers.objects import Note, Obj, annotations_of, key_of, name_of, namespace_of, picked, uid_of
 from vcsched.controllers.store import Store
+from vcsched.kube import keys
 from vcsched.kube.http.client import JSON, MERGE_PATCH, Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.link import Event, Reference
@@ -51,6 +53,10 @@ class Cluster:
         if store and cached:
             store.remove(cached)
         return None
+
+    async def namespace_queue(self, obj: Obj) -> str:
+        """Read the default queue of an object's namespace; "" if it names none."""
+        return annotations_of(await self.get(kinds.NAMESPACE, namespace_of(obj))).get(keys.QUEUE_NAME, "")
 
     async def items(self, resource: Resource, **params: str) -> AsyncIterator[Obj]:
         """List the live objects of all namespaces, page by page."""

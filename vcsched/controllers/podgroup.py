@@ -187,8 +187,7 @@ class PodGroupController:
             await asyncio.gather(*(self._annotate(key, pod) for pod in pods[start : start + _BATCH]))
 
     async def _create(self, key: str, pod: Obj, owner: Obj | None) -> None:
-        namespace = await self._cluster.get(kinds.NAMESPACE, namespace_of(pod))
-        wanted = pod_group(pod, owner, annotations_of(namespace).get(keys.QUEUE_NAME, ""))
+        wanted = pod_group(pod, owner, await self._cluster.namespace_queue(pod))
         try:
             group, _ = await self._cluster.ensure(kinds.POD_GROUP, wanted)
         except ApiError as error:

@@ -15,10 +15,9 @@ from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.job import validation
 from vcsched.controllers.job.spec import read_job, with_defaults
-from vcsched.controllers.objects import Obj, annotations_of, at, is_deleting, is_name, merge_patch, namespace_of
+from vcsched.controllers.objects import Obj, annotations_of, at, is_deleting, is_name, merge_patch
 from vcsched.controllers.settings import Settings, WebhookSettings
 from vcsched.controllers.store import Index
-from vcsched.kube import keys
 from vcsched.kube.objects.kinds import Resource
 
 log = logging.getLogger(__name__)
@@ -108,8 +107,9 @@ class Webhook:
 
     async def _mutate_job(self, job: Obj) -> Obj:
         given = job.get("spec") or {}
+        spec = given | {"queue": given.get("queue") or await self._cluster.namespace_queue(job)}
         try:
-            return {"spec": merge_patch(given, with_defaults(given, self._settings.scheduler_names[0]))}
+            return {"spec": merge_patch(given, with_defaults(spec, self._settings.scheduler_names[0]))}
         except ValueError:  # the validation says why
             return {}
 
@@ -119,7 +119,7 @@ class Webhook:
     async def _mutate_group(self, group: Obj) -> Obj:
         if at(group, "spec", "queue") != "default":
             return {}
-        name = annotations_of(await self._cluster.get(kinds.NAMESPACE, namespace_of(group))).get(keys.QUEUE_NAME)
+        name = await self._cluster.namespace_queue(group)
         return {"spec": {"queue": name}} if name else {}
 
     def _load_groups(self) -> None:

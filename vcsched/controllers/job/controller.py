@@ -137,7 +137,7 @@ class JobController:
         memory = self._recall(key, obj)
         if self._suspects_deletion(memory) and await self._has_changed(obj):
             return
-        if not phase_of(obj) and not memory.flaw and await self._write_defaults(memory.job):
+        if not phase_of(obj) and await self._write_defaults(memory.job, is_valid=not memory.flaw):
             return
         if command is not None:
             await self._obey(memory, command)
@@ -185,12 +185,16 @@ class JobController:
         await self._cluster.get(kinds.JOB, key_of(obj))
         return self._jobs.get(key_of(obj)) is not obj
 
-    async def _write_defaults(self, job: Job) -> bool:
-        """Write defaults and the names of new claims into the spec, where Volcano's controller would expect them."""
-        spec = with_defaults(job.obj["spec"], self._settings.scheduler_names[0])
-        for position, volume in enumerate(spec.get("volumes", ())):
-            volume["volumeClaimName"] = job.claim_name(position)
-        if spec == job.obj["spec"]:
+    async def _write_defaults(self, job: Job, *, is_valid: bool) -> bool:
+        """Write defaults and the names of new claims into the spec, where Volcano's controller would expect them.
+        An invalid job gets only its queue, which cannot be set once it has a phase."""
+        given = job.obj.get("spec") or {}
+        spec = given | {"queue": given.get("queue") or await self._cluster.namespace_queue(job.obj) or "default"}
+        if is_valid:
+            spec = with_defaults(spec, self._settings.scheduler_names[0])
+            for position, volume in enumerate(spec.get("volumes", ())):
+                volume["volumeClaimName"] = job.claim_name(position)
+        if spec == given:
             return False
         try:
             written = await self._cluster.update(kinds.JOB, job.obj | {"spec": spec})

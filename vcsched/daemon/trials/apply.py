@@ -46,7 +46,7 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
         if entry.kind != "Pod" and not entry.is_workload:
             continue
         tasks = existing.get((entry.given["apiVersion"], entry.kind, entry.namespace, entry.name), [])
-        objects = _missing(entry, tasks) if tasks else entry.objects
+        objects = _missing(entry, tasks) if tasks else _in_namespace_queue(state, entry)
         tasks = [task for task in tasks if task.status not in TERMINATED]
         _check_claims(state, entry, objects, claims)
         _check_topology(entry, reads_owners=OWNERS in life.cache.options.gangs_from)
@@ -66,6 +66,17 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
 
 def _is_vcjob(entry: Entry) -> bool:
     return entry.kind == "Job" and entry.given["apiVersion"] != "batch/v1"
+
+
+def _in_namespace_queue(state: ClusterState, entry: Entry) -> list[Object]:
+    """Return the objects of a new workload. A vcjob without a queue gets its namespace's, as from its controller."""
+    namespace = state.namespaces.get(entry.namespace)
+    queue = namespace.metadata.annotations.get(QUEUE_NAME) if namespace is not None else None
+    if not queue or not _is_vcjob(entry) or entry.given["spec"].get("queue"):
+        return entry.objects
+    return [
+        replace(obj, spec=replace(obj.spec, queue=queue)) if isinstance(obj, PodGroup) else obj for obj in entry.objects
+    ]
 
 
 def _queue(entry: Entry) -> str:

@@ -75,7 +75,9 @@ spec:
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 allowedNamespaces:
-                  description: Namespaces whose NamespaceQueues may have this queue as their parent; "*" means all.
+                  description: >-
+                    Namespaces that may run jobs in this queue or below it, and attach NamespaceQueues to it; "*" means
+                    all. Without a list, all may run jobs and none may attach NamespaceQueues.
                   type: array
                   items: { type: string, maxLength: 63 }
                 priority:

@@ -6,10 +6,12 @@ from collections import Counter
 import pytest
 
 from tests.cache.test_shards import shard
+from tests.controllers.objects import job
 from tests.e2e.api import ApiError
 from tests.plugins.configuring import conf, entry
 from tests.stub_server import serving
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE as GATE
+from vcsched.kube.keys import QUEUE_NAME
 
 pytestmark = pytest.mark.controlplane
 
@@ -87,3 +89,26 @@ def test_two_daemons_in_soft_mode_fill_a_cluster_and_overfill_no_node(cluster, d
     cluster.wait(lambda: cluster.api.get("NodeShard", "two").get("status", {}).get("nodesInUse") == nodes[1:2])
     assert (cluster.bound(), cluster.overfilled()) == (40, [])
     cluster.api.delete_all("NodeShard")
+
+
+def test_a_vcjob_and_a_pod_start_in_their_namespaces_queue_once_its_parent_allows_them(cluster, daemon):
+    api, home = cluster.api, cluster.default_namespace
+    vcjobs = f"apis/batch.volcano.sh/v1alpha1/namespaces/{home}/jobs"
+    cluster.nodes(1, cpu=4)
+    cluster.queue("lab")["spec"]["allowedNamespaces"] = ["other"]
+    cluster.queue("team", parent="lab")
+    cluster.pod("plain", cpu=1)
+    cluster.submit()
+    api.merge("Namespace", home, {"metadata": {"annotations": {QUEUE_NAME: "team"}}})
+    daemon()
+    group = "j-" + api.call(api.request("POST", vcjobs, job()))["metadata"]["uid"]
+    try:
+        cluster.wait(lambda: any(each["metadata"]["name"] == group for each in api.list("PodGroup", home)))
+        cluster.wait(lambda: "spec.allowedNamespaces of Queue lab" in cluster.why(group))
+        cluster.wait(lambda: cluster.condition("plain").get("reason") == "QueueDenied")
+        assert (cluster.phase(group), len(cluster.pods()), cluster.bound()) == ("Pending", 1, 0)
+
+        api.merge("Queue", "lab", {"spec": {"allowedNamespaces": ["other", home]}})
+        cluster.wait(lambda: cluster.bound() == 2)
+    finally:
+        api.call(api.request("DELETE", f"{vcjobs}/j"))

@@ -31,6 +31,7 @@ from vcsched.cache.holds import IdleResourceHolds
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
+from vcsched.cache.queue_access import QueueAccess
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
@@ -119,6 +120,7 @@ class SchedulerCache:
         self.binder.node_locks.clock = clock if self.options.is_live else None
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
+        self.queue_access = QueueAccess(self)
         self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
         if self.options.sharding_mode != "none":
             self.binder.use_intents(self.options.sharding_name, clock)
@@ -266,6 +268,7 @@ class SchedulerCache:
         self.derived.settle()
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()
+        self.queue_access.refresh()
         self.lingering.expire(self.steady())
         self.successors.come()
         compact_if_due(cluster_state)

@@ -109,7 +109,7 @@ class Groups:
         job.obj = None
         job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
         job.partially_bound, job.whole_with = False, 0
-        job.uid, job.phase, job.priority_class = "", "", ""
+        job.uid, job.phase, job.priority_class, job.denial = "", "", "", ""
         self._cluster_state.priorities.set(job, 0)
         job.min_available, job.min_resources, job.waiting_time, job.preemptable = 0, None, None, False
         job.role_minimum, job.policies, job.topology = {}, (), None
@@ -150,11 +150,11 @@ class Groups:
         """The queue of a namespace's pods that have no PodGroup and name no queue."""
         return self.namespace_queues.get(namespace) or self._default_queue
 
-    def place_in_queue(self, job: Job, name: str) -> None:
-        """Attach a job to a queue, or remember that it waits for one."""
+    def place_in_queue(self, job: Job, name: str, *, is_kept_out: bool = False) -> None:
+        """Attach a job to a queue, or remember that it waits for one that does not exist or keeps it out."""
         self._forget_waiting(job)
         name = job.queue_name = queue_name(name, job.namespace)
-        queue = self._cluster_state.queues.get(name)
+        queue = None if is_kept_out else self._cluster_state.queues.get(name)
         if job.queue is not queue or queue is None:
             self._accounting.detach(job)
             if queue is not None:

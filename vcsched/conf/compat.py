@@ -123,6 +123,13 @@ class Compatibility:
         True,
         "Backfill places no pods of closed queues. With `true`, it does.",
     )
+    ignores_allowed_namespaces: bool = _switch(
+        "ignoresAllowedNamespaces",
+        False,
+        True,
+        "A queue with `allowedNamespaces`, and every queue below it, starts only pods of these namespaces. With "
+        "`true`, the list only says which namespaces may attach NamespaceQueues.",
+    )
     reserve_all_replicas: bool = _switch(
         "reserveAllReplicas",
         False,

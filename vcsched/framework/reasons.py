@@ -1,6 +1,6 @@
 """Why a job waits: the first obstacle in this order, with what can be done about it.
 
-    object invalid → gated → queue missing or closed → queue limit → admission → gang incomplete
+    object invalid → gated → queue missing, denied or closed → queue limit → admission → gang incomplete
     → does not fit → waits for pods to terminate
 
 A job with a reservation reports that instead. `reporting.refusals` chooses among the obstacles that concern amounts.
@@ -108,6 +108,8 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
             where = f"PodGroup {job.key} is not in shard {shard}, which has its pods"
             return Why("no PodGroup", f"{where}; create it, or give it and its pods the same first owner")
         return Why("no PodGroup", f"PodGroup {job.key} does not exist; create it, or take {GROUP_NAME} off the pods")
+    if job.denial and (job.queue is None or job.is_waiting()):
+        return Why("queue denied", job.denial)
     if job.queue is None:
         return Why("no queue", f"queue {job.queue_name} does not exist; create it or change spec.queue")
     if job.is_ready() and not job.pending:

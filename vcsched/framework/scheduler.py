@@ -127,6 +127,7 @@ class Scheduler:
         self.cache.lingering.are_awaited = configuration.compatibility.awaits_terminating_pods
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
         self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
+        self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key

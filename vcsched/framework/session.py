@@ -297,7 +297,7 @@ class Session(SessionAliases):
 
     def valid(self, job: Job) -> bool:
         """Return whether the `job_valid` plugins accept a job, and store their objection in `Job.invalid`."""
-        if job.queue is not None and job.queue.fault:
+        if job.denial or (job.queue is not None and job.queue.fault):
             return False
         try:
             job.invalid = self.job_valid(job)

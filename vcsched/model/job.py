@@ -47,6 +47,7 @@ class Job:
         "contribution",
         "counts",
         "created",
+        "denial",
         "derived",
         "failures",
         "fit_errors",
@@ -98,6 +99,7 @@ class Job:
         self.created = 0.0
         self.queue: Queue | None = None  # set while attached
         self.queue_name = ""
+        self.denial = ""  # why its namespace may not use that queue
         self.priority = 0
         self.priority_class = ""
         self.preemptable = False

@@ -35,14 +35,14 @@ def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
         "Devices": devices,
         "DerivedGangs": {
             key: {task.uid: task.role for task in job.tasks.values()}
-            for key, job in cluster_state.attached.items()
-            if job.derived is not None
+            for key, job in cluster_state.jobs.items()
+            if job.derived is not None and (job.attached or job.denial)
         },
         "Queues": {name: _queue(cluster_state, queue, resources) for name, queue in cluster_state.queues.items()},
         "JobsWithoutQueueOrPodGroup": {
             key: job_document(cluster_state, job, resources)
             for key, job in cluster_state.jobs.items()
-            if key not in cluster_state.attached
+            if not (job.attached or job.denial)
         },
         "ForeignTasksWithoutNode": {
             name: {task.key: task_document(task, resources) for task in tasks.values() if not task.job_key}

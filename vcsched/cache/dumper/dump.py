@@ -75,6 +75,8 @@ def _documents(cache: SchedulerCache) -> Iterator[bytes]:
     )
     yield from map(encode, hypernode_documents(cluster_state))
     yield from encode_map(
-        (key, job_document(cluster_state, job, resources)) for key, job in sorted(cluster_state.attached.items())
+        (key, job_document(cluster_state, job, resources))
+        for key, job in sorted(cluster_state.jobs.items())
+        if job.attached or job.denial
     )
     yield encode(beyond(cache, resources))

@@ -26,7 +26,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     """The queue named `args["key"]`; None if there is none and no job asks for it."""
     name: str = args["key"]
     found = cache.cluster_state.queues.get(name)
-    jobs = cache.cluster_state.jobs_without_queue.get(name, {}) if found is None else found.jobs
+    jobs = cache.cluster_state.jobs_without_queue.get(name, {}) | ({} if found is None else found.jobs)
     if found is None and not jobs:
         return None
     return AboutQueue(

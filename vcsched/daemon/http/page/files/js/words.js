@@ -45,6 +45,7 @@ const STAGES = {
   topology: "No domain holds it",
   "no PodGroup": "Its PodGroup does not exist",
   gated: "Held by a gate",
+  "queue denied": "Its namespace may not use the queue",
   "queue closed": "The queue is closed",
   reserved: "Nodes are kept for it",
   waits: "Others are leaving for it",

@@ -199,3 +199,49 @@ spec:
   policyName: vcsched-podgroup-queues
   validationActions: [Deny]
   paramRef: { selector: {}, parameterNotFoundAction: Allow } # evaluated once for each queue
+---
+# A vcjob or PodGroup needs a queue that allows its namespace. A policy sees one queue at a time, so the lists of
+# ancestors are left to the scheduler.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-allowed-namespaces
+spec:
+  failurePolicy: Ignore # the API server may not know the Queue kind yet; the scheduler checks again
+  paramKind: { apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue }
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [batch.volcano.sh]
+        apiVersions: [v1alpha1]
+        resources: [jobs]
+        operations: [CREATE]
+      - apiGroups: [scheduling.volcano.sh]
+        apiVersions: [v1beta1]
+        resources: [podgroups]
+        operations: [CREATE]
+  matchConditions:
+    - name: not-a-generated-podgroup # only its controller would see the refusal; the scheduler tells the user
+      expression: request.resource.resource == 'jobs' || !has(object.metadata.ownerReferences)
+  variables:
+    - name: queue
+      expression: >-
+        object.?spec.queue.orValue(has(namespaceObject.metadata.annotations)
+          ? namespaceObject.metadata.annotations[?'scheduling.volcano.sh/queue-name'].orValue('default') : 'default')
+    - name: allowed
+      expression: params.?spec.allowedNamespaces.orValue([])
+  validations:
+    - expression: >-
+        size(variables.allowed) == 0 || params.metadata.name != variables.queue
+        || variables.allowed.exists(n, n == '*' || n == request.namespace)
+      messageExpression: >-
+        'namespace ' + request.namespace + ' may not use queue ' + variables.queue
+        + '; use another queue, or add the namespace to spec.allowedNamespaces of Queue ' + variables.queue
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-allowed-namespaces
+spec:
+  policyName: vcsched-allowed-namespaces
+  validationActions: [Deny]
+  paramRef: { selector: {}, parameterNotFoundAction: Allow } # evaluated once for each queue

@@ -270,6 +270,20 @@ def test_without_the_admission_policies_a_grant_allows_no_commands():
     assert "commands" not in {resource for _, resource, *_ in rights(objects["ClusterRole/vcsched-user"])}
 
 
+@pytest.mark.parametrize(
+    ("switches", "is_checked"),
+    [
+        ("ignoresAllowedNamespaces: true", False),
+        ("profile: reference", False),
+        ("profile: reference, ignoresAllowedNamespaces: false", True),
+    ],
+)
+def test_admission_checks_allowed_namespaces_only_if_the_scheduler_does(switches, is_checked):
+    objects = chart(custom={"scheduler_config_override": f"actions: allocate\ncompatibility: {{{switches}}}"})
+
+    assert ("ValidatingAdmissionPolicyBinding/vcsched-allowed-namespaces" in objects) == is_checked
+
+
 def test_derived_gangs_can_be_turned_off():
     args = container(chart(custom={"scheduler_gangs_from": []})[SCHEDULER])["args"]
 

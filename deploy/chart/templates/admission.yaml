@@ -2,16 +2,20 @@
 {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
 {{- $names := include "vcsched.schedulerNames" . | fromJsonArray | default (list "volcano") }}
 {{- $labels := include "vcsched.labels" (dict "root" . "component" "admission") | fromYaml }}
+{{- $switches := (include "vcsched.schedulerConf" . | fromYaml).compatibility | default dict }}
+{{- $ignoresLists := dig "ignoresAllowedNamespaces" (eq (toString $switches.profile) "reference") $switches }}
 {{- range $file := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
 {{- range splitList "\n---\n" $text }}
 {{- $object := fromYaml . }}
+{{- if not (and $ignoresLists (eq $object.metadata.name "vcsched-allowed-namespaces")) }}
 {{- $_ := set $object "metadata" (dict "name" (print $.Release.Name (trimPrefix "vcsched" $object.metadata.name)) "labels" $labels) }}
 {{- with $object.spec.policyName }}
 {{- $_ := set $object.spec "policyName" (print $.Release.Name (trimPrefix "vcsched" .)) }}
 {{- end }}
 ---
 {{ toYaml $object }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -140,6 +140,30 @@ def test_an_update_may_scale_a_job_and_little_else(user):
     assert "may not change fields" in refusal(tasks=[task(pod=pod_spec(container="other"))])
 
 
+def test_the_policies_refuse_a_queue_that_does_not_allow_the_namespace(user):
+    for name, allowed in (("ours", [user.namespace]), ("all", ["*"]), ("unlisted", []), ("theirs", ["other"])):
+        user.create(queue(name, allowedNamespaces=allowed))
+    text = f"namespace {user.namespace} may not use queue theirs; use another queue, or add"
+    table = [(job(queue=name), "") for name in ("ours", "all", "unlisted")]
+
+    wait(lambda: mismatches(user, [(job(queue="theirs"), text), (group(queue="theirs"), text), *table]), [])
+    assert user.refusal(job()) == ""
+    user.patch(kinds.NAMESPACE, user.namespace, {"metadata": {"annotations": {keys.QUEUE_NAME: "theirs"}}})
+    wait(lambda: text in user.refusal(job()))
+
+
+def test_a_job_that_names_no_queue_gets_that_of_its_namespace_once(user):
+    user.create(queue("home"))
+    user.patch(kinds.NAMESPACE, user.namespace, {"metadata": {"annotations": {keys.QUEUE_NAME: "home"}}})
+    user.create(job())
+    user.create(job(name="named", queue="default"))
+    user.create(job(task(pod=pod_spec({"cpu": "much"})), name="invalid"))
+
+    assert [wait(lambda name=name: user.group(name))["spec"]["queue"] for name in ("j", "named")] == ["home", "default"]
+    wait(lambda: user.field(kinds.JOB, "invalid", "spec", "queue"), "home")
+    assert "may not change" in user.failure(lambda: user.patch(kinds.JOB, "j", {"spec": {"queue": None}}))
+
+
 @pytest.fixture
 def webhook(user, plane, webhook_port):
     """The configurations of deploy/admission/webhook, pointed at the process, for the length of one test."""
@@ -204,4 +228,5 @@ def test_the_webhook_adds_the_gate_resource_groups_and_defaults(user, webhook):
     assert (defaulted["minAvailable"], defaulted["tasks"][0]["name"]) == (2, "default0")
     assert sorted(defaulted["plugins"]) == ["pytorch", "svc"]
     assert created(group(minMember=1))["spec"]["queue"] == "team"
+    assert (defaulted["queue"], created(job(queue="default"))["spec"]["queue"]) == ("team", "default")
     assert created(hierarchy("a/b", "2/3"))["metadata"]["annotations"][keys.HIERARCHY] == "root/a/b"

@@ -58,15 +58,25 @@ def test_each_kind_of_workload_says_why_and_starts_once_it_is_allowed(kind):
 
 
 @pytest.mark.parametrize("own", [[], ["*"], ["default"]])
-@pytest.mark.parametrize("ancestor", ["team", "root"])
+@pytest.mark.parametrize("ancestor", ["team", "lab"])
 def test_a_child_is_no_way_around_the_list_of_an_ancestor(own, ancestor):
     world = cluster([], TREE)
+    world.queue("lab")
+    world.get("Queue", "team")["spec"]["parent"] = "lab"
     world.queue("child", parent="team")["spec"]["allowedNamespaces"] = own
     world.gang("job", cpu=1, queue="child")
     allow(world, "vision", queue=ancestor)
     assert not world.binds()
     assert world.why("job").endswith(f"add the namespace to spec.allowedNamespaces of Queue {ancestor}")
     allow(world, queue=ancestor)
+    assert world.bound("job") == 1
+
+
+def test_the_list_of_the_root_closes_no_other_queue():
+    world = cluster([], TREE)
+    world.queue("child", parent="root")
+    world.gang("job", cpu=1, queue="child")
+    allow(world, "vision", queue="root")
     assert world.bound("job") == 1
 
 

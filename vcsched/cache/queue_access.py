@@ -73,7 +73,8 @@ class QueueAccess:
 
 
 def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
-    """Collect the lists of each queue and of its ancestors. One that is empty or has `*` restricts nothing."""
+    """Collect the lists of each queue and of its ancestors. One that is empty or has `*` restricts nothing. That
+    of the root is not inherited: it may have been written for NamespaceQueues, and would close the whole cluster."""
     lists: dict[str, frozenset[str]] = {}
     for name, queue in queues.items():
         if (allowed := queue.obj.spec.allowed_namespaces) and "*" not in allowed:
@@ -83,10 +84,10 @@ def _restrictions(queues: Mapping[str, Queue]) -> Restrictions:
         return found
     for name in queues:
         above = name
-        seen: set[str] = set()
+        seen: set[str] = set() if name == ROOT else {ROOT}
         while above in queues and above not in seen:
             seen.add(above)
             if above in lists:
                 found.setdefault(name, {})[above] = lists[above]
-            above = queues[above].obj.spec.parent or ROOT
+            above = queues[above].obj.spec.parent
     return found

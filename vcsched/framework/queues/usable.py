@@ -172,9 +172,9 @@ class Usable:
         return found
 
     def _is_held_back(self, job: Job) -> bool:
-        """Return whether a job's queue is closed, or has a capability below the minimum that the job needs."""
+        """Return whether a job's queue is closed to it, or has a capability below the minimum that the job needs."""
         queue, state = job.queue, self._cluster_state
-        if queue is None or not queue.is_open(self._stateless_is_closed):
+        if queue is None or job.denial or not queue.is_open(self._stateless_is_closed):
             return True
         if job.min_resources and queue.obj.spec.capability and job.pending_phase:
             for name, amount in job.min_resources.items():

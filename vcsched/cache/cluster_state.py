@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from vcsched.cache.sharing.ledger import SharedDevices
     from vcsched.cache.volumes.storage import Storage
     from vcsched.kube.objects import Namespace, PodDisruptionBudget, PriorityClass, ResourceQuota
+    from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.job import Job
     from vcsched.model.load import NodeLoad
     from vcsched.model.node import Node
@@ -148,6 +149,11 @@ class ClusterState:
     def is_loading(self) -> bool:
         """Whether the pods of some kind of held resource cannot be placed yet."""
         return any(kind.is_loading() for kind in self.held.kinds)
+
+    @property
+    def divided_charges(self) -> Mapping[object, DividedCharge]:
+        """What several jobs pay together."""
+        return self.held.divided
 
     def who_waits(self) -> Mapping[str, Job]:
         """Alias of `pending_jobs`."""

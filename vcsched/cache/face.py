@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from vcsched.columns.change_log import ChangeLog
     from vcsched.columns.rowlog import RowLog
     from vcsched.kube.objects import PodDisruptionBudget, PriorityClass, ResourceQuota
+    from vcsched.model.amounts.charge import DividedCharge
     from vcsched.model.form import Form
     from vcsched.model.job import Job
     from vcsched.model.lengths import Lengths
@@ -87,6 +88,10 @@ class ClusterView(Cluster, Protocol):
     @property
     def shared(self) -> SharedDevices:
         """The cards of shared devices, and their use."""
+
+    @property
+    def divided_charges(self) -> Mapping[object, DividedCharge]:
+        """What several jobs pay together."""
 
     @property
     def is_loading(self) -> bool:

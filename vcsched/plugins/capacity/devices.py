@@ -66,7 +66,7 @@ class DeviceQuota:
     def excess(self, ssn: Session, books: Books, queue: Queue, task: Task) -> Why | None:
         """Return why a pod's claims, or those that its queue shares with others, break a limit in a way that its
         request does not show, or None."""
-        for row in books.ways.get(queue.name, ()) if ssn.cluster_state.held.divided else ():
+        for row in books.ways.get(queue.name, ()) if ssn.cluster.divided_charges else ():
             owner, is_inside = books.tree.name_of[row], partial(_is_inside, books.tree, row)
             if (why := excess_by_divided_charges(ssn, task, owner, is_inside, books.held, books.most)) is not None:
                 return why

@@ -78,6 +78,23 @@ def test_a_gang_starts_although_small_jobs_of_another_team_keep_arriving(shares,
     assert len(cluster.nodes_of("a-large")) == pods, state_of(cluster, "a-large")
 
 
+def test_gangs_that_borrow_reserve_one_after_the_other_and_all_start():
+    cluster = two_teams("proportion", nodes=8)
+    cluster.queue("c", weight=10)
+    for number in range(8):
+        submit(cluster, f"c{number}", run_seconds=900 + 60 * number)
+    cluster.step()
+    for name in ("a-large", "b-large"):
+        submit(cluster, name, pods=2)
+    submit(cluster, "c-backlog", pods=8, min_member=1)
+    cluster.step(60, times=13)
+    assert [cluster.job(name).reserved is not None for name in ("a-large", "b-large")] == [True, False]
+
+    cluster.step(30, times=22)
+
+    assert cluster.count_running(["a-large", "b-large"]) == 2, state_of(cluster, "b-large")
+
+
 def test_borrowers_together_leave_a_guarantee_free_and_start_when_more_is():
     cluster = two_teams("proportion", nodes=4)
     cluster.queue("c", guarantee={NVIDIA_GPU: 8})

@@ -54,7 +54,8 @@ class Turns:
             assert job.queue is not None
             self._listed.setdefault(job.queue, []).append(job)
         self._postponed: dict[Queue, list[Job]] = {}
-        self._is_shared = ssn.exceeds_share is not None and bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
+        has_shares = ssn.exceeds_share is not None and bool(jobs or retry_candidates.met)
+        self._is_shared = has_shares and bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
         self._is_at_share = ssn.is_at_share if self._is_shared else None  # None in the second round
         self._borrows = False  # whether the job whose turn it is would borrow
         self._open = list(retry_candidates.met)

@@ -8,6 +8,7 @@ from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.objects import name_of
 from tests.matrix.situations import PREEMPT_ACTIONS, state_of
+from vcsched.cli.when import _lines
 from vcsched.daemon.recorder import Recorder
 from vcsched.daemon.trials.when import GRAIN, when
 from vcsched.kube import keys
@@ -95,6 +96,16 @@ def test_when_finds_the_start_of_each_job_in_a_line(run_s):
     starts = [cluster.ask(when, key=f"default/{name}")["seconds"] for name in "bcd"]
 
     assert starts == pytest.approx([run_s, 2 * run_s, 3 * run_s], abs=2)
+
+
+def test_when_does_not_call_a_job_hopeless_that_gets_its_pods_after_admission():
+    cluster = two_nodes_of_which_one_is_free_after_100_s(**PROTECTED)
+    cluster.gang("vcjob", pods=0, min_member=1, min_resources={"cpu": 2})
+    cluster.step()
+
+    (line,) = _lines(cluster.ask(when, key="default/vcjob"), wide=False)
+
+    assert line == "default/vcjob: no estimate; it has no pods yet, so its requests are unknown"
 
 
 def test_when_answers_during_a_recording(tmp_path):

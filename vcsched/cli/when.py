@@ -53,7 +53,10 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     ground, (low, high) = answer["ground"], answer["between"]
     if answer["seconds"] is None:
         why = answer["why"]
-        yield f"{name} will not start unless something changes: {why['sentence']}" if why else f"{name}: no estimate"
+        if why and why["stage"] != "no pods":  # a vcjob gets its pods when it is admitted
+            yield f"{name} will not start unless something changes: {why['sentence']}"
+        else:
+            yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")
         return
     if not answer["reliable"]:
         unknown = ground["ended"] - ground["known"]

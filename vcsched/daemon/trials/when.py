@@ -65,7 +65,7 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     if job.has_started():
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if not job.tasks:
-        why = Reason("gang incomplete", "it has no pods yet, so its requests are unknown")
+        why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
     life = Life(cache, scheduler)
 

@@ -154,6 +154,7 @@ function estimate(when) {
   if (!when || when === "asking") return html`<p class="soft">${when ? "The cluster lives on in a copy…" : ""}</p>`;
   if (typeof when === "string") return html`<p>${when}</p>`;
   if (when.started) return html`<p>It has started.</p>`;
+  if (when.why?.stage === "no pods") return html`<p>No estimate: ${when.why.sentence}</p>`;
   if (when.seconds === null || !when.reliable)
     return html`<p>${when.why ? `Not unless something changes: ${when.why.sentence}` : "No estimate: the run times of the pods before it are unknown."}</p>`;
   const [about, low, high] = [when.seconds, ...when.between].map(age);

@@ -141,7 +141,7 @@ def test_a_gang_is_completed_though_its_queue_deserves_less_by_now() -> None:
 
 def test_beyond_their_share_gangs_get_what_they_need_and_no_more() -> None:
     """Of eight CPUs both queues may hold four. The others of `new` fit no node."""
-    world = LiveWorld(BUILT_IN + "\ncompatibility: {sharesCountAll: true}\n")
+    world = LiveWorld(BUILT_IN + "\ncompatibility: {sharesCountAll: true, sharesAreLimits: true}\n")
     world.nodes(4, cpu=2, memory="100Gi")
     world.queue("other")
     world.gang("old", pods=8, min_member=3, cpu=1, memory="1Gi", on=["n-0", "n-0", "n-1"])
@@ -152,9 +152,10 @@ def test_beyond_their_share_gangs_get_what_they_need_and_no_more() -> None:
     assert world.placed("old") == 4
 
 
-def test_who_raises_its_minimum_has_lost_nothing() -> None:
+@pytest.mark.parametrize(("are_limits", "placed"), [("true", 4), ("false", 7)])
+def test_who_raises_its_minimum_has_lost_nothing(are_limits: str, placed: int) -> None:
     """Else a queue could take whatever it likes, pod by pod."""
-    world = LiveWorld(BUILT_IN)
+    world = LiveWorld(f"{BUILT_IN}\ncompatibility: {{sharesAreLimits: {are_limits}}}\n")
     world.nodes(4, cpu=2)
     world.queue("other")
     greedy = world.gang("greedy", pods=1, cpu=1, on="n-0", phase="Running")
@@ -166,7 +167,7 @@ def test_who_raises_its_minimum_has_lost_nothing() -> None:
     world.gang("fair", pods=7, min_member=1, cpu=1, queue="other")
     world.play(2)
 
-    assert world.placed("fair") == 4
+    assert world.placed("fair") == placed
 
 
 def test_where_no_plugin_knows_gangs_nothing_is_left_of_expected_pods() -> None:

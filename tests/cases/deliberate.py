@@ -61,8 +61,10 @@ DECIDING = (
     "forgetsSucceeded",
     "heldBindsStand",
     "nodeGroupFaultBlocks",
+    "sharesAreLimits",
+    "reclaimsByAnyResource",
 )
-LIKELY = ("volcanoTopology", "gangVictimScope")  # tried first
+LIKELY = ("volcanoTopology", "gangVictimScope", "sharesAreLimits")  # tried first
 HEAD = """\
 # Cases that come out differently under the default profile than in Volcano: how many of each family, by
 # the switch that explains them. Several switches joined by + explain a case only

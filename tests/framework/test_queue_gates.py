@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.plugins.configuring import WorldWithOptions, conf
+from tests.plugins.configuring import WorldWithOptions, conf, entry
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE as GATE
 from vcsched.kube.link import RemoveGate
 
@@ -54,6 +54,22 @@ def test_a_pod_that_fits_no_node_loses_its_gate_and_holds_its_quota(world):
         world.delete(obj)
     assert settle(world) == ["next-0"]
     assert (world.bound("next"), world.bound("plain")) == (1, 1)
+
+
+@pytest.mark.parametrize("plugin", ["proportion", "capacity", entry("capacity", enableHierarchy=True)], ids=str)
+@pytest.mark.parametrize("nodes", [0, 1])
+@pytest.mark.parametrize(("capability", "pods"), [({"cpu": 3}, 3), (None, 4)])
+def test_gates_go_beyond_the_size_of_the_cluster_so_that_it_grows(plugin, nodes, capability, pods):
+    world = WorldWithOptions(conf(["gang"], ["overcommit", "predicates", plugin]), gate_removals=5)
+    world.nodes(nodes, cpu=1)
+    world.queue("root")
+    world.queue("q", capability=capability)
+    world.gang("job", pods=4, min_member=1, **GATED)
+    assert len(settle(world)) == pods
+    assert [mark.conditions[0].reason for mark in world.marks().values()].count("Unschedulable") >= pods - nodes
+    world.nodes(4, cpu=1)
+    settle(world)
+    assert world.bound("job") == pods
 
 
 def test_a_pod_that_fits_no_node_holds_no_more_than_its_quota(world):

@@ -94,7 +94,10 @@ class Allocate:
                     self._overused(ssn, queue, chosen, turns)
                 elif tasks := work.get(chosen) or self._begin(ssn, chosen):
                     work[chosen] = tasks
+                    before = ssn.cluster_state.changes
                     more = self._place(ssn, chosen, tasks)
+                    if ssn.cluster_state.changes != before:
+                        turns.served(queue)
             if not is_overused:
                 turns.again(queue, chosen if more else None)
 

@@ -41,6 +41,8 @@ class Enqueue:
                 if job.pending_phase:
                     with ssn.guard(job, self.name):
                         self._decide(ssn, job)
+                    if not job.pending_phase:
+                        turns.served(queue)
                 if turns.compares_queues:  # otherwise the queue would be first again: admission changes no share
                     turns.again(queue)
                     break

@@ -296,6 +296,23 @@ class Compatibility:
         "Queue shares are computed from capacity that pending pods can use and from pods that could start. With "
         "`true`, idle cordoned and tainted nodes count too, and so do pods that fit no node.",
     )
+    shares_are_limits: bool = _switch(
+        "sharesAreLimits",
+        False,
+        True,
+        "Under proportion, jobs within their queue's share go first, and the others borrow what is left. Equal queues "
+        "borrow in turn, and a scheduling gate waits only for the queue's capability. With `true`, proportion refuses "
+        "every pod beyond the share even if nodes idle, the oldest of equal queues always goes first, and gates stay "
+        "on pods that exceed the present cluster.",
+    )
+    reclaims_by_any_resource: bool = _switch(
+        "reclaimsByAnyResource",
+        False,
+        True,
+        "Under capacity, a queue reclaims only while it stays within its deserved amount of the job's main resource, "
+        "such as GPUs. With `true`, any one resource is enough, so queues with CPUs to spare take GPUs from each other "
+        "in turn.",
+    )
     quota_as_written: bool = _switch(
         "quotaAsWritten",
         False,

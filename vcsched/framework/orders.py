@@ -135,11 +135,11 @@ def _comparable(key: object) -> tuple[str, Any]:
 
 
 def queue_less(points: Points, a: Queue, b: Queue) -> bool:
-    """Return whether queue a comes before b: by the plugins, then by age, then by name."""
+    """Return whether queue a comes before b: by the plugins, then whose turn it is to borrow, then by age and name."""
     answer = points.queue_order.compare(a, b)
     if answer:
         return answer < 0
-    return (a.created, a.name) < (b.created, b.name)
+    return (a.borrowed_at, a.created, a.name) < (b.borrowed_at, b.created, b.name)
 
 
 def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool = False) -> Waiting[Queue]:
@@ -150,7 +150,7 @@ def queue_of_queues(points: Points, queues: Collection[Queue], *, all_move: bool
     key = points.queue_order.sort_key() if not all_move else None
     waiting: Waiting[Queue] = LiveQueue(partial(queue_less, points))
     if key is not None:
-        waiting = KeyedQueue(lambda queue: (*key(queue), queue.created, queue.name))
+        waiting = KeyedQueue(lambda queue: (*key(queue), queue.borrowed_at, queue.created, queue.name))
     for queue in queues:
         waiting.push(queue)
     return waiting

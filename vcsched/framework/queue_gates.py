@@ -31,6 +31,9 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
+_SHARE_PLUGINS = ("proportion", "capacity")  # they set `Session.within_capability`
+
+
 def has_opted_in(task: Task) -> bool:
     """Return whether a pod has the annotation that asks for the gate."""
     return task.pod.metadata.annotations.get(QUEUE_ALLOCATION_GATE) == "true"
@@ -157,7 +160,7 @@ class QueueGates(Plugin):
         return f"the rest of queue {queue.name} is reserved for {pods} for a node; add nodes, or raise its capability"
 
     def _is_within_limit(self, queue: Queue, tasks: list[Task]) -> bool:
-        within_limit = self._ssn.within_limit
+        within_limit = self._ssn.within_capability or self._ssn.within_limit
         return within_limit is None or within_limit(
             queue, self._as_one(tasks, self._reservations.amounts.get(queue, {}))
         )
@@ -221,8 +224,11 @@ class QueueGates(Plugin):
             job.refusal = None
 
     def _can_hold(self, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:
-        stand_in = self._as_one(tasks, starting)
-        others = [entry.function for entry in self._ssn.allocatable.registered if entry.plugin != self.name]
+        """Return whether the queue's limits hold these tasks. The size of the cluster is none of them: an autoscaler
+        adds nodes only for pods without gates."""
+        ssn, stand_in = self._ssn, self._as_one(tasks, starting)
+        skipped = {self.name, *(_SHARE_PLUGINS if ssn.within_capability is not None else ())}
+        others = [entry.function for entry in ssn.allocatable.registered if entry.plugin not in skipped]
         return all(function(queue, stand_in) for function in others) and self._is_within_limit(queue, tasks)
 
     def _could_evict(self, job: Job, queue: Queue, tasks: list[Task], starting: dict[str, float]) -> bool:

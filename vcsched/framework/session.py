@@ -129,6 +129,10 @@ class Session(SessionAliases):
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task
+        self.within_capability: Callable[[Queue, Task], bool] | None = None  # the same if the cluster were larger
+        self.exceeds_share: Callable[[Queue, dict[int, float]], bool] | None = None  # with these amounts, by column
+        self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
+        self.shares: Callable[[Job], FloatArray] | None = None  # by column and queue row, with the demand of a job
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`
         self.config_maps = cache.config_maps

@@ -20,6 +20,7 @@ class Queue:
 
     __slots__ = (
         "_state",
+        "borrowed_at",
         "created",
         "departures",
         "fault",
@@ -38,6 +39,7 @@ class Queue:
         self.row = row
         self.jobs: dict[str, Job] = {}
         self.fault = ""  # why a NamespaceQueue is not ready
+        self.borrowed_at = 0  # `ClusterState.changes` when it last borrowed
         self.departures = 0  # counts jobs that have left it
         self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
         self.replace(obj)

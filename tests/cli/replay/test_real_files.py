@@ -20,7 +20,7 @@ from vcsched.model.amounts.requests import pod_request
 
 FILES = Path(__file__).parents[1] / "files"
 GOOD = (FILES / "jobs-good.csv").read_text()
-AS_GOOD = "97.5% of nvidia.com/gpu in use, mean wait 37.1 min"
+AS_GOOD = "97.5% of nvidia.com/gpu in use, mean wait 34.4 min"
 
 
 def run(tmp_path, source, *arguments):

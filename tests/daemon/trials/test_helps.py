@@ -82,7 +82,7 @@ def test_two_things_at_once_where_neither_helps_alone(world: SessionWorld) -> No
 
 def test_a_change_that_would_start_another_job_is_no_advice(world: SessionWorld) -> None:
     world.nodes(1, cpu=4)
-    world.queue("other")
+    world.queue("other", priority=1)
     world.running("runs", on="n-0", cpu=4)
     world.gang("theirs", cpu=4, queue="other", min_resources=None)
     world.gang("mine", cpu=4, min_resources=None)

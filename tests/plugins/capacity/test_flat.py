@@ -132,7 +132,9 @@ def test_queues_change_places_as_their_tasks_are_placed_and_taken_back() -> None
 # -------------------------------------------------------------------- reclaim
 
 
-def test_a_queue_may_reclaim_if_one_resource_stays_within_what_it_deserves(world: SessionWorld) -> None:
+@pytest.mark.parametrize("by_any", [True, False])
+def test_a_queue_may_reclaim_if_any_or_its_main_resource_stays_within_what_it_deserves(by_any: bool) -> None:
+    world = world_of(compat=f"{{reclaimsByAnyResource: {by_any}}}")
     world.nodes(2, cpu=4, memory="8Gi")
     world.queue("cpu-left", deserved={"cpu": 2, "memory": "2Gi"}, capability={"cpu": 4, "memory": "4Gi"})
     world.queue("none-left", deserved={"cpu": 1, "memory": "2Gi"})
@@ -147,7 +149,7 @@ def test_a_queue_may_reclaim_if_one_resource_stays_within_what_it_deserves(world
 
     may = {queue: ssn.preemptive(ssn.queues[queue], tasks(world, f"for-{queue}")) for queue in asks}
 
-    assert may == {"cpu-left": True, "none-left": False, "capped": False}
+    assert may == {"cpu-left": by_any, "none-left": False, "capped": False}
 
 
 def offered(world: SessionWorld, *gangs: str) -> list[str]:

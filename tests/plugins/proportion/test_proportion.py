@@ -8,6 +8,13 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.asking import metric, said, tasks, world_with
+from vcsched.conf.reader import parse
+
+SHARES_AS_LIMITS = parse("""
+actions: enqueue, allocate
+tiers: [{plugins: [{name: gang}, {name: proportion}, {name: predicates}]}]
+compatibility: {sharesAreLimits: true}
+""")
 
 
 @pytest.fixture
@@ -131,6 +138,7 @@ def test_queues_change_places_as_their_tasks_are_placed() -> None:
 
 
 def test_a_queue_that_has_all_it_deserves_is_overused(world: SessionWorld) -> None:
+    world.scheduler.configure(SHARES_AS_LIMITS)
     ssn = world.open()
 
     # q1 asks for no more than it has; so does q2
@@ -138,6 +146,7 @@ def test_a_queue_that_has_all_it_deserves_is_overused(world: SessionWorld) -> No
 
 
 def test_a_queue_with_waiting_pods_is_not_overused_since_pods_count(world: SessionWorld) -> None:
+    world.scheduler.configure(SHARES_AS_LIMITS)
     world.gang("more", queue="q1", cpu=1, memory="1G")
     ssn = world.open()
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.admitted import lacks_pods
+from vcsched.framework.reporting.borrowers import with_borrowers
 from vcsched.framework.reporting.shortages import lack_of_nodes, named, needs_of, only_unusable
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
 from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, TOPOLOGY, Why
@@ -33,6 +34,7 @@ class Refusals:
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
         self._refused: dict[str, Job] = {}
         self._holders: dict[str, Job] = {}  # as of `conclude`; see `AdmittedJobs.first_by_queue`
+        self._queue_names: dict[int, str] = {}
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
@@ -125,6 +127,8 @@ class Refusals:
             return
         if found is None and (refusal is None or refusal.stage in (SHARE, NO_ROOM)):
             found = lack_of_nodes(self._ssn.cache.holdings, job, needs)
+            if found is not None and found.stage == NO_ROOM:
+                found = with_borrowers(self._ssn, job, needs, found, self._queue_names)
         if found is None and refusal is not None and refusal.stage == SHARE and not job.pending_phase:
             found = only_unusable(self._ssn.cache.holdings, needs, self._unusable())
         if found is None and (why := self._whys.get(job.key)) is not None:

@@ -14,6 +14,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
+from vcsched.framework.queues.borrowing import main_resource
 from vcsched.plugins.capacity.sums import UNKNOWN, TreeUsage
 from vcsched.plugins.capacity.tree import Path, Tree
 
@@ -78,6 +79,7 @@ class Books:
             self._standing = tree.below
         self.most, self.deserved, self.guarantee, self.named, self.nothing = limit_cells
         self.least: list[float] = tolerance.tolist()
+        self._any_resource = ssn.compat.reclaims_by_any_resource
 
     # ------------------------------------------------------------------ shares
 
@@ -128,6 +130,18 @@ class Books:
             if held - deserved < least and (held >= least or deserved >= least):
                 return True
         return False
+
+    def deserves_main(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
+        """Whether a queue stays within its deserved amount of the main resource with these amounts, which it may hold
+        already."""
+        main = main_resource(wanted, [deserved[row] for deserved in self.deserved])
+        return main is not None and self.deserves_some(row, {main: 0.0 if are_held else wanted[main]})
+
+    def may_reclaim(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
+        """Whether a queue's deserved amounts entitle it to reclaim these amounts, or with `are_held` to keep them."""
+        if self._any_resource:
+            return self.deserves_some(row, dict.fromkeys(wanted, 0.0) if are_held else wanted)
+        return self.deserves_main(row, wanted, are_held=are_held)
 
     def lacks_some(self, row: int) -> bool:
         """Whether there is a pod so small that the queue would stay within its deserved amount with one more."""

@@ -122,18 +122,18 @@ class QueueOrder:
             return False
         return not parts or all(nothing[leaf.row] and self._part(leaf.row) not in parts for leaf in children.leaves)
 
-    def _key_in_tree(self, queue: Queue) -> tuple[int, bool, Place, float, str]:
+    def _key_in_tree(self, queue: Queue) -> tuple[int, bool, Place, int, float, str]:
         """Equal to `first_in_tree`, then the older one."""
         own: Place = self._part(queue.row)
         is_inner = queue.row in self._below
         if is_inner:
-            return -queue.priority, is_inner, own, queue.created, queue.name
+            return -queue.priority, is_inner, own, queue.borrowed_at, queue.created, queue.name
         path = self._paths[queue.name]
         parent = path[-2] if len(path) > 1 else -1
         above = self._places.get(parent)
         if above is None:
             above = self._places[parent] = tuple([each for row in path[:-1] for each in self._part(row)])
-        return -queue.priority, is_inner, above + own, queue.created, queue.name
+        return -queue.priority, is_inner, above + own, queue.borrowed_at, queue.created, queue.name
 
     def _part(self, row: int) -> tuple[float, bool]:
         return self._books.share(row), self._books.nothing[row]

@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.columns.space import PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.others import left_by_others
@@ -120,6 +120,9 @@ class Capacity(Plugin):
         ssn.preemptive.add(self, self.may_reclaim)
         ssn.would_reclaim = partial(self.would_reclaim, reclaim)
         ssn.within_limit = self.fits
+        if not ssn.compat.shares_are_limits:
+            ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
+            ssn.shares = lambda job: self._limits.deserved
         self._charge_filter.register(self, ssn)
         spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
         # with levels of ancestors it depends on what the two queues share
@@ -127,7 +130,8 @@ class Capacity(Plugin):
             spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
         )
         ssn.reclaimable.add(self, reclaim.victims, traits)
-        ssn.unified_evictable.add(self, reclaim.gang_victims, VictimPolicyTraits(judges_each=True, judges_alike=True))
+        of_gangs = VictimPolicyTraits(judges_each=True, judges_alike=True, counts_gone=True)
+        ssn.unified_evictable.add(self, reclaim.gang_victims, of_gangs)
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self._whys.limited)
@@ -214,6 +218,20 @@ class Capacity(Plugin):
             return False
         return way is not None and self._books.fits(way, task)
 
+    def is_within_capability(self, queue: Queue, task: Task) -> bool:
+        """Whether the queue and its ancestors could hold the task on a cluster of any size."""
+        way, held, capability = self._books.ways.get(queue.name), self._books.held, self._limits.capability
+        if way is None or not self._is_open(queue):
+            return False
+        if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
+            return False
+        wanted = total_of([task.request]).items()
+        return all(held[column][row] + amount <= capability[column, row] for column, amount in wanted for row in way)
+
+    def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
+        """Whether the queue does not deserve these amounts beside what it holds."""
+        return bool(wanted) and not self._books.deserves_main(queue.row, wanted)
+
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if fault := self._fault(queue):
             return Why("queue fault", fault)
@@ -233,13 +251,13 @@ class Capacity(Plugin):
         return (self._hints.of_task(queue, task) if self._is_open(queue) else None) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
-        """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in some resource also
-        what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A resource that
-        they take only in one of their alternatives counts too."""
-        wanted = _total([task.request for task in tasks])
+        """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in their main
+        resource also what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A
+        resource that they take only in one of their alternatives counts too."""
+        wanted = total_of([task.request for task in tasks])
         if self._is_entitled(queue, wanted):
             return True
-        most = _total([task.request.most for task in tasks if task.request.most is not None])
+        most = total_of([task.request.most for task in tasks if task.request.most is not None])
         return any(self._is_entitled(queue, wanted | {column: most[column]}) for column in most if column not in wanted)
 
     def would_reclaim(self, reclaim: Reclaim, queue: Queue, wanted: dict[int, float]) -> bool:
@@ -256,7 +274,7 @@ class Capacity(Plugin):
         books, row = self._books, queue.row
         if any(books.held[c][row] + amount > books.most[c][row] for c, amount in wanted.items()):
             return False
-        return any(books.deserves_some(each, wanted) for each in self._deserving(queue))
+        return any(books.may_reclaim(each, wanted) for each in self._deserving(queue))
 
     def wants(self, queue: Queue) -> bool:
         """Whether the queue may reclaim room for any task at all."""
@@ -273,10 +291,10 @@ class Capacity(Plugin):
         if not self._is_open(home) or home.name not in self._books.ways:
             return False
         books, row = self._books, home.row
-        held = {column: 0.0 for column, amount in victim.items if amount > 0 and column != PODS}
-        if any(books.held[column][row] > books.most[column][row] for column in held):
+        wanted = total_of([victim])
+        if any(books.held[column][row] > books.most[column][row] for column in wanted):
             return False
-        return books.deserves_some(row, held)
+        return books.may_reclaim(row, wanted, are_held=True)
 
     # ------------------------------------------------------------------ admission
 
@@ -322,13 +340,3 @@ class Capacity(Plugin):
             claims = self._books.claims[self._column[name]]
             for row in path:
                 claims[row] = claims[row] + amount
-
-
-def _total(requests: list[Request]) -> dict[int, float]:
-    """Return the sum of some requests by column, without the number of pods."""
-    total: dict[int, float] = {}
-    for request in requests:
-        for column, amount in request.items:
-            if amount > 0 and column != PODS:
-                total[column] = total.get(column, 0.0) + amount
-    return total

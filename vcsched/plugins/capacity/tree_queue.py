@@ -21,8 +21,8 @@ Entry = tuple[Any, ...]
 """What a queue is sorted by, the queue, and whether it stands for the queues below it."""
 PRIORITY = 0
 SHARE = 2
-QUEUE = 6
-IS_BRANCH = 7
+QUEUE = 7
+IS_BRANCH = 8
 
 
 class TreeQueue:
@@ -111,4 +111,5 @@ class TreeQueue:
         if is_branch and self._tree.has_ranks:
             priority = self._branch(row)[0][PRIORITY]  # the highest below
         rank = 0 if is_branch or queue not in self._tree.jobless else 1 + (queue.name in self._tree.faults)
-        return priority, rank, books.share(row), books.nothing[row], queue.created, queue.name, queue, is_branch
+        share, nothing = books.share(row), books.nothing[row]
+        return priority, rank, share, nothing, queue.borrowed_at, queue.created, queue.name, queue, is_branch

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.framework.queues.gauges import QueueNumbers
 from vcsched.plugins.proportion.deserved import shares
 
@@ -15,12 +17,18 @@ if TYPE_CHECKING:
 
 
 def numbers_of(
-    ssn: Session, deserved: FloatArray, tolerance: FloatArray, overused: Mapping[str, bool]
+    ssn: Session,
+    deserved: FloatArray,
+    tolerance: FloatArray,
+    overused: Mapping[str, bool] | None,
+    allowance: FloatArray | None = None,
 ) -> Callable[[], QueueNumbers]:
-    """Copies what sessions change, and reckons when it is called."""
+    """Copy what sessions change, and return a function that computes the numbers. If `overused` is None, a queue is
+    overused when it holds something, and all of its `allowance`."""
     table, n = ssn.queue_table, ssn.queue_table.n
     held, requested, inqueue = (own[:, :n].copy() for own in (table.charged, table.requested, table.inqueue))
-    weight, known = table.weight[:n].copy(), dict(overused)
+    weight, known = table.weight[:n].copy(), dict(overused or {})
+    queues = list(ssn.queues.values()) if overused is None else []
 
     def numbers() -> QueueNumbers:
         families: dict[QueueFamily, FloatArray] = {
@@ -29,6 +37,9 @@ def numbers_of(
             "inqueue": inqueue,
             "deserved": deserved,
         }
+        if queues and allowance is not None:
+            is_full = np.logical_and((allowance - held < tolerance[:, None]).all(axis=0), held.any(axis=0))
+            known.update({queue.name: bool(is_full[queue.row]) for queue in queues})
         return QueueNumbers(families, shares(held, deserved, tolerance), known, weight)
 
     return numbers

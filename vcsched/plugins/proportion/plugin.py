@@ -7,14 +7,16 @@ queue that is not open admits no jobs.
 
 from __future__ import annotations
 
+import math
 from functools import partial
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.columns.space import PODS
+from vcsched.columns.space import MEMORY, PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.framework.queues.gauges import QueueGauges
@@ -38,6 +40,7 @@ from vcsched.model.waiting.notes import Why
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
+from vcsched.plugins.proportion.guarantees import left_to_borrow
 from vcsched.plugins.proportion.restarts import without_gaps
 
 if TYPE_CHECKING:
@@ -55,8 +58,8 @@ class Proportion(Plugin):
     """`deserved`, `allowance` and `limit` are float64[C, rows], by row of the queue table; 0 for queues without jobs.
 
     A queue deserves its share of what pods of other schedulers leave of the cluster: that it may take back and keep.
-    Where there is room it is given more, up to its allowance, a share of all usable nodes: pods cannot be cut to fill
-    what it deserves exactly, and the rest would lie idle.
+    Its allowance is its share of all usable nodes. Beyond that it borrows, up to its limit. The allowance is a limit
+    too under `sharesAreLimits`.
     """
 
     name = "proportion"
@@ -64,6 +67,7 @@ class Proportion(Plugin):
     _reported: FloatArray  # `_due`, and uncontested resources that pods ask for which cannot start
     allowance: FloatArray
     limit: FloatArray
+    _by_weight: Cells  # the usable nodes, divided among the queues with jobs by weight alone
     _ssn: Session
 
     def __init__(self, args: Arguments) -> None:
@@ -73,7 +77,7 @@ class Proportion(Plugin):
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
         self._requests = Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
-        self._with_demand: dict[int, tuple[list[float], list[bool]]] = {}  # see `would_reclaim`; ends with `_inputs`
+        self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._gauges = QueueGauges()
         self._charge_filter = ChargeFilter()
         self._overused: dict[str, bool] = {}  # by queue, as last found
@@ -91,32 +95,48 @@ class Proportion(Plugin):
         self._charged = table.cells.charged
         least = self._tolerance.tolist()
         self._deserved, self._allowance = _cells(self._due), _cells(self.allowance)
-        self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else _cells(self.limit)
+        self._limit = _cells(self.limit)
         self._lasting = self._deserved, self._allowance
         lasting = self._look_ahead(ssn) if ssn.eviction_policy.keeps_nominations else self._due
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))
-        ssn.overused.add(self, self.is_overused, hint=self.overuse_hint)
+        self._register_limits(ssn)
         ssn.allocatable.add(self, self.is_allocatable, why=self.why_not_allocatable, hint=self.hint)
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
-        ssn.within_limit = lambda queue, task: self._covers(_cells(self.limit), queue, task)
+        ssn.within_limit = partial(self._covers, self._limit)
         self._charge_filter.register(self, ssn)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
-        most = self._allowance, self._lasting[1]
+        most = self._bounds[0], self._lasting_bound
         surplus = Surplus(
             self._charged, terms, self._lasting[0], most, self._is_open, asked_for=ssn.eviction_policy.protects
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
         ssn.would_reclaim = self.would_reclaim
-        spares = Spares(surplus.could_spare, lasting, surplus.under_limit, surplus.is_open)
+        spares = Spares(surplus.could_spare, lasting, surplus.under_limit, self.wants)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
         ssn.limited.add(self, self.limited)
 
+    def _register_limits(self, ssn: Session) -> None:
+        """Set what queues may hold: their limits, or under `sharesAreLimits` their allowances."""
+        if ssn.compat.shares_are_limits:
+            ssn.overused.add(self, self.is_overused, hint=self.overuse_hint)
+            self._bounds = self._allowance, self._allowance if ssn.compat.loss_starts_anew else self._limit
+            self._lasting_bound = self._lasting[1]
+            return
+        ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
+        ssn.shares, ssn.is_at_share = self.shares, self.is_at_share
+        self._bounds, self._lasting_bound = (self._limit, self._limit), self._limit
+        if self._lasting[1] is not self._allowance and self._ahead is not None:
+            # Nothing is evicted to borrow what restarting pods have left, because they will take it back.
+            then = self._ahead[2]
+            self._lasting_bound = _cells(np.where(then < self.allowance, then, self.limit))
+
     def close(self, ssn: Session) -> None:
-        self._gauges.leave(ssn, numbers_of(ssn, self._due, self._tolerance, self._overused))
+        overused = self._overused if ssn.compat.shares_are_limits else None
+        self._gauges.leave(ssn, numbers_of(ssn, self._due, self._tolerance, overused, self.allowance))
 
     # ------------------------------------------------------------------ what queues deserve
 
@@ -139,6 +159,9 @@ class Proportion(Plugin):
         self.allowance, self.limit = divide(self._tolerance, total, *others)
         if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
             self.limit = admission_limits(ssn.total, others[0], others[1], others[4], others[5])
+        in_use = np.where(others[1], weights, 0.0)
+        self._by_weight = _cells(np.outer(total, in_use / (in_use.sum() or 1.0)))
+        self._guards_guarantees = not ssn.compat.shares_are_limits and bool(others[5].any())
         self._due = self.allowance
         if not np.array_equal(shared, total):
             self._due, _ = divide(self._tolerance, shared, *others)
@@ -162,9 +185,13 @@ class Proportion(Plugin):
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
 
-    def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether a queue could reclaim these amounts for pods that do not exist yet. Its share is cut to its
-        requests, so the cluster is divided as if it requested everything."""
+    def shares(self, job: Job) -> FloatArray:
+        """Return what queues deserve, or would deserve if a job that is not admitted had its pods."""
+        return self._due if job.pending or job.queue is None else self._with_full_demand(job.queue)[0]
+
+    def _with_full_demand(self, queue: Queue) -> tuple[FloatArray, list[bool]]:
+        """Divide the cluster as if a queue requested everything, because its share is cut to its requests. Returns what
+        queues would deserve, and for each resource whether a reclaimable queue holds more than that."""
         table, row = self._ssn.queue_table, queue.row
         if row not in self._with_demand:
             shared, _, alive, active, weights, requested, *limits = self._inputs
@@ -173,8 +200,13 @@ class Proportion(Plugin):
             due, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
             rows = [other.row for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
             is_over = table.charged[:, rows] - due[:, rows] >= self._tolerance[:, None]
-            self._with_demand[row] = due[:, row].tolist(), [bool(each.any()) for each in is_over]
-        deserved, has_surplus = self._with_demand[row]
+            self._with_demand[row] = due, [bool(each.any()) for each in is_over]
+        return self._with_demand[row]
+
+    def would_reclaim(self, queue: Queue, wanted: dict[int, float]) -> bool:
+        """Return whether a queue could reclaim these amounts for pods that do not exist yet."""
+        due, has_surplus = self._with_full_demand(queue)
+        row, deserved = queue.row, due[:, queue.row].tolist()
         is_covered = all(self._charged[column][row] + amount <= deserved[column] for column, amount in wanted.items())
         return is_covered and any(has_surplus[column] for column in wanted)
 
@@ -182,9 +214,9 @@ class Proportion(Plugin):
 
     def share(self, queue: Queue) -> float:
         """What the queue holds divided by its allowance, in the resource where this is highest; 0 if it holds
-        nothing."""
+        nothing. A queue of weight 0 only borrows, and comes last."""
         row = queue.row
-        share = 0.0
+        share = 0.0 if queue.weight > 0 or self._ssn.compat.shares_are_limits else math.inf
         for charged, allowance, least in self._terms:
             due = allowance[row]
             if due >= least:
@@ -208,6 +240,29 @@ class Proportion(Plugin):
         self._overused[queue.name] = overused
         return overused
 
+    def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
+        """Return whether the queue would hold more than its allowance of one of these resources. That is cut to
+        the requests of its pods, which a job may get only after admission, so its part by weight counts too."""
+        row = queue.row
+        for column, amount in wanted.items():
+            charged, allowance, least = self._terms[column]
+            held = charged[row] + amount - least
+            if held >= allowance[row] and held >= self._by_weight[column][row]:
+                return True
+        return False
+
+    def is_at_share(self, queue: Queue) -> bool:
+        """Return whether the queue would exceed its share with the average of its pending pods. This spares a look at
+        each job of a long backlog."""
+        row, requested = queue.row, self._ssn.queue_table.cells.requested
+        pods = max(1.0, requested[PODS][row] - self._charged[PODS][row])
+        average = {c: (requested[c][row] - held[row]) / pods for c, held in enumerate(self._charged) if c != PODS}
+        return not self._usable.has_unmet(queue) and self.exceeds_share(queue, average)
+
+    def wants(self, queue: Queue) -> bool:
+        """Return False if the queue may reclaim for no pod at all."""
+        return self._is_open(queue) and (self._ssn.compat.shares_are_limits or not self.is_overused(queue))
+
     def overuse_hint(self, queue: Queue) -> RetryHint:
         return RetryHint(lambda: float(not self.is_overused(queue)), 1.0, ("overused", queue.row))
 
@@ -222,18 +277,36 @@ class Proportion(Plugin):
         """
         if not self._is_open(queue):
             return False
-        if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
+        if self._covers(self._bounds[_is_partially_bound(task)], queue, task) and self._leaves_guarantees(queue, task):
             return True
         is_nominated = self._ssn.eviction_policy.keeps_nominations and nominated_node(self._ssn, task) is not None
-        return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(_cells(self.limit), queue, task)
+        return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(self._limit, queue, task)
+
+    def _leaves_guarantees(self, queue: Queue, task: Task) -> bool:
+        """Return False if the task would borrow what other queues are guaranteed. A trial is not judged, because it
+        may assume the end of only some pods."""
+        if not self._guards_guarantees or self._ssn.open_trials or _is_partially_bound(task):
+            return True
+        wanted = total_of([task.request]).items()
+        return self.fits(queue, task) or all(amount <= self._left(False, queue.row, c) for c, amount in wanted)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""
         return self._covers(self._allowance, queue, task)
 
     def fits_lastingly(self, queue: Queue, task: Task) -> bool:
-        """The same if somebody must go for it first, which takes a while."""
-        return self._covers(self._lasting[1], queue, task)
+        """Whether the queue may still hold the task when the victims that are evicted for it have gone."""
+        return self._covers(self._lasting_bound if self._is_open(queue) else self._lasting[1], queue, task)
+
+    def is_within_capability(self, queue: Queue, task: Task) -> bool:
+        """Whether the queue is open and could hold the task on a cluster of any size."""
+        capability, row = self._ssn.queue_table.cells.capability, queue.row
+        for column, amount in task.request.items:
+            most = capability[column][row]
+            is_limited = column != PODS and (most > 0 or column > MEMORY)  # 0 CPUs or bytes means no limit
+            if amount > 0 and is_limited and self._charged[column][row] + amount > most:
+                return False
+        return self._is_open(queue)
 
     def _covers(self, allowance: Cells, queue: Queue, task: Task) -> bool:
         row, charged = queue.row, self._charged
@@ -243,7 +316,7 @@ class Proportion(Plugin):
         return not self._divided or self._divided_excess(queue, task) is None
 
     def _divided_excess(self, queue: Queue, task: Task) -> Why | None:
-        held, limit = self._charged, _cells(self.limit)
+        held, limit = self._charged, self._limit
         return excess_by_divided_charges(self._ssn, task, queue.name, lambda name: name == queue.name, held, limit)
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
@@ -258,7 +331,13 @@ class Proportion(Plugin):
         return STANDS
 
     def _left(self, is_partially_bound: bool, row: int, column: int) -> float:
-        return self._bounds[is_partially_bound][column][row] - self._charged[column][row]
+        held = self._charged[column][row]
+        left = self._bounds[is_partially_bound][column][row] - held
+        if not self._guards_guarantees or is_partially_bound:
+            return left
+        shared, *_, guarantees = self._inputs
+        spare = left_to_borrow(float(shared[column]), self._ssn.queue_table.charged[column], guarantees[column], row)
+        return min(left, max(spare, self._allowance[column][row] - held))
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if not self._is_open(queue):
@@ -268,7 +347,11 @@ class Proportion(Plugin):
         needs, held = needs_of(task.job), partial(self._held, queue.row)
         if found := excesses(needs.amounts, held, partial(self._most, queue.row)):
             return self._why_no_more(queue, found, needs) or ""
-        found = excesses(needs.amounts, held, lambda name: self._allowance[self._column[name]][queue.row])
+        found = excesses(
+            needs.amounts, held, lambda name: held(name) + self._left(False, queue.row, self._column[name])
+        )
+        if found and self._guards_guarantees:
+            return self._why_no_more(queue, found, needs) or ""
         return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
     def limited(self, job: Job, needs: Needs) -> Why | None:

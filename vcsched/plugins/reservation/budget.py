@@ -1,7 +1,8 @@
 """The budget of reservations: how many nodes may be reserved, and which reservation yields to which.
 
 Gangs and jobs of one pod have a first reservation each, so that neither kind waits for the other. Reservations of a
-lower priority never count against a job, and those of single pods never count against a gang.
+lower priority never count against a job, and those of single pods never count against a gang. Jobs that
+wait for the round of borrowers count as one queue, so that they cannot drain half of the cluster.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from vcsched.eviction.preemptors import distinct_tasks
+from vcsched.framework.queues.borrowing import borrows
 from vcsched.model import readiness
 from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
 
@@ -30,16 +32,21 @@ def is_gang(ssn: Session, job: Job) -> bool:
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
 
 
+def is_borrower(ssn: Session, job: Job) -> bool:
+    """Return whether a job is placed only after those within their shares."""
+    return ssn.is_at_share is not None and not job.partially_bound and borrows(ssn, job)
+
+
 def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
     """Return whether the budget allows a job this many nodes, in place of any that it has."""
-    of_gang = is_gang(ssn, job)
+    of_gang, of_borrower = is_gang(ssn, job), is_borrower(ssn, job)
     nodes, is_alone, is_first = 0, True, True
     for kept in table.all.values():
         if kept.priority >= job.priority and kept.job is not job and (kept.is_gang or not of_gang):
             nodes += len(kept.rows)
             if kept.is_gang == of_gang:
                 is_alone = is_alone and not kept.rows
-                is_first = is_first and kept.queue is not job.queue
+                is_first = is_first and kept.queue is not job.queue and not (of_borrower and kept.is_borrower)
     return is_alone or _is_within(ssn, nodes + more, is_first)
 
 

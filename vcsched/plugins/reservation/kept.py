@@ -59,6 +59,7 @@ class ActiveReservation:
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
         self.was_free = plan.is_free()  # when the nodes were chosen
         self.is_gang = True
+        self.is_borrower = False
         self.lends = False
         self.refresh(ssn)
 

@@ -167,7 +167,7 @@ class Upkeep:
     def _add(self, job: Job, plan: Plan, number: int) -> None:
         ssn = self._ssn
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number)
-        kept.is_gang = budget.is_gang(ssn, job)
+        kept.is_gang, kept.is_borrower = budget.is_gang(ssn, job), budget.is_borrower(ssn, job)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
         self._note_overruns(kept, strict=False)

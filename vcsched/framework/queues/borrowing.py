@@ -1,0 +1,58 @@
+"""Whether a job would borrow, that is, take its queue beyond its share.
+
+A share is no limit. It decides who goes first, and who may reclaim. Only a plugin that computes shares knows them, and
+sets `Session.exceeds_share`.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+from typing import TYPE_CHECKING
+
+from vcsched.columns.space import PODS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request
+
+
+def borrows(ssn: Session, job: Job) -> bool:
+    """Return whether a job exceeds its queue's share: with its `minResources` before admission, and then with the pods
+    that it lacks for its minimum, or else with one more pod."""
+    if ssn.exceeds_share is None or job.queue is None:
+        return False
+    if job.pending_phase:
+        index, minimum = ssn.space.index, job.min_resources or {}
+        wanted = {index[name]: n for name, n in minimum.items() if n > 0 and index.get(name, PODS) != PODS}
+    else:
+        wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
+    return ssn.exceeds_share(job.queue, wanted)
+
+
+def end_turn(ssn: Session, borrower: Queue) -> None:
+    """Put a queue that has just borrowed, and its ancestors, behind the queues that are otherwise equal to them."""
+    queue: Queue | None = borrower
+    while queue is not None and queue.borrowed_at != ssn.cluster_state.changes:  # parents may form a cycle
+        queue.borrowed_at = ssn.cluster_state.changes
+        queue = ssn.queues.get(queue.obj.spec.parent)
+
+
+def main_resource(wanted: dict[int, float], share: Sequence[float]) -> int | None:
+    """Return the column of a job's main resource among those of which its queue has a share: a device if possible, and
+    then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count."""
+    ranks = [(column > PODS, amount / share[column], column) for column, amount in wanted.items() if share[column] > 0]
+    return max(ranks)[2] if ranks else None
+
+
+def total_of(requests: Iterable[Request]) -> dict[int, float]:
+    """Return the sum of some requests by column, without the number of pods."""
+    total: dict[int, float] = {}
+    for request in requests:
+        for column, amount in request.items:
+            if amount > 0 and column != PODS:
+                total[column] = total.get(column, 0.0) + amount
+    return total

@@ -119,7 +119,7 @@ class Capacity(Plugin):
         ssn.simulate_allocatable.add(self, self.fits)
         ssn.preemptive.add(self, self.may_reclaim)
         ssn.would_reclaim = partial(self.would_reclaim, reclaim)
-        ssn.within_limit = self.fits
+        ssn.within_limit, ssn.own_shares = self.fits, lambda: self._limits.deserved
         if not ssn.compat.shares_are_limits:
             ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
             ssn.shares = lambda job: self._limits.deserved

@@ -78,6 +78,7 @@ class Proportion(Plugin):
         self._requests = Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
+        self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
         self._gauges = QueueGauges()
         self._charge_filter = ChargeFilter()
         self._overused: dict[str, bool] = {}  # by queue, as last found
@@ -89,7 +90,7 @@ class Proportion(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
-        self.deserved = self._reported
+        self.deserved, ssn.own_shares = self._reported, self.own_shares
         table = ssn.queue_table
         self._column = ssn.space.index
         self._charged = table.cells.charged
@@ -154,7 +155,7 @@ class Proportion(Plugin):
             return
         self._total, self._asked = ssn.total, table.requested[:, :n].copy()
         self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
-        self._with_demand = {}
+        self._with_demand, self._own = {}, None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
         if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
@@ -188,6 +189,16 @@ class Proportion(Plugin):
     def shares(self, job: Job) -> FloatArray:
         """Return what queues deserve, or would deserve if a job that is not admitted had its pods."""
         return self._due if job.pending or job.queue is None else self._with_full_demand(job.queue)[0]
+
+    def own_shares(self) -> FloatArray:
+        """Return what queues would deserve if each that has or has had jobs requested everything."""
+        if self._own is None:
+            shared, _, alive, active, weights, requested, *limits = self._inputs
+            in_use = active.copy()
+            in_use[[queue.row for queue in self._ssn.queues.values() if queue.departures]] = True
+            everything = np.broadcast_to(shared[:, None], requested.shape)
+            self._own, _ = divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)
+        return self._own
 
     def _with_full_demand(self, queue: Queue) -> tuple[FloatArray, list[bool]]:
         """Divide the cluster as if a queue requested everything, because its share is cut to its requests. Returns what

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 from collections import Counter
 
@@ -11,7 +12,7 @@ from tests.generators.effort import SEED
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import state_of
-from vcsched.kube.keys import NODE_GROUP, NVIDIA_GPU
+from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS, NVIDIA_GPU
 
 TREE = "{name: capacity, enableHierarchy: true}"
 
@@ -163,6 +164,27 @@ def test_the_backlog_of_a_small_node_group_leaves_no_other_node_idle(shares):
     cluster.step(times=2)
 
     assert (len(cluster.nodes_of("small")), len(cluster.nodes_of("large"))) == (1, 5)
+
+
+@pytest.mark.parametrize("obstacle", ["a full group", "a limit", "a gang larger than the group"])
+def test_demand_that_node_groups_cannot_hold_does_not_shrink_what_others_reclaim(obstacle):
+    cluster = Cluster(configuration(evicts="gangreclaim", plugins=[{"name": "nodegroup"}]))
+    for group, nodes in ("small", 1), ("large", 6):
+        cluster.nodes(nodes, cpu=64, resources={NVIDIA_GPU: 8}, labels={NODE_GROUP: group})
+    for name, groups in ("a", ["large"]), ("b", ["large"]), ("c", ["small"]):
+        queue = cluster.queue(name)
+        if name == "c" and obstacle == "a limit":
+            groups.append("large")
+            queue["metadata"]["annotations"] = {NODE_GROUP_LIMITS: json.dumps({"large": {NVIDIA_GPU: "0"}})}
+        queue["spec"]["affinity"] = {"nodeGroupAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": groups}}
+    submit(cluster, "a-elastic", pods=6, min_member=1)
+    submit(cluster, "c-backlog", pods=5, min_member=5 if "gang" in obstacle else 1)
+    cluster.step(times=3)
+
+    submit(cluster, "b-own", pods=3)
+    cluster.settle()
+
+    assert (len(cluster.nodes_of("b-own")), len(cluster.victims)) == (3, 3), state_of(cluster, "b-own")
 
 
 def play(shares: str, seed: int) -> None:

@@ -1,4 +1,4 @@
-"""Which nodes a pod could ever run on, judged by taints, node affinity and size alone.
+"""Which nodes a pod could ever run on, judged by taints, node affinity, node groups and size alone.
 
 The answers are upper bounds: other filters may still refuse a node. They do not depend on which pods run, so they
 hold until a node changes.
@@ -13,7 +13,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import BoolArray, FloatArray, IntArray
-from vcsched.kube.keys import TAINT_CONTROL_PLANE, TAINTS_OF_NODE_STATE
+from vcsched.kube.keys import NODE_GROUP, TAINT_CONTROL_PLANE, TAINTS_OF_NODE_STATE
 from vcsched.kube.objects import Taint, Toleration
 from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
 from vcsched.model.rules.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE, untolerated
@@ -22,6 +22,7 @@ from vcsched.search.slots import slots_in
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.conf.configuration import Configuration
+    from vcsched.framework.queues.node_groups import Groups
     from vcsched.model.form import Form
     from vcsched.model.node import Node
     from vcsched.model.rules.selectors import Requirement
@@ -49,7 +50,7 @@ def filters_of(configuration: Configuration) -> Filters:
 
 class FormReach(NamedTuple):
     """Where pods of one form could run. `slots` of them fit those nodes when empty. `pools` are the tainted pools
-    among the nodes. `is_confined` is set if affinity excludes an untainted node."""
+    among the nodes. `is_confined` is set if affinity or node groups exclude an untainted node."""
 
     slots: int
     pools: tuple[int, ...]
@@ -76,36 +77,42 @@ class NodePools:
         self.tainted: IntArray = np.flatnonzero(self._alive & is_tainted)
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
-        self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule], BoolArray] = {}
-        self._reach: WeakKeyDictionary[Form, FormReach] = WeakKeyDictionary()  # goes with the last such pod
+        self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule, Groups | None], BoolArray] = {}
+        # An entry goes with the last pod of its form.
+        self._reach: WeakKeyDictionary[Form, dict[Groups | None, FormReach]] = WeakKeyDictionary()
 
-    def reach(self, form: Form) -> FormReach:
-        """Return where pods of a form could run."""
-        found = self._reach.get(form)
+    def reach(self, form: Form, groups: Groups | None) -> FormReach:
+        """Return where pods of a form could run within some node groups, or with None in the whole cluster."""
+        by_groups = self._reach.get(form)
+        if by_groups is None:
+            by_groups = self._reach[form] = {}
+        found = by_groups.get(groups)
         if found is None:
             if len(self._allowed) > _CACHED:
                 self._allowed.clear()
-            slots = self.slots(form, self._cluster_state.nodes.alloc[:, : self._n])
+            slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n])
             pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
-            is_confined = bool((self._untainted & ~self._allowed_for(form)).any())
-            found = self._reach[form] = FormReach(int(slots.sum()), tuple(pools), is_confined)
+            is_confined = bool((self._untainted & ~self._allowed_for(form, groups)).any())
+            found = by_groups[groups] = FormReach(int(slots.sum()), tuple(pools), is_confined)
         return found
 
-    def slots(self, form: Form, capacity: FloatArray) -> FloatArray:
+    def slots(self, form: Form, groups: Groups | None, capacity: FloatArray) -> FloatArray:
         """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
         slots = slots_in(capacity, [item for item in form.request.items if item[0] != PODS])
-        return np.where(self._allowed_for(form), np.minimum(slots, _MANY), 0.0)
+        return np.where(self._allowed_for(form, groups), np.minimum(slots, _MANY), 0.0)
 
-    def _allowed_for(self, form: Form) -> BoolArray:
+    def _allowed_for(self, form: Form, groups: Groups | None) -> BoolArray:
         tolerations, rule = form.spec.tolerations, rule_of(form)
-        allowed = self._allowed.get((tolerations, rule))
+        allowed = self._allowed.get((tolerations, rule, groups))
         if allowed is None:
             tolerated = np.array([untolerated(taints, tolerations) is None for taints in self._taints])
             allowed = self._alive & tolerated[self._ids]
+            if groups is not None:
+                allowed &= self._cluster_state.label(NODE_GROUP).select(slice(self._n)).where(groups.__contains__)
             if self._filters.affinity and rule.restricts:
                 allowed = evaluate(rule, allowed, self._with_label, self._with_name)
             assert allowed is not None
-            self._allowed[tolerations, rule] = allowed
+            self._allowed[tolerations, rule, groups] = allowed
         return allowed
 
     def _with_label(self, part: Requirement) -> BoolArray:

@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import MEMORY
-from vcsched.columns.table import FloatArray
+from vcsched.columns.table import BoolArray, FloatArray
+from vcsched.framework.queues.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.framework.queues.reach import NodePools, filters_of
 from vcsched.model import readiness
 from vcsched.model.form import Form
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 _DAEMONS_S: Final = 60.0  # how long the requests of DaemonSet pods are cached
+_NO_GROUPS: Final = (np.zeros(0), np.zeros(0, dtype=np.bool_))
 _TOP: Final = ("", ROOT)  # the parents of queues whose guarantees are not part of another one
 
 
@@ -56,6 +58,10 @@ class Usable:
         self._is_on = not configuration.compatibility.shares_count_all
         self._stateless_is_closed = configuration.compatibility.stateless_queue_closed
         self._filters = filters_of(configuration)
+        self._configuration = configuration
+        self._groups: dict[int, Groups] = {}  # by queue row; empty without the nodegroup plugin
+        self._group_capacity: FloatArray | None = None  # by resource and queue row
+        self.shared_groups: tuple[FloatArray, BoolArray] = _NO_GROUPS
         self._pools: NodePools | None = None
         self._nodes_version: tuple[int, ...] = ()
         self._version: tuple[int, ...] = ()
@@ -92,6 +98,9 @@ class Usable:
             changed = {**state.earlier[0], **state.touched}
         else:
             self._version, self._of_job, self._pods, self._is_summed = version, {}, {}, False
+            self._groups = allowed_groups(state, self._configuration)
+            self._group_capacity = capacity_of_groups(state, self._groups) if self._groups else None
+            self.shared_groups = shared_groups(state, self._groups) if self._groups else _NO_GROUPS
             changed = dict(state.pending_jobs())
         for key, job in changed.items():
             if job.pending or key in self._of_job:
@@ -110,7 +119,15 @@ class Usable:
         requested: FloatArray = table.requested[:, : table.n].copy()
         if self._unmet_rows:
             requested -= self._unmet
-        return requested
+        return self.within_groups(requested)
+
+    def within_groups(self, requested: FloatArray) -> FloatArray:
+        """Cut requests, by resource and queue row, to what each queue's node groups could hold, or it holds already."""
+        if self._group_capacity is None:
+            return requested
+        table = self._cluster_state.queue_table
+        cut: FloatArray = np.minimum(requested, np.maximum(self._group_capacity, table.alloc[:, : table.n]))
+        return cut
 
     def guarantees(self) -> FloatArray:
         """Return, by resource and queue row, the guarantees that the nodes in service can honour. It is a new array."""
@@ -132,8 +149,8 @@ class Usable:
         pools, state = self._current_pools(), self._cluster_state
         if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
             self._beside_daemons = now_s + _DAEMONS_S, _beside_daemons(state)
-        capacity = self._beside_daemons[1]
-        fitting = sum(min(pods, int(pools.slots(form, capacity).sum())) for form, pods in _by_form(job)[0].items())
+        capacity, free = self._beside_daemons[1], _by_form(job)[0]
+        fitting = sum(min(pods, int(pools.slots(form, None, capacity).sum())) for form, pods in free.items())
         return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
 
     # ------------------------------------------------------------------ demand
@@ -155,16 +172,16 @@ class Usable:
         if queue is None or not job.pending:
             return {}
         free, held = _by_form(job)
-        fitting = 0
+        fitting, groups = 0, self._groups.get(queue.row)
         for form, pods in free.items():
-            fitting += min(pods, pools.reach(form).slots)
+            fitting += min(pods, pools.reach(form, groups).slots)
         to_come = job.min_available - readiness.valid(job.counts)
         if to_come < 0 or job.key in self._cluster_state.passed_over:
             to_come = 0
         can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self._is_held_back(job)
         found = {Demand(queue.row, form, False): pods for form, pods in held.items()}
         for form, pods in free.items():
-            reach = pools.reach(form)
+            reach = pools.reach(form, groups)
             can_be_met = can_start and reach.slots > 0
             if not can_be_met or reach.pools or reach.is_confined:
                 demand = Demand(queue.row, form, can_be_met)
@@ -203,7 +220,7 @@ class Usable:
         self._unmet = np.zeros((width, self._cluster_state.queue_table.n))
         self._for_pool, self._for_any_pool = np.zeros((width, len(pools.out_of_service))), np.zeros(width)
         for demand, pods in self._pods.items():
-            reach = pools.reach(demand.form)
+            reach = pools.reach(demand.form, self._groups.get(demand.row))
             met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
             if met < pods:
                 self._unmet_rows.add(demand.row)

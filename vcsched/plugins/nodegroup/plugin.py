@@ -18,8 +18,8 @@ from vcsched.kube.keys import NODE_GROUP, NODE_GROUP_LIMITS
 from vcsched.kube.objects import NodeGroupAffinity
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.rules.node_groups import Limits, Rule, affinity_of, limits_of
 from vcsched.plugins.nodegroup.group_usage import GroupUsage
-from vcsched.plugins.nodegroup.rules import Limits, Rule, affinity_of, limits_of
 
 if TYPE_CHECKING:
     from vcsched.columns.table import IntArray

@@ -116,12 +116,22 @@ def divide(
     requested: FloatArray,
     capability: FloatArray,
     guarantee: FloatArray,
+    group_sizes: FloatArray,
+    group_members: BoolArray,
 ) -> tuple[FloatArray, FloatArray]:
-    """What queues deserve and the most they may use, by row of the queue table; 0 for those that take no part."""
+    """What queues deserve and the most they may use, by row of the queue table; 0 for those that take no part.
+
+    Queues that are confined to the same node groups (see `shared_groups`) first divide those, and request no more.
+    """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)
     most, top = limits(total, guaranteed, guarantee[:, rows], capability[:, rows])
     vessels = Vessels(weight[rows], requested[:, rows], top, guarantee[:, rows])
+    for size, members in zip(group_sizes, group_members, strict=True):
+        inside = members[rows]
+        rivals = Vessels(vessels.weight[inside], vessels.request[:, inside], top[:, inside], guarantee[:, rows[inside]])
+        if (rivals.request.sum(axis=1) > size).any():
+            vessels.request[:, inside] = np.minimum(rivals.request, water_fill(size, rivals, tolerance))
     deserved, limit = np.zeros_like(requested), np.zeros_like(requested)
     deserved[:, rows] = water_fill(total, vessels, tolerance)
     limit[:, rows] = most

@@ -148,7 +148,7 @@ class Proportion(Plugin):
         weights = table.weight[:n] if ssn.queue_weights is None else ssn.queue_weights
         inputs = (
             np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
-            ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(),
+            ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
         is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))
         if is_same and np.array_equal(self._total, ssn.total) and np.array_equal(self._asked, table.requested[:, :n]):
@@ -196,7 +196,7 @@ class Proportion(Plugin):
             shared, _, alive, active, weights, requested, *limits = self._inputs
             in_use = active.copy()
             in_use[[queue.row for queue in self._ssn.queues.values() if queue.departures]] = True
-            everything = np.broadcast_to(shared[:, None], requested.shape)
+            everything = self._usable.within_groups(np.broadcast_to(shared[:, None], requested.shape))
             self._own, _ = divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)
         return self._own
 
@@ -208,6 +208,7 @@ class Proportion(Plugin):
             shared, _, alive, active, weights, requested, *limits = self._inputs
             requested = requested.copy()
             requested[:, row] = shared
+            requested = self._usable.within_groups(requested)
             due, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
             rows = [other.row for other in self._ssn.queues.values() if other is not queue and other.reclaimable]
             is_over = table.charged[:, rows] - due[:, rows] >= self._tolerance[:, None]
@@ -346,7 +347,7 @@ class Proportion(Plugin):
         left = self._bounds[is_partially_bound][column][row] - held
         if not self._guards_guarantees or is_partially_bound:
             return left
-        shared, *_, guarantees = self._inputs
+        shared, guarantees = self._inputs[0], self._inputs[7]
         spare = left_to_borrow(float(shared[column]), self._ssn.queue_table.charged[column], guarantees[column], row)
         return min(left, max(spare, self._allowance[column][row] - held))
 

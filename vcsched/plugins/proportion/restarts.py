@@ -26,13 +26,12 @@ def without_gaps(
     takes_part: BoolArray,
     weight: FloatArray,
     requested: FloatArray,
-    capability: FloatArray,
-    guarantee: FloatArray,
+    *limits: np.ndarray,
 ) -> FloatArray:
     """What queues deserve of the total as long as what they have requested at `most` may come back."""
     gaps = (most - requested >= tolerance[:, None]) & alive
     if not (gaps & (requested - deserved < tolerance[:, None])).any():
         return deserved  # they deserve no more for what they lack
-    then, _ = divide(tolerance, total, alive, takes_part | gaps.any(axis=0), weight, most, capability, guarantee)
+    then, _ = divide(tolerance, total, alive, takes_part | gaps.any(axis=0), weight, most, *limits)
     least: FloatArray = np.minimum(deserved, then)
     return least

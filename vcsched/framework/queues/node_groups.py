@@ -1,0 +1,74 @@
+"""How the `nodegroup` plugin bounds the demand of queues. This is read from the configuration, because the plugins that
+compute shares may open before it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.kube.keys import NODE_GROUP
+from vcsched.model.rules.node_groups import Limits, Rule, affinity_of, limits_of
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.queue import Queue
+
+Groups = frozenset[str | None]
+"""The node groups that a queue may use. None stands for the nodes without a group."""
+
+
+def allowed_groups(state: ClusterState, configuration: Configuration) -> dict[int, Groups]:
+    """Return the node groups of each queue by row; nothing if the plugin does not filter nodes."""
+    found: dict[int, Groups] = {}
+    for entry in configuration.entries():
+        if entry.name == "nodegroup" and entry.is_enabled("enablePredicate"):
+            ancestors = state.queues if configuration.is_hierarchical(entry.name) else {}
+            without_affinity: Groups = frozenset() if entry.arguments.bool("strict", True) else frozenset([None])
+            for queue in state.queues.values():
+                rule = Rule(*affinity_of(queue, ancestors))
+                found[queue.row] = frozenset(filter(rule.allows, rule.groups)) if rule.groups else without_affinity
+    return found
+
+
+def capacity_of_groups(state: ClusterState, allowed: dict[int, Groups]) -> FloatArray:
+    """Return, by resource and queue row, the most that queues could hold in their node groups, within their limits
+    there. It is infinite where the groups exclude nothing."""
+    sizes = _sizes(state)
+    within = np.zeros((state.space.width, state.queue_table.n))
+    for queue in state.queues.values():
+        limits = _valid_limits(queue)
+        for group in allowed[queue.row].intersection(sizes):
+            limit = limits.get(group or "", {})
+            within[:, queue.row] += np.minimum(sizes[group], [limit.get(name, np.inf) for name in state.space.names])
+    return np.where(within < np.sum(list(sizes.values()), axis=0)[:, None], within, np.inf)
+
+
+def shared_groups(state: ClusterState, allowed: dict[int, Groups]) -> tuple[FloatArray, BoolArray]:
+    """Return the sets of node groups to which several queues are confined, subsets first: their sizes by set and
+    resource, and these queues by set and row. A resource that no node lists has the size of the whole cluster."""
+    sizes, totals, members = _sizes(state), [], []
+    for groups in sorted(dict.fromkeys(allowed.values()), key=len):
+        rows = [row for row, own in allowed.items() if own and own <= groups]
+        if len(rows) > 1:
+            outside = [size for group, size in sizes.items() if group not in groups]
+            totals.append(state.total("alloc") - np.sum(outside, axis=0))
+            members.append(np.isin(np.arange(state.queue_table.n), rows))
+    return np.array(totals), np.array(members, dtype=np.bool_)
+
+
+def _sizes(state: ClusterState) -> dict[str | None, FloatArray]:
+    """Return the allocatable resources of each node group."""
+    label, rows = state.label(NODE_GROUP), np.flatnonzero(state.nodes.alive[: state.nodes.n])
+    ids, count = label.ids[rows], len(label.values)
+    sums = np.array([np.bincount(ids, weights=alloc, minlength=count) for alloc in state.nodes.alloc[:, rows]])
+    return {group: sums[:, number] for number, group in enumerate(label.values)}
+
+
+def _valid_limits(queue: Queue) -> Limits:
+    try:
+        return limits_of(queue)
+    except ValueError:  # the plugin reports it
+        return {}

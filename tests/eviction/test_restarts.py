@@ -63,7 +63,8 @@ def test_the_short_way_finds_what_dividing_anew_would() -> None:
         most = requested + rng.integers(0, 6, (3, 4)) * rng.integers(0, 2, 4)
         alive = np.ones(4, dtype=np.bool_)
         weight = rng.integers(1, 4, 4).astype(float)
-        rest = (np.full((3, 4), np.inf), np.zeros((3, 4)))
+        no_guarantees, no_groups = np.zeros((3, 4)), np.zeros(0)
+        rest = (np.full((3, 4), np.inf), no_guarantees, no_groups, no_groups, no_guarantees)
         deserved, _ = divide(tolerance, total, alive, alive, weight, requested, *rest)
         then, _ = divide(tolerance, total, alive, alive, weight, most, *rest)
 

@@ -96,8 +96,8 @@ def test_gangs_that_borrow_reserve_one_after_the_other_and_all_start():
     assert cluster.count_running(["a-large", "b-large"]) == 2, state_of(cluster, "b-large")
 
 
-def test_borrowers_together_leave_a_guarantee_free_and_start_when_more_is():
-    cluster = two_teams("proportion", nodes=4)
+def test_borrowers_together_leave_a_guarantee_free_and_start_when_more_is(shares):
+    cluster = two_teams(shares, nodes=4)
     cluster.queue("c", guarantee={NVIDIA_GPU: 8})
     submit(cluster, "c-small", gpus=1)
     names = [f"{queue}{number}" for number in range(8) for queue in "ab"]
@@ -112,6 +112,81 @@ def test_borrowers_together_leave_a_guarantee_free_and_start_when_more_is():
     cluster.step(times=3)
 
     assert (cluster.count_running(names), len(cluster.nodes_of("c-rest"))) == (12, 7)
+
+
+def beside_a_guarantee(shares: str, **options) -> Cluster:
+    """Return five nodes, of which `a` and `b` own two each. One is guaranteed to `c`, which has no jobs."""
+    cluster = two_teams(shares, nodes=4, **options)
+    cluster.node("fifth", cpu=64, resources={NVIDIA_GPU: 8})
+    cluster.queue("c", guarantee={NVIDIA_GPU: 8})
+    return cluster
+
+
+def test_the_guarantee_of_a_queue_without_jobs_stays_free_for_it(shares):
+    cluster = beside_a_guarantee(shares)
+    submit(cluster, "a-large", pods=4)
+    cluster.step(times=2)
+    submit(cluster, "b-own")
+    cluster.step(times=3)
+    assert "guaranteed to queue c or in use" in cluster.why("b-own")
+
+    submit(cluster, "c-own")
+    cluster.step(times=2)
+
+    assert (len(cluster.nodes_of("b-own")), len(cluster.nodes_of("c-own"))) == (0, 1)
+
+
+def test_siblings_together_leave_a_guarantee_within_the_capability_of_their_parent():
+    cluster = two_teams(TREE, nodes=6)
+    cluster.queue("lab", capability={NVIDIA_GPU: 24}, guarantee={NVIDIA_GPU: 8})
+    cluster.queue("z", parent="lab", guarantee={NVIDIA_GPU: 8})
+    for name in "xy":
+        cluster.queue(name, parent="lab")
+        submit(cluster, name, pods=2, min_member=1)
+    cluster.step(times=3)
+
+    submit(cluster, "z")
+    cluster.step(times=2)
+
+    assert [len(cluster.nodes_of(name)) for name in "xyz"] == [1, 1, 1]
+
+
+@pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
+def test_a_queue_reclaims_its_share_from_the_borrower_and_leaves_a_guarantee_free(shares, evicts):
+    cluster = beside_a_guarantee(shares, evicts=evicts)
+    submit(cluster, "a-elastic", pods=4, min_member=1)
+    cluster.step(times=2)
+
+    submit(cluster, "b-own", pods=2)
+    cluster.settle()
+
+    running = [len(cluster.nodes_of(name)) for name in ("a-elastic", "b-own")]
+    assert (running, len(cluster.victims)) == ([2, 2], 2), state_of(cluster, "b-own")
+
+
+@pytest.mark.parametrize("evicts", ["preempt", "gangpreempt"])
+def test_an_urgent_job_preempts_in_its_queue_and_leaves_a_guarantee_free(shares, evicts):
+    cluster = beside_a_guarantee(shares, evicts=evicts)
+    for name in "ab":
+        submit(cluster, name, pods=2, min_member=1, priority_class="low")
+    cluster.step(times=2)
+
+    submit(cluster, "b-urgent", priority_class="high")
+    cluster.settle()
+
+    assert ([len(cluster.nodes_of(name)) for name in ("a", "b", "b-urgent")], len(cluster.victims)) == ([2, 1, 1], 1)
+
+
+@pytest.mark.parametrize("pods", [1, 2, 3])
+def test_a_gang_starts_beside_a_guarantee_although_small_jobs_keep_arriving(shares, pods):
+    cluster = beside_a_guarantee(shares)
+    for minute in range(45):
+        submit(cluster, f"b{minute}", gpus=4, run_seconds=600)
+        if minute == 10:
+            submit(cluster, "a-large", pods=pods)
+        cluster.step(30, times=2)
+
+    assert len(cluster.nodes_of("a-large")) == pods, state_of(cluster, "a-large")
 
 
 def test_the_owner_reclaims_its_share_from_a_gang_that_has_borrowed(shares):
@@ -192,7 +267,7 @@ def play(shares: str, seed: int) -> None:
     rng, cluster = random.Random(seed), Cluster(configuration(shares=shares))
     nodes = [node["metadata"]["name"] for node in cluster.nodes(rng.randint(2, 6), cpu=64, resources={NVIDIA_GPU: 8})]
     total, guaranteed = 8 * len(nodes), rng.choice([0, 0, 4])
-    cluster.queue("root", capability={NVIDIA_GPU: total})  # a tree holds guarantees within the root's capability
+    cluster.queue("root", capability={NVIDIA_GPU: total})
     cluster.queue("absent", guarantee={NVIDIA_GPU: guaranteed}, deserved={NVIDIA_GPU: guaranteed})
     limits = {queue: rng.choice([total, total, 8, 12]) for queue in "abc"}
     for queue, limit in limits.items():
@@ -218,6 +293,7 @@ def play(shares: str, seed: int) -> None:
             fits = sum((8 - used[node]) // gpus for node in nodes) >= pods and pods * gpus <= left
             fits = fits and pods * gpus <= sum(8 - used[node] for node in nodes) - guaranteed
             assert left >= 0, (seed, name)
+            assert sum(used[node] for node in nodes) <= total - guaranteed, seed
             assert cluster.nodes_of(name) or not fits, (seed, name, cluster.why(name))
 
 

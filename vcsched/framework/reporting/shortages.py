@@ -75,9 +75,11 @@ def over_share(queue: Queue, excess: Excess, needs: Needs) -> Why:
     return Why(SHARE, f"queue {queue.name} has its share: {used}; {need}, and the rest is for other queues", ANY)
 
 
-def guaranteed_away(queue: str, excess: Excess, needs: Needs, guarantees: Mapping[str, float]) -> Why | None:
+def guaranteed_away(
+    queue: str, excess: Excess, needs: Needs, guarantees: Mapping[str, float], besides: str = ""
+) -> Why | None:
     """Explain that the free resources are guaranteed to other queues. Returns None if no other queue has a
-    guarantee."""
+    guarantee. `besides` says what else takes them."""
     others = {name: amount for name, amount in guarantees.items() if amount > 0 and name != queue}
     if not others:
         return None
@@ -86,9 +88,9 @@ def guaranteed_away(queue: str, excess: Excess, needs: Needs, guarantees: Mappin
     if len(others) > 1:
         whom = f"{len(others)} queues, most to {max(others, key=lambda other: others[other])}"
     taken = f" ({human(name, held)} taken)" if held > 0 else ""
-    text = f"queue {queue} may use {name} {human(name, most)}{taken}, as the rest is guaranteed to {whom}"
+    text = f"queue {queue} may use {name} {human(name, most)}{taken}, as the rest is guaranteed to {whom}{besides}"
     if most <= 0:
-        text = f"queue {queue} may use no {noun(name)}, as all of it is guaranteed to {whom}"
+        text = f"queue {queue} may use no {noun(name)}, as all of it is guaranteed to {whom}{besides}"
     return Why(SHARE, f"{text}; {needs.who} needs {human(name, asked)}", "guarantee")
 
 

@@ -20,9 +20,10 @@ from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
+from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.reporting.shortages import Needs, dearest, needs_of, promised_away
-from vcsched.framework.rule_points import Spares, TakesBack, VictimPolicyTraits
+from vcsched.framework.rule_points import Limit, Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, listed
 from vcsched.model.queue import ROOT
@@ -77,6 +78,7 @@ class Capacity(Plugin):
         self._seen: object = None  # what the limits were computed from
         self._left: list[float] | None = None  # what they were cut to
         self._told: frozenset[str] = frozenset()
+        self._guarantees = Guarantees()
         self._gauges = QueueGauges()
         self._charge_filter = ChargeFilter()
         self._hints = RetryHints()
@@ -86,6 +88,7 @@ class Capacity(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._column = ssn.space.index
         self._renew(ssn)
+        self._guarantees.begin(ssn)
         self._stopped = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
         if self._held is not None:
             self._held.begin(ssn)
@@ -124,7 +127,7 @@ class Capacity(Plugin):
             ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
             ssn.shares = lambda job: self._limits.deserved
         self._charge_filter.register(self, ssn)
-        spares = Spares(reclaim.could_spare, self._limits, reclaim.under_limit, self.wants)
+        spares = Spares(reclaim.could_spare, self._limits, partial(self._under_limit, reclaim), self.wants)
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(
             spares, None if self._level else TakesBack(self.claims, reclaim.owes, books.lacks)
@@ -158,6 +161,10 @@ class Capacity(Plugin):
         else:
             self._written = flat_limits(ssn, queues.values(), self._tolerance)
         self._written = self._devices.device_limits(ssn, self._tree, self._written)
+        if not ssn.compat.shares_are_limits:
+            is_sound = np.isin(np.arange(table.n), [path[-1] for path in self._tree.paths.values()])
+            self._guarantees.set_amounts(np.where(is_sound, self._written.guarantee, 0.0))
+            self._guarantees.set_tree(self._tree.levels, self._tree.paths, self._written.most)
         told = frozenset(self._tree.faults.values())
         for sentence in sorted(told - self._told):
             log.warning("plugin capacity: %s; the jobs of the queues concerned wait", sentence)
@@ -208,11 +215,16 @@ class Capacity(Plugin):
     # ------------------------------------------------------------------ limits of placement
 
     def is_allocatable(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue is open, and it and its ancestors may hold one more such task."""
-        return self._is_open(queue) and self.fits(queue, task)
+        """Whether the queue is open, and the task fits its limits and leaves the guarantees of others free."""
+        if not self._is_open(queue) or not self.fits(queue, task):
+            return False
+        return not self._guarantees.columns or not self._guarantees.short(queue, task)
+
+    def _under_limit(self, reclaim: Reclaim, queue: Queue, task: Task) -> Limit | None:
+        return reclaim.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
-        """The same, whether or not the queue is open."""
+        """Whether the queue and its ancestors may hold one more such task."""
         way = self._books.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
             return False
@@ -242,13 +254,16 @@ class Capacity(Plugin):
         needs = needs_of(task.job)
         row, found = self._whys.first_excess(queue, needs.amounts)
         why = self._whys.no_more(queue, row, found, needs) if found else None
-        return why or self._devices.excess(self._ssn, self._books, queue, task) or ""
+        why = why or self._devices.excess(self._ssn, self._books, queue, task)
+        return why or self._guarantees.why(queue, task.job) or ""
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """What has to change before the queue takes the task; None if any change may do."""
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
             return None
-        return (self._hints.of_task(queue, task) if self._is_open(queue) else None) or self._hints.of_queue()
+        if not self._is_open(queue) or queue.name not in self._books.ways:
+            return self._hints.of_queue()
+        return self._hints.of_task(queue, task) or self._guarantees.hint(queue, task) or self._hints.of_queue()
 
     def may_reclaim(self, queue: Queue, tasks: Sequence[Task]) -> bool:
         """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in their main

@@ -118,10 +118,12 @@ def divide(
     guarantee: FloatArray,
     group_sizes: FloatArray,
     group_members: BoolArray,
+    kept_free: FloatArray,
 ) -> tuple[FloatArray, FloatArray]:
     """What queues deserve and the most they may use, by row of the queue table; 0 for those that take no part.
 
     Queues that are confined to the same node groups (see `shared_groups`) first divide those, and request no more.
+    What is `kept_free` for queues that take no part is not divided.
     """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)
@@ -133,6 +135,6 @@ def divide(
         if (rivals.request.sum(axis=1) > size).any():
             vessels.request[:, inside] = np.minimum(rivals.request, water_fill(size, rivals, tolerance))
     deserved, limit = np.zeros_like(requested), np.zeros_like(requested)
-    deserved[:, rows] = water_fill(total, vessels, tolerance)
+    deserved[:, rows] = water_fill(np.maximum(total - kept_free[:, ~takes_part].sum(axis=1), 0.0), vessels, tolerance)
     limit[:, rows] = most
     return deserved, limit

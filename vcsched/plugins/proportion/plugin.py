@@ -16,10 +16,10 @@ import numpy as np
 from vcsched.columns.space import MEMORY, PODS
 from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
-from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.framework.queues.gauges import QueueGauges
+from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
 from vcsched.framework.queues.surplus import Surplus
@@ -32,7 +32,7 @@ from vcsched.framework.reporting.shortages import (
     over_share,
     promised_away,
 )
-from vcsched.framework.rule_points import Spares, VictimPolicyTraits
+from vcsched.framework.rule_points import Limit, Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
 from vcsched.model.waiting.blocked import STANDS, RetryHint
@@ -40,7 +40,6 @@ from vcsched.model.waiting.notes import Why
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
-from vcsched.plugins.proportion.guarantees import left_to_borrow
 from vcsched.plugins.proportion.restarts import without_gaps
 
 if TYPE_CHECKING:
@@ -79,6 +78,7 @@ class Proportion(Plugin):
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
+        self._guarantees = Guarantees()
         self._gauges = QueueGauges()
         self._charge_filter = ChargeFilter()
         self._overused: dict[str, bool] = {}  # by queue, as last found
@@ -90,6 +90,7 @@ class Proportion(Plugin):
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
         self._divide(ssn)
+        self._guarantees.begin(ssn)
         self.deserved, ssn.own_shares = self._reported, self.own_shares
         table = ssn.queue_table
         self._column = ssn.space.index
@@ -114,7 +115,7 @@ class Proportion(Plugin):
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
         ssn.would_reclaim = self.would_reclaim
-        spares = Spares(surplus.could_spare, lasting, surplus.under_limit, self.wants)
+        spares = Spares(surplus.could_spare, lasting, partial(self._under_limit, surplus), self.wants)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
@@ -150,11 +151,13 @@ class Proportion(Plugin):
             np.array(left_by_others(ssn)), usable_total(ssn), alive, alive & (table.jobs[:n] > 0), weights,
             ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
-        is_same = len(self._inputs) == len(inputs) and all(map(np.array_equal, self._inputs, inputs))
+        is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs))
         if is_same and np.array_equal(self._total, ssn.total) and np.array_equal(self._asked, table.requested[:, :n]):
             return
         self._total, self._asked = ssn.total, table.requested[:, :n].copy()
-        self._inputs, self._ahead = tuple(array.copy() for array in inputs), None
+        kept_free = np.where(alive & (not ssn.compat.shares_are_limits), ssn.usable.guarantees(), 0.0)
+        self._guarantees.set_amounts(kept_free)
+        self._inputs, self._ahead = tuple(array.copy() for array in (*inputs, kept_free)), None
         self._with_demand, self._own = {}, None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
@@ -162,7 +165,6 @@ class Proportion(Plugin):
             self.limit = admission_limits(ssn.total, others[0], others[1], others[4], others[5])
         in_use = np.where(others[1], weights, 0.0)
         self._by_weight = _cells(np.outer(total, in_use / (in_use.sum() or 1.0)))
-        self._guards_guarantees = not ssn.compat.shares_are_limits and bool(others[5].any())
         self._due = self.allowance
         if not np.array_equal(shared, total):
             self._due, _ = divide(self._tolerance, shared, *others)
@@ -287,20 +289,15 @@ class Proportion(Plugin):
         nodes and autoscalers see it. So is one for which pods were evicted: shares follow requests, so the evictions
         themselves can shrink its allowance.
         """
-        if not self._is_open(queue):
+        if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
-        if self._covers(self._bounds[_is_partially_bound(task)], queue, task) and self._leaves_guarantees(queue, task):
+        if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
             return True
         is_nominated = self._ssn.eviction_policy.keeps_nominations and nominated_node(self._ssn, task) is not None
         return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(self._limit, queue, task)
 
-    def _leaves_guarantees(self, queue: Queue, task: Task) -> bool:
-        """Return False if the task would borrow what other queues are guaranteed. A trial is not judged, because it
-        may assume the end of only some pods."""
-        if not self._guards_guarantees or self._ssn.open_trials or _is_partially_bound(task):
-            return True
-        wanted = total_of([task.request]).items()
-        return self.fits(queue, task) or all(amount <= self._left(False, queue.row, c) for c, amount in wanted)
+    def _under_limit(self, surplus: Surplus, queue: Queue, task: Task) -> Limit | None:
+        return surplus.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Whether the allowance covers what the queue is charged and the task."""
@@ -338,18 +335,14 @@ class Proportion(Plugin):
                 place = _is_partially_bound(task), queue.row, column
                 if amount > 0 and column != PODS and self._left(*place) < amount:
                     return RetryHint(partial(self._left, *place), amount, ("left", *place))
+            if hint := self._guarantees.hint(queue, task):
+                return hint
             if self._divided:
                 return None
         return STANDS
 
     def _left(self, is_partially_bound: bool, row: int, column: int) -> float:
-        held = self._charged[column][row]
-        left = self._bounds[is_partially_bound][column][row] - held
-        if not self._guards_guarantees or is_partially_bound:
-            return left
-        shared, guarantees = self._inputs[0], self._inputs[7]
-        spare = left_to_borrow(float(shared[column]), self._ssn.queue_table.charged[column], guarantees[column], row)
-        return min(left, max(spare, self._allowance[column][row] - held))
+        return self._bounds[is_partially_bound][column][row] - self._charged[column][row]
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if not self._is_open(queue):
@@ -362,8 +355,8 @@ class Proportion(Plugin):
         found = excesses(
             needs.amounts, held, lambda name: held(name) + self._left(False, queue.row, self._column[name])
         )
-        if found and self._guards_guarantees:
-            return self._why_no_more(queue, found, needs) or ""
+        if why := self._guarantees.why(queue, task.job):
+            return why
         return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
     def limited(self, job: Job, needs: Needs) -> Why | None:

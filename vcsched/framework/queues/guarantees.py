@@ -1,0 +1,151 @@
+"""Keeps unused guarantees free. Each queue's own limit leaves them, but several queues together could still take them.
+
+The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
+take the idle resources of a guarantee.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.columns.space import PODS
+from vcsched.framework.queues.others import left_by_others
+from vcsched.framework.reporting.shortages import dearest, guaranteed_away, needs_of
+from vcsched.framework.rule_points import Limit
+from vcsched.model.amounts.limits import Excess
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.model.waiting.notes import Why
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from vcsched.columns.table import FloatArray, IntArray
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+
+class Guarantees:
+    """What the guarantees of other queues leave to a queue. It outlives sessions, as its retry hints do.
+
+    `columns` are the resources of which some queue has a guarantee. If there are none, nothing has to be asked.
+    """
+
+    _ssn: Session
+
+    def __init__(self) -> None:
+        self.columns: list[int] = []
+        self._amounts: FloatArray = np.zeros((0, 0))
+        self._most: FloatArray = np.zeros((0, 0))
+        self._levels: Sequence[tuple[IntArray, IntArray]] = ()
+        self._paths: Mapping[str, tuple[int, ...]] = {}
+        self._total: list[float] = []
+        self._reserving: list[Job] | None = None  # jobs with reserved nodes; found at most once in a session
+
+    def set_amounts(self, amounts: FloatArray) -> None:
+        """Set what is kept free, by resource and queue row."""
+        self._amounts = amounts
+        self.columns = [column for column in np.flatnonzero(amounts.any(axis=1)).tolist() if column != PODS]
+
+    def set_tree(
+        self, levels: Sequence[tuple[IntArray, IntArray]], paths: Mapping[str, tuple[int, ...]], most: FloatArray
+    ) -> None:
+        """Set the hierarchy: the rows of each level with those of their parents, top first, the rows from the root to
+        each queue, and the limits by resource and row. A guarantee is also kept within the limit of each ancestor."""
+        self._levels, self._paths, self._most = levels, paths, most
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
+        self._ssn, self._reserving = ssn, None
+        if self.columns:
+            self._total = (np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service).tolist()
+
+    def short(self, queue: Queue, task: Task) -> list[tuple[int, float]]:
+        """Return the columns and amounts of a task's request that would take what others are guaranteed.
+
+        A partially bound gang may be completed. A trial is not judged, because it may assume the end of only some pods,
+        nor is a task that cannot start, so that its reason comes from the nodes and autoscalers see it.
+        """
+        job, ssn = task.job, self._ssn
+        if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
+            return []
+        if job.partially_bound and not job.is_whole():
+            return []
+        return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job))]
+
+    def hint(self, queue: Queue, task: Task) -> RetryHint | None:
+        """Return what has to become free for a task; None if no guarantee refuses it."""
+        short = self.short(queue, task)
+        if not short or task.job is None:
+            return None
+        (column, amount), rank = short[0], _rank(task.job)
+        return RetryHint(partial(self._left, queue, column, rank), amount, ("guarantees", queue, column, rank))
+
+    def under_limit(self, queue: Queue, task: Task) -> Limit | None:
+        """Return the shared limit if it refuses a task."""
+        short = self.short(queue, task)
+        return Limit(list(self._ssn.queues.values()), {column for column, _ in short}) if short else None
+
+    def why(self, queue: Queue, job: Job) -> Why | None:
+        """Explain that a job needs what others are guaranteed and do not use; None if it does not."""
+        ssn, needs, found = self._ssn, needs_of(job), []
+        for column in self.columns:
+            name, held = ssn.space.names[column], ssn.queue_table.cells.charged[column][queue.row]
+            if needs.amounts.get(name, 0.0) > (left := self._left(queue, column, _rank(job))):
+                found.append(Excess(name, held, held + left, needs.amounts[name]))
+        if not found:
+            return None
+        excess = dearest(found)
+        column, path = ssn.space.index[excess.name], self._path(queue)
+        unused = self._usage(column)[1]
+        owners = {other.name: float(unused[other.row]) for other in ssn.queues.values() if other.row not in path}
+        besides = ", in use or reserved" if self._reserved(queue, column, _rank(job)) else " or in use"
+        return guaranteed_away(queue.name, excess, needs, owners, besides)
+
+    def _left(self, queue: Queue, column: int, rank: float) -> float:
+        """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
+        if column not in self.columns:
+            return inf
+        (taken, unused), path = self._usage(column), self._path(queue)
+        if np.count_nonzero(unused) == sum([bool(unused[row]) for row in path]):
+            return inf
+        left = self._total[column] - float(self._ssn.queue_table.charged[column].sum() + unused.sum())
+        left -= self._reserved(queue, column, rank)
+        for row in path[:-1]:
+            left = min(max(left, 0.0) + float(unused[row]), float(self._most[column, row] - taken[row]))
+        return max(left, 0.0) + float(unused[queue.row])
+
+    def _usage(self, column: int) -> tuple[FloatArray, FloatArray]:
+        """Return by row what a queue holds, plus what its descendants hold or are guaranteed, and the rest of its own
+        guarantee."""
+        amounts = self._amounts[column]
+        taken = self._ssn.queue_table.charged[column, : len(amounts)]
+        for rows, parents in reversed(self._levels):
+            taken = taken + np.bincount(parents, weights=np.maximum(taken, amounts)[rows], minlength=len(amounts))
+        return taken, np.maximum(amounts - taken, 0.0)
+
+    def _reserved(self, queue: Queue, column: int, rank: float) -> float:
+        """Return what is idle on reserved nodes for other queues' jobs of at least this priority. If that counted as
+        a free guarantee, small jobs would fill all other nodes, and the guarantee would refuse those jobs for ever."""
+        ssn, reserved = self._ssn, 0.0
+        if self._reserving is None:
+            self._reserving = [job for job in ssn.cluster_state.placeable.values() if job.reserved is not None]
+        for job in self._reserving:
+            if job.reserved is not None and job.queue is not queue and job.priority >= rank and job.missing_pods() > 0:
+                rows = [ssn.nodes[name].row for name in job.reserved.nodes if name in ssn.nodes]
+                idle = float(np.maximum(ssn.node_table.future[column, rows], 0.0).sum())
+                reserved += min(idle, needs_of(job).amounts.get(ssn.space.names[column], 0.0))
+        return reserved
+
+    def _path(self, queue: Queue) -> tuple[int, ...]:
+        return self._paths.get(queue.name) or (queue.row,)
+
+
+def _rank(job: Job) -> float:
+    """Return the lowest priority of the reservations that count against a job. None do if it has one itself."""
+    return inf if job.reserved is not None else float(job.priority)

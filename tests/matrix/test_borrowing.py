@@ -57,14 +57,27 @@ def test_teams_whose_gangs_need_the_whole_cluster_take_turns(shares, evicts):
 
 
 @pytest.mark.parametrize("options", [{}, {"min_resources": None}], ids=["to admit", "admitted"])
-def test_under_proportion_a_job_within_its_share_goes_before_an_older_one_that_would_borrow(options):
-    cluster = two_teams("proportion")
+def test_a_job_within_its_share_goes_before_an_older_one_that_would_borrow(shares, options):
+    cluster = two_teams(shares)
     submit(cluster, "a-large", pods=2, **options)
     submit(cluster, "b-own", **options)
 
     cluster.step(times=3)
 
     assert (len(cluster.nodes_of("a-large")), len(cluster.nodes_of("b-own"))) == (0, 1)
+
+
+def test_the_queue_that_is_furthest_below_its_share_borrows_first(shares):
+    cluster = two_teams(shares, nodes=4)
+    submit(cluster, "a-own")
+    submit(cluster, "b-own", gpus=4)
+    cluster.step(times=2)
+
+    for name in ("a-large", "b-large"):
+        submit(cluster, name, pods=2)
+    cluster.step(times=3)
+
+    assert (len(cluster.nodes_of("a-large")), len(cluster.nodes_of("b-large"))) == (0, 2)
 
 
 @pytest.mark.parametrize("pods", [2, 3], ids=["within its share", "above its share"])

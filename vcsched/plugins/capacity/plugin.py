@@ -126,6 +126,7 @@ class Capacity(Plugin):
         if not ssn.compat.shares_are_limits:
             ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
             ssn.shares = lambda job: self._limits.deserved
+            ssn.is_at_share = self.is_at_share
         self._charge_filter.register(self, ssn)
         spares = Spares(reclaim.could_spare, self._limits, partial(self._under_limit, reclaim), self.wants)
         # with levels of ancestors it depends on what the two queues share
@@ -243,6 +244,10 @@ class Capacity(Plugin):
     def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
         """Whether the queue does not deserve these amounts beside what it holds."""
         return bool(wanted) and not self._books.deserves_main(queue.row, wanted)
+
+    def is_at_share(self, queue: Queue) -> bool:
+        """Whether every job of the queue would borrow."""
+        return not self._books.lacks_some(queue.row)
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if fault := self._fault(queue):

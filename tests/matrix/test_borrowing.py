@@ -240,6 +240,18 @@ def test_a_queue_below_its_share_is_told_who_has_borrowed_it(shares, pods):
     assert "borrowed" not in cluster.why("b-large")
 
 
+@pytest.mark.parametrize("pods", [1, 0], ids=["with pods", "as a vcjob"])
+def test_a_job_is_told_the_same_borrowed_amount_with_and_without_pods(shares, pods):
+    cluster = two_teams(shares, nodes=4)
+    submit(cluster, "a-large", pods=4)
+    cluster.step(times=2)
+
+    submit(cluster, "b-own", pods=pods, min_member=1, min_resources={NVIDIA_GPU: 8})
+    cluster.step(times=2)
+
+    assert f"borrowed: {8 if shares == 'proportion' else 16} by queue a" in cluster.why("b-own")
+
+
 def test_the_backlog_of_a_small_node_group_leaves_no_other_node_idle(shares):
     cluster = Cluster(configuration(shares=shares, plugins=[{"name": "nodegroup"}]))
     cluster.queue("root")

@@ -129,6 +129,16 @@ class Usable:
         cut: FloatArray = np.minimum(requested, np.maximum(self._group_capacity, table.alloc[:, : table.n]))
         return cut
 
+    def expected(self) -> FloatArray:
+        """Return, by resource and queue row, the `minResources` of the pending jobs that have no pods yet."""
+        state = self._cluster_state
+        expected = np.zeros((state.space.width, state.queue_table.n))
+        for job in state.pending_jobs().values():
+            if not job.tasks and job.min_resources and job.queue is not None and not self._is_held_back(job):
+                for name, amount in job.min_resources.items():
+                    expected[state.space.index[name], job.queue.row] += amount
+        return expected
+
     def guarantees(self) -> FloatArray:
         """Return, by resource and queue row, the guarantees that the nodes in service can honour. It is a new array."""
         table = self._cluster_state.queue_table

@@ -78,13 +78,14 @@ class Proportion(Plugin):
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
+        self._with_all_pods: FloatArray | None = None  # see `shares`; ends with the session
         self._guarantees = Guarantees()
         self._gauges = QueueGauges()
         self._charge_filter = ChargeFilter()
         self._overused: dict[str, bool] = {}  # by queue, as last found
 
     def open(self, ssn: Session) -> None:
-        self._ssn = ssn
+        self._ssn, self._with_all_pods = ssn, None
         self._usable = ssn.usable
         self._divided = ssn.cluster.divided_charges
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
@@ -189,8 +190,14 @@ class Proportion(Plugin):
         return deserved
 
     def shares(self, job: Job) -> FloatArray:
-        """Return what queues deserve, or would deserve if a job that is not admitted had its pods."""
-        return self._due if job.pending or job.queue is None else self._with_full_demand(job.queue)[0]
+        """Return what queues would deserve if the jobs that get their pods only after admission had them."""
+        if self._with_all_pods is None:
+            shared, _, alive, active, weights, requested, *limits = self._inputs
+            self._with_all_pods = self._due
+            if np.count_nonzero(active) > 1 and (expected := self._usable.expected()).any():
+                requested = self._usable.within_groups(requested + expected)
+                self._with_all_pods, _ = divide(self._tolerance, shared, alive, active, weights, requested, *limits)
+        return self._with_all_pods
 
     def own_shares(self) -> FloatArray:
         """Return what queues would deserve if each that has or has had jobs requested everything."""

@@ -35,6 +35,9 @@ custom:
 
   scheduler_name: ~ # a name or a list of names; default: volcano
   scheduler_config_override: ~ # scheduler.conf, as text or a map; default: deploy/volcano-scheduler.conf
+  # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
+  # It changes the default configuration, so it cannot be combined with scheduler_config_override.
+  scheduler_reclaim_enable: false
   scheduler_schedule_period: 1s
   # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]

@@ -9,9 +9,11 @@ import yaml
 
 from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, rights
 from tests.harness import SessionWorld
+from tests.matrix.cluster import Cluster
 from tests.programs import program
 from vcsched.cli import shipped
 from vcsched.cli.controllers import controllers
+from vcsched.conf.reader import parse
 from vcsched.controllers.settings import CONTROLLERS, JOB_PLUGINS, enabled_controllers
 from vcsched.daemon.options.flags import parse_options
 from vcsched.daemon.options.settings import gates_of, kinds_of
@@ -87,6 +89,33 @@ def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installa
     assert container(objects[SCHEDULER])["args"] == shipped.scheduler_flags()
     assert container(objects[THE_CONTROLLERS])["args"] == shipped.controllers_flags()
     assert yaml.safe_load(configuration) == yaml.safe_load(shipped.CONFIGURATION.read_text())
+
+
+@pytest.mark.parametrize(("is_on", "running"), [(True, [0, 2]), (False, [4, 0])])
+def test_one_value_lets_a_gang_reclaim_its_share_from_another_gang(is_on, running):
+    config_map = chart(custom={"scheduler_reclaim_enable": is_on})["ConfigMap/vcsched-scheduler-configmap"]
+    cluster = Cluster(parse(config_map["data"]["volcano-scheduler.conf"]))
+    cluster.nodes(4, cpu=4)
+
+    for name, pods in ("borrower", 4), ("owner", 2):
+        cluster.queue(name)
+        cluster.gang(name, pods=pods, cpu=4, queue=name)
+        cluster.settle()
+
+    assert [len(cluster.nodes_of(name)) for name in ("borrower", "owner")] == running
+
+
+def test_reclaim_comes_with_the_rights_of_the_same_configuration_as_an_override():
+    expected = yaml.safe_load(CONFIGURATION) | {"actions": "enqueue, allocate, reclaim, backfill"}
+    expected["tiers"][0]["plugins"][1]["enableReclaimable"] = False
+    role = "ClusterRole/vcsched-scheduler"
+
+    objects = chart(custom={"scheduler_reclaim_enable": True})
+
+    assert (
+        yaml.safe_load(objects["ConfigMap/vcsched-scheduler-configmap"]["data"]["volcano-scheduler.conf"]) == expected
+    )
+    assert objects[role] == chart(custom={"scheduler_config_override": expected})[role]
 
 
 def test_one_value_gives_the_scheduler_alone():
@@ -205,6 +234,7 @@ def test_every_comment_above_a_rule_of_the_controllers_names_who_needs_it():
         ({"leader_elect_enable": False}, "without custom.leader_elect_enable it must be 1"),
         ({"controller_enabled_controllers": "jobs"}, 'there is no controller "jobs"'),
         ({"scheduler_config_override": "actions: ["}, "scheduler_config_override is not YAML"),
+        ({"scheduler_reclaim_enable": True, "scheduler_config_override": CONFIGURATION}, "cannot be combined"),
     ],
 )
 def test_wrong_values_are_refused_by_name(custom, complaint):

@@ -47,7 +47,15 @@ metadata:
 {{- end }}
 
 {{- define "vcsched.schedulerConf" -}}
-{{- include "vcsched.text" (.Values.custom.scheduler_config_override | default (.Files.Get "files/volcano-scheduler.conf")) }}
+{{- $custom := .Values.custom }}
+{{- $conf := .Files.Get "files/volcano-scheduler.conf" }}
+{{- if $custom.scheduler_reclaim_enable }}
+{{- if $custom.scheduler_config_override }}
+{{- fail "custom.scheduler_reclaim_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the action reclaim after allocate and set enableReclaimable: false on the plugin gang" }}
+{{- end }}
+{{- $conf = $conf | replace "allocate, " "allocate, reclaim, " | replace "- name: gang" "- name: gang\n    enableReclaimable: false" }}
+{{- end }}
+{{- include "vcsched.text" ($custom.scheduler_config_override | default $conf) }}
 {{- end }}
 
 {{/* "true" or "": `value`, or `otherwise` if that is null. */}}

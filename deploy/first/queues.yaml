@@ -77,7 +77,8 @@ spec:
                 allowedNamespaces:
                   description: >-
                     Namespaces that may run jobs in this queue or below it, and attach NamespaceQueues to it; "*" means
-                    all. Without a list, all may run jobs and none may attach NamespaceQueues.
+                    all. Without a list, all may run jobs and none may attach NamespaceQueues. The list of the queue
+                    root does not restrict the jobs of the queues below it.
                   type: array
                   items: { type: string, maxLength: 63 }
                 priority:

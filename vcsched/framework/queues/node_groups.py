@@ -29,7 +29,8 @@ def allowed_groups(state: ClusterState, configuration: Configuration) -> dict[in
             without_affinity: Groups = frozenset() if entry.arguments.bool("strict", True) else frozenset([None])
             for queue in state.queues.values():
                 rule = Rule(*affinity_of(queue, ancestors))
-                found[queue.row] = frozenset(filter(rule.allows, rule.groups)) if rule.groups else without_affinity
+                named: Groups = frozenset([group for group in rule.groups if rule.allows(group)])
+                found[queue.row] = named if rule.groups else without_affinity
     return found
 
 
@@ -64,7 +65,7 @@ def _sizes(state: ClusterState) -> dict[str | None, FloatArray]:
     label, rows = state.label(NODE_GROUP), np.flatnonzero(state.nodes.alive[: state.nodes.n])
     ids, count = label.ids[rows], len(label.values)
     sums = np.array([np.bincount(ids, weights=alloc, minlength=count) for alloc in state.nodes.alloc[:, rows]])
-    return {group: sums[:, number] for number, group in enumerate(label.values)}
+    return {group: sums[:, number].astype(np.float64) for number, group in enumerate(label.values)}
 
 
 def _valid_limits(queue: Queue) -> Limits:

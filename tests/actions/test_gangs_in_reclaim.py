@@ -58,22 +58,23 @@ def test_what_an_elastic_gang_has_beyond_its_minimum_goes_and_no_more(conf: str)
 
 @WITH_CAPACITY
 @pytest.mark.parametrize("nodes", [1, 2], ids=["on one node", "on two nodes"])
-def test_a_gang_whose_queue_keeps_its_share_goes_before_one_of_lower_priority(conf: str, nodes: int) -> None:
+@pytest.mark.parametrize(("priority", "victim"), [("mid", "b-gang"), ("low", "a-gang")])
+def test_at_an_equal_cost_the_gang_goes_whose_queue_keeps_its_share(conf, nodes, priority, victim) -> None:
     world = cluster(conf, nodes=nodes, cpu=8 // nodes)
     last = f"n-{nodes - 1}"
-    world.queue("a", deserved={"cpu": 2})
+    world.queue("a", deserved={"cpu": 1})
     world.queue("b", deserved={"cpu": 2})
     world.queue("poor", deserved={"cpu": 2})
     kept = {"volcano.sh/preemptable": "false"}
-    world.running("a-gang", on="n-0", pods=3, cpu=1, min_member=3, queue="a", priority_class="low")
-    world.running("filler", on="n-0", cpu=1, queue="default", priority_class="low", annotations=kept)
+    world.running("a-gang", on="n-0", pods=2, cpu=1, min_member=2, queue="a", priority_class=priority)
+    world.running("filler", on="n-0", cpu=2, queue="default", priority_class="low", annotations=kept)
     world.running("b-gang", on=last, pods=2, cpu=1, min_member=2, queue="b", priority_class="mid")
     world.running("b-base", on=last, pods=2, cpu=1, min_member=1, queue="b", priority_class="mid", annotations=kept)
     world.gang("p", cpu=1, queue="poor", priority_class="low", min_resources=None)
 
     world.play_until_quiet()
 
-    assert sorted(world.victims()) == ["b-gang-0", "b-gang-1"]
+    assert sorted(world.victims()) == [f"{victim}-0", f"{victim}-1"]
     assert world.placed("p") == 1
 
 

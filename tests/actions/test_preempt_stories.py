@@ -185,16 +185,17 @@ def test_the_one_in_the_way_goes_and_not_the_bystander_of_lower_priority(conf: s
 
 
 @BOTH
-def test_pods_that_their_gang_can_spare_go_first(conf: str) -> None:
+@pytest.mark.parametrize(("priority", "victims", "left"), [("low", 1, 1), ("mid", 2, 2)])
+def test_spare_pods_go_first_unless_they_are_more_important(conf: str, priority: str, victims: int, left: int) -> None:
     world = cluster(conf, cpu=4)
     world.running("strict", on="n-0", pods=2, cpu=1, min_member=2, priority_class="low")
-    world.running("elastic", on="n-0", pods=2, cpu=1, min_member=1, priority_class="mid")
+    world.running("elastic", on="n-0", pods=2, cpu=1, min_member=1, priority_class=priority)
     world.gang("urgent", pods=1, cpu=1, priority_class="high", min_resources=None)
 
     world.play_until_quiet()
 
-    assert len(world.victims()) == 1
-    assert world.placed("elastic") == 1
+    assert len(world.victims()) == victims
+    assert world.placed("elastic") == left
 
 
 @BOTH

@@ -136,6 +136,7 @@ def test_a_victim_is_told_why_and_for_whom(namespace: str, whom: str) -> None:
     (evict,) = world.of_type(Evict)
     (event,) = world.events("Evict")
 
+    whom += "; the evicted job loses 9,104.0 CPU-hours of work"
     assert evict.message == f"Pod is evicted, because of preempt — {whom}"
     assert (event.about.name, event.message) == ("low", f"preempt — {whom}")
 

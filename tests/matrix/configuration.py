@@ -15,15 +15,24 @@ from vcsched.simulator.fragments import Obj
 
 
 def configuration(
-    *, evicts: str = "", shares: str = "proportion", plugins: Iterable[Obj] = (), lends: bool = False
+    *,
+    evicts: str = "",
+    shares: str = "proportion",
+    plugins: Iterable[Obj] = (),
+    lends: bool = False,
+    reclaims_gangs: bool = False,
+    arguments: Obj | None = None,
 ) -> Configuration:
     """Return the shipped configuration with the actions `evicts` before `backfill`, the plugin or entry `shares` in
-    place of `proportion`, and further `plugins` at the end of the last tier. `lends` allows guests."""
-    return _configuration(evicts, shares, json.dumps(list(plugins)), lends)
+    place of `proportion`, and further `plugins` at the end of the last tier. `lends` allows guests,
+    `reclaims_gangs` lets `reclaim` take whole gangs, and `arguments` are those of the action `evicts`."""
+    return _configuration(evicts, shares, json.dumps(list(plugins)), lends, reclaims_gangs, json.dumps(arguments))
 
 
 @cache
-def _configuration(evicts: str, shares: str, plugins_json: str, lends: bool) -> Configuration:
+def _configuration(
+    evicts: str, shares: str, plugins_json: str, lends: bool, reclaims_gangs: bool, arguments_json: str
+) -> Configuration:
     document = yaml.safe_load(CONFIGURATION.read_text())
     if evicts:
         document["actions"] = document["actions"].replace("backfill", f"{evicts}, backfill")
@@ -33,4 +42,8 @@ def _configuration(evicts: str, shares: str, plugins_json: str, lends: bool) -> 
     if lends:
         first_tier = document["tiers"][0]["plugins"]
         first_tier[first_tier.index({"name": "reservation"})]["arguments"] = {"lend": True}
+    if reclaims_gangs:
+        next(each for each in document["tiers"][0]["plugins"] if each["name"] == "gang")["enableReclaimable"] = False
+    if arguments := json.loads(arguments_json):
+        document["configurations"] = [{"name": evicts, "arguments": arguments}]
     return parse(yaml.safe_dump(document))

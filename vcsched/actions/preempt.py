@@ -2,7 +2,7 @@
 
 Queues take turns in queue order. In each, the starving jobs first evict pods of other jobs, in job order. Then each job
 that has pods on nodes exchanges its less important pods for its more important pending ones. `eviction.search` finds
-the victims; this module says which pods they may be, and that the least important ones are the cheapest.
+the victims; this module says which pods they may be, and how ties between equal costs are broken.
 """
 
 from __future__ import annotations
@@ -12,11 +12,13 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
+from vcsched.eviction.cost import loss_of
 from vcsched.eviction.limits import LimitVictims
 from vcsched.eviction.lower_jobs import JobVictims, LowerJobs
 from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
 from vcsched.eviction.reference import preempt_search
-from vcsched.eviction.search import Cost, VictimRules, VictimSearch
+from vcsched.eviction.rules import Cost, VictimRules
+from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues, waiting_tasks
@@ -132,15 +134,13 @@ class BetweenJobs(VictimRules):
         return self._limit_victims[key]
 
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """Prefer to break no gang, then the least important victims, then the fewest. A more important victim would
-        return and evict the less important pods in turn."""
-        return eviction.breaks_a_gang, max(eviction.priorities, default=-np.inf), len(eviction.victims)
+        """At an equal loss, prefer to break no gang, and then the fewest victims."""
+        return *loss_of(self.ssn, eviction.victims), eviction.breaks_a_gang, len(eviction.victims)
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
-        level = bounds.level_of_several()
-        breaks = level == bounds.levels
-        priority = np.where(breaks, bounds.gang_priority, bounds.priority(level))
-        return [breaks.astype(np.float64), priority, np.where(breaks, bounds.gang_size, bounds.pods(level))]
+        level, priority, work = bounds.level_of_several(), bounds.highest_priority(), bounds.work(self.ssn)
+        breaks = (level == bounds.levels) | (bounds.priority(level) > priority)
+        return [priority, work, breaks.astype(np.float64), np.where(breaks, bounds.gang_size, bounds.pods(level))]
 
     def count_attempt(self, victims: int) -> None:
         self.ssn.metrics.preemption_tried(victims)

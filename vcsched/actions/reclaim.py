@@ -1,7 +1,7 @@
 """reclaim: a starving job evicts pods of other queues that hold more than their share (spec 04 §7).
 
 Queues that are below their share take turns in queue order, and their starving jobs follow in job order.
-`eviction.search` finds the victims; this module says which pods they may be, and that the fewest are the cheapest.
+`eviction.search` finds the victims; this module says which pods they may be, and how ties are broken.
 """
 
 from __future__ import annotations
@@ -11,11 +11,15 @@ from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
 
+from vcsched.conf.action_arguments import patience_s
+from vcsched.eviction.cost import loss_of
 from vcsched.eviction.limits import LimitVictims
 from vcsched.eviction.over_share import OverShare
+from vcsched.eviction.patience import deferral_of
 from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
 from vcsched.eviction.reference import reclaim_search
-from vcsched.eviction.search import Cost, VictimRules, VictimSearch
+from vcsched.eviction.rules import Cost, VictimRules
+from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues
@@ -28,7 +32,8 @@ if TYPE_CHECKING:
     from vcsched.eviction.index import Bounds
     from vcsched.framework.rule_points import Limit, Victims
     from vcsched.framework.session import Session
-    from vcsched.model.job import Job
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Deferral, Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
@@ -51,7 +56,8 @@ class Reclaim:
         if self._index is None or self._index.epoch != ssn.cluster_state.epoch:
             self._index = OverShare(ssn)
         self._index.begin(ssn)
-        rules = BetweenQueues(ssn, action, ssn.unified_evictable if whole_gangs else ssn.reclaimable, self._index)
+        voters = ssn.unified_evictable if whole_gangs else ssn.reclaimable
+        rules = BetweenQueues(ssn, action, voters, self._index)
         search.begin(rules)
 
         if search.skips_jobs:
@@ -174,22 +180,27 @@ class BetweenQueues(VictimRules):
     # ------------------------------------------------------------------ what they cost
 
     def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """Prefer not to take a queue below its share by breaking a gang. Then prefer the fewest victims, a lone victim
-        whose queue keeps its share, and the lowest priorities."""
+        """At an equal loss, prefer not to take a queue below its share by breaking a gang. Then prefer the fewest
+        victims, a lone victim whose queue keeps its share, and the lowest priorities."""
         below_share = eviction.breaks_a_gang and ctx.goes_below_share(eviction.victims)
         priorities = eviction.priorities
-        return below_share, len(priorities), eviction.kind, max(priorities, default=0), sum(priorities)
+        return *loss_of(self.ssn, eviction.victims), below_share, len(priorities), eviction.kind, sum(priorities)
+
+    def deferral(self, job: Job, statement: Statement) -> Deferral | None:
+        if not self._avoids_cycles:
+            return None
+        return deferral_of(self.ssn, job, statement, patience_s(self.ssn.configuration.arguments_of(self.action)))
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
         level = bounds.level_of_one()
         one_suffices, breaks = level < bounds.levels, bounds.level_of_several() == bounds.levels
         pods = np.where(breaks, bounds.gang_size, np.maximum(bounds.pods(level), 2))
-        priority = np.where(breaks, bounds.gang_priority, bounds.lowest_priority)
         return [
+            bounds.highest_priority(),
+            bounds.work(self.ssn),
             np.zeros(len(level)),
             np.where(one_suffices, 1.0, pods),
             np.where(one_suffices, bounds.kind(level), 0.0),
-            np.where(one_suffices, bounds.priority(level), priority),
         ]
 
 

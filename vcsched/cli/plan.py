@@ -17,6 +17,7 @@ from vcsched.cli.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.explain.words import counted, listed
 from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.user_files import manifests, read_configuration
+from vcsched.model.work import hours_text
 
 SHOWN = 10  # nodes, queues or jobs that are named
 
@@ -103,6 +104,8 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
         yield f"{name}  would start now{which}{where} on {counted(job['nodes'], most)}"
         if job["evicts"]:
             yield f"       would evict: {counted(job['evicts'], most)}"
+        if lost := hours_text(job.get("gpuHoursLost", 0.0), job.get("cpuHoursLost", 0.0)):
+            yield f"       work lost: {lost}"
 
 
 def _difference(answer: dict[str, Any], wide: bool) -> Iterator[str]:

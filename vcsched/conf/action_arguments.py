@@ -33,12 +33,28 @@ def _preempting(args: Arguments) -> None:
     args.int("topologyAwarePreemptWorkerNum", 16, about="Accepted without effect: the search has one thread.")
 
 
+def patience_s(args: Arguments) -> float:
+    """Return the argument `patience` of a reclaiming action."""
+    about = "The longest that a queue waits for its own share to spare running work; `0s` reclaims at once."
+    return args.duration_s("patience", "24h", may_be_zero=True, about=about)
+
+
+def _reclaiming(args: Arguments) -> None:
+    _evicting(args)
+    patience_s(args)
+
+
+def _reclaiming_for_gangs(args: Arguments) -> None:
+    _for_gangs(args)
+    patience_s(args)
+
+
 DECLARE: dict[str, Callable[[Arguments], None]] = {
     "allocate": _placing,
     "backfill": _placing,
     "preempt": _preempting,
-    "reclaim": _evicting,
+    "reclaim": _reclaiming,
     "gangpreempt": _for_gangs,
-    "gangreclaim": _for_gangs,
+    "gangreclaim": _reclaiming_for_gangs,
 }
 """By action: a function that reads all its arguments, which declares them and reports wrong values."""

@@ -127,8 +127,8 @@ class Compatibility:
         "ignoresAllowedNamespaces",
         False,
         True,
-        "A queue with `allowedNamespaces`, and every queue below it, starts only pods of these namespaces. With "
-        "`true`, the list only says which namespaces may attach NamespaceQueues.",
+        "A queue with `allowedNamespaces`, and every queue below it, starts only pods of these namespaces. The list "
+        "of `root` is not inherited. With `true`, the list only says which namespaces may attach NamespaceQueues.",
     )
     reserve_all_replicas: bool = _switch(
         "reserveAllReplicas",
@@ -300,10 +300,10 @@ class Compatibility:
         "sharesAreLimits",
         False,
         True,
-        "Under proportion, jobs within their queue's share go first, and the others borrow what is left. Equal queues "
-        "borrow in turn, and a scheduling gate waits only for the queue's capability. With `true`, proportion refuses "
-        "every pod beyond the share even if nodes idle, the oldest of equal queues always goes first, and gates stay "
-        "on pods that exceed the present cluster.",
+        "Jobs within their queue's share go first, and the others borrow what is left, except unused guarantees. Equal "
+        "queues borrow in turn, and a scheduling gate waits only for the queue's capability. With `true`, proportion "
+        "refuses every pod beyond the share even if nodes idle, several queues together can take a guarantee, the "
+        "oldest of equal queues always goes first, and gates stay on pods that exceed the present cluster.",
     )
     reclaims_by_any_resource: bool = _switch(
         "reclaimsByAnyResource",

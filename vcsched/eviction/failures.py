@@ -13,6 +13,7 @@ from vcsched.columns.table import IntArray
 if TYPE_CHECKING:
     from vcsched.eviction.index import VictimIndex
     from vcsched.framework.session import Session
+    from vcsched.model.job import Deferral
     from vcsched.model.queue import Queue
 
 MAX_AGE_S = 30.0
@@ -40,6 +41,7 @@ class FailedAttempts:
 
     def __init__(self) -> None:
         self._failures: dict[Hashable, _Failure] = {}
+        self.deferrals: dict[Hashable, Deferral | None] = {}  # told to the equal jobs that are not tried
         self._until = 0.0
 
     def begin(self, ssn: Session) -> None:
@@ -47,6 +49,7 @@ class FailedAttempts:
         if self._until <= ssn.steady:
             self._until = ssn.steady + MAX_AGE_S
             self._failures.clear()
+            self.deferrals.clear()
 
     def add(self, ssn: Session, key: Hashable, index: VictimIndex | None = None, queue: Queue | None = None) -> None:
         """Record an attempt whose operations were all undone."""
@@ -59,12 +62,13 @@ class FailedAttempts:
             pipelined = state.nodes.pipelined[PODS, : state.nodes.n].nonzero()[0]
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
-    def pause(self, ssn: Session, key: Hashable) -> None:
-        """Record an attempt that was too expensive to repeat after every change. It stands until the table is
-        emptied."""
+    def pause(self, ssn: Session, key: Hashable, *, wakes: bool = True) -> None:
+        """Record an attempt that is not worth repeating after every change. It stands until the table is emptied, and
+        with `wakes` a session runs then."""
         if ssn.cluster_state.uses_caches:
             self._failures[key] = _Failure(_ANY, None, 0, np.zeros(0, dtype=np.int64))
-            ssn.wake_in(self._until - ssn.steady)
+            if wakes:
+                ssn.wake_in(self._until - ssn.steady)
 
     def stands(self, ssn: Session, key: Hashable) -> bool:
         """Return whether the attempt has failed, and nothing has changed since."""

@@ -20,6 +20,7 @@ from vcsched.columns.rowlog import RowLog
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
 from vcsched.eviction import gangs
+from vcsched.eviction.work_bounds import WorkBounds
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -68,6 +69,7 @@ class VictimIndex:
         self._outdated: BoolArray = np.zeros(ssn.node_table.n, dtype=np.bool_)
         self._room_at, self._freed_at = self._state.room_log.position, self._state.freed_log.position
         self._groups: dict[int, _Groups] = {}
+        self._work = WorkBounds()
         self._gang_sizes: dict[Job, int] = {}  # during one read
         self._places: dict[int, int] = {}  # row of a node -> its position in the arrays
         self._rows: IntArray = np.zeros(0, dtype=np.int64)
@@ -138,6 +140,7 @@ class VictimIndex:
 
     def _read(self, rows: list[int]) -> None:
         self._outdated[rows] = False
+        self._work.forget(rows)
         nodes = self._state.node_at
         self._gang_sizes.clear()
         changed = [row for row in rows if self._regroup(row, self.victims_on(node) if (node := nodes[row]) else [])]
@@ -267,6 +270,11 @@ class VictimIndex:
         sizes = self._least[2, [self._places[row] for row in rows.tolist()]]
         return np.where(np.isinf(sizes), 0.0, sizes)
 
+    def least_work(self, ssn: Session, rows: IntArray, request: Request) -> FloatArray:
+        """Return `Bounds.work` for rows that have victims. Call `read_all` first."""
+        places = np.array([self._places[row] for row in rows.tolist()], dtype=np.int64)
+        return Bounds(self, places, request, self._sums.shape[1]).work(ssn)
+
     def priority(self, level: int) -> float:
         """Return the lowest priority of a level; infinity beyond the last."""
         return self._steps[level % len(self._steps)] if level < self._sums.shape[1] else inf
@@ -281,8 +289,9 @@ class VictimIndex:
     ) -> Iterator[Candidate]:
         """Yield those of the rows where evictions could make the request fit, by lower bound and then by score.
 
-        `lower_bound` returns the columns of a lexicographic key. `scores` returns the score of every row; it is called
-        only if there is a candidate. The caller must undo its dry run before it asks for the next candidate.
+        `lower_bound` returns the columns of a lexicographic key, which begins with the priority and the work lost.
+        `scores` returns the score of every row; it is called only if there is a candidate. The caller must undo its dry
+        run before it asks for the next candidate.
         """
         left, batch = self._mask(rows), 1
         score: FloatArray | None = None
@@ -305,9 +314,10 @@ class VictimIndex:
                 score = scores() if score is None else score
                 bounds = Bounds(self, places, request, kinds * len(self._steps))
                 if len(unread):
-                    # An unread row may have a lone victim at the lowest level. Only such rows with a better score are
-                    # certain to come before it.
+                    # An unread row may have a lone victim at the lowest level that loses no work. Only such rows with a
+                    # better score are certain to come before it.
                     bounds.keep((bounds.level_of_one() == 0) & _is_before(bounds.rows, unread.item(0), score))
+                    bounds.keep(lower_bound(bounds)[1] == 0)
                 for row, bound in _in_order(bounds.rows, lower_bound(bounds), score):
                     node = self._state.node_at[row]
                     assert node is not None
@@ -315,6 +325,7 @@ class VictimIndex:
                     self._gang_sizes.clear()
                     if self._regroup(row, victims):  # it offers less than when it was read, so its bound is too low
                         self._write([row])
+                        self._work.forget([row])
                         self._fits.clear()
                         is_complete = False
                         break
@@ -388,6 +399,21 @@ class Bounds:
                 is_short_everywhere = is_short_everywhere or count == len(places)
         if not is_short_everywhere:  # where resources suffice, a filter refuses, and at least one pod has to go
             self._shortfalls.append((PODS, np.zeros(len(places))))
+
+    def highest_priority(self) -> FloatArray:
+        """Return the lowest priority up to which the victims hold enough."""
+        count = len(self._steps)
+        too_small = np.zeros((count, len(self._places)), dtype=np.bool_)
+        for column, shortfall in self._shortfalls if count > 1 else ():
+            sums = self._sums[_ALL, : self.levels, column].take(self._places, axis=1)
+            by_kind = sums.reshape(self.levels // count, count, len(self._places))
+            too_small |= by_kind.sum(axis=0) - by_kind[:-1, -1].sum(axis=0) <= shortfall  # each includes lower kinds
+        least: FloatArray = np.maximum(self._steps[np.minimum(too_small.sum(axis=0), count - 1)], self.lowest_priority)
+        return least
+
+    def work(self, ssn: Session) -> FloatArray:
+        """Return the least work that is lost."""
+        return self._index._work.least(ssn, self.rows, self._shortfalls, self._index.victims_on)
 
     def level_of_one(self) -> IntArray:
         """Return the first level at which one pod that its gang can spare may be enough; `levels` if there is none."""

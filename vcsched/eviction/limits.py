@@ -7,6 +7,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from vcsched.model.status import RELEASING
+from vcsched.model.work import minute_of, saved_at
 
 if TYPE_CHECKING:
     from vcsched.framework.rule_points import Limit
@@ -18,7 +19,8 @@ AT_ONCE = 64
 
 
 class LimitVictims:
-    """The pods of some jobs that count against a limit: the least important first, then the youngest.
+    """The pods of some jobs that count against a limit: the least important first, then the latest start or
+    checkpoint, then the youngest.
 
     A queue that fills a cluster has a hundred thousand pods. They are listed when they are first iterated, and sorted
     only as far as they are read. With no `limit`, every pod counts.
@@ -43,12 +45,12 @@ class LimitVictims:
                 first += sorted(self._unsorted.pop(), key=attrgetter("uid"))
 
     def _groups(self) -> list[list[Task]]:
-        groups: dict[tuple[int, float], list[Task]] = {}
+        groups: dict[tuple[int, float, float], list[Task]] = {}
         counts: dict[Request, bool] = {}
         for job in self._jobs():
             for task in job.tasks.values():
                 if task.request not in counts:
                     counts[task.request] = self._limit is None or self._limit.counts(task.request)
                 if counts[task.request] and task.node is not None:
-                    groups.setdefault((-job.priority, task.created), []).append(task)
+                    groups.setdefault((-job.priority, minute_of(saved_at(task)), task.created), []).append(task)
         return [groups[key] for key in sorted(groups)]

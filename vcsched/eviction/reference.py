@@ -12,7 +12,8 @@ import numpy as np
 
 from vcsched.columns.journal import EVICT, UNDONE
 from vcsched.eviction.dry_run import Eviction, evict_until, reprieve
-from vcsched.eviction.search import VictimRules, VictimSearch
+from vcsched.eviction.rules import VictimRules
+from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import predictors
 from vcsched.eviction.victims import closed_for_good, in_order, rows_to_try
 from vcsched.framework.orders import waiting_tasks

@@ -4,7 +4,7 @@ For each pending task of a job:
 
 1. If a node has enough free resources, take it.
 2. If the task's queue is at a limit, try evicting the least important pods that count against the limit.
-3. Take candidate nodes from the victim index, by the lower bound on their cost.
+3. Take candidate nodes from the victim index, by the lower bound on their cost (see `cost`).
 4. On each, make a dry run: evict until the task fits the node and its queue's limit, then reprieve the victims that
    turn out to be unnecessary.
 5. Stop when no further candidate can be cheaper, and keep the cheapest.
@@ -26,6 +26,7 @@ import numpy as np
 from vcsched.columns.journal import EVICT
 from vcsched.eviction import gangs
 from vcsched.eviction.committer import EvictionCommitter
+from vcsched.eviction.cost import Loss, cheapest_on
 from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
 from vcsched.eviction.preemptors import distinct_tasks
@@ -39,10 +40,9 @@ from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
-    from vcsched.eviction.index import Bounds, Candidate, Victim, VictimIndex
+    from vcsched.eviction.index import Candidate, Victim
+    from vcsched.eviction.rules import Cost, VictimRules
     from vcsched.eviction.victims import PreemptionContext
-    from vcsched.framework.rule_points import Victims
-    from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.form import Shape
     from vcsched.model.job import Job
@@ -53,67 +53,14 @@ if TYPE_CHECKING:
 ENOUGH_NODES = 16
 """The search stops after this many successful dry runs that cost more than their lower bound."""
 
+PRICED_NODES = 64
+"""It also stops after this many candidates whose cheapest victims lose more than those of the best plan."""
+
 MANY_DRY_RUNS = 2_000
 """A gang whose dry runs have evicted this many pods without a plan is not tried again for a while."""
 
 PARTNER_SCORE = 1e9
 """Added to the score of a node with further pods of a segment or sub-group that has lost one to the same job."""
-
-Cost = tuple[float, ...]
-
-
-class VictimRules:
-    """What an action supplies to the search for one session: which pods a task may evict, and what they cost."""
-
-    prefers_one_victim: ClassVar[bool] = False
-    """Whether one large victim is better than several that come earlier in the eviction order."""
-    holds_free_resources: ClassVar[bool] = False
-    """Whether a job that fits without evictions holds its nodes during the action, even if it has no victims."""
-
-    def __init__(self, ssn: Session, action: str, voters: Victims) -> None:
-        self.ssn = ssn
-        self.action = action
-        self.voters = voters
-
-    def may_evict_for_all(self, job: Job, tasks: list[Task]) -> bool:
-        """Return False if the job cannot get enough of these tasks to start, whatever is evicted."""
-        return True
-
-    def may_evict_for(self, task: Task) -> bool:
-        """Return whether the task may evict at all."""
-        raise NotImplementedError
-
-    def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
-        """Return those of a gang's tasks for which victims are chosen together. The first one stands for all."""
-        return [task for task in tasks if self.may_evict_for(task)]
-
-    def context(self, ask: Ask) -> PreemptionContext:
-        """Return the victim filter for a task."""
-        raise NotImplementedError
-
-    def index(self, ask: Ask) -> tuple[VictimIndex, int]:
-        """Return the up-to-date index of the task's possible victims, and how many of its kinds the task may take."""
-        raise NotImplementedError
-
-    def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
-        """Return the pods that count against the limit that holds the task back, the least important first. None if
-        the task's queue is not at a limit that evictions could relieve."""
-        raise NotImplementedError
-
-    def cost(self, ctx: PreemptionContext, eviction: Eviction) -> Cost:
-        """Return the cost of an eviction; the lowest wins. One that breaks a gang has been undone by then."""
-        raise NotImplementedError
-
-    def lower_bound(self, bounds: Bounds) -> list[FloatArray]:
-        """Return, for each of some nodes, a lower bound on the first elements of `cost`."""
-        raise NotImplementedError
-
-    def objection(self, ctx: PreemptionContext, eviction: Eviction) -> Task | None:
-        """Return a victim that must not be evicted after all. It is asked while the dry run is in effect."""
-        return None
-
-    def count_attempt(self, victims: int) -> None:
-        """Record in the metrics that a node was tried, on which the plugins allowed so many victims."""
 
 
 class VictimSearch:
@@ -149,8 +96,18 @@ class VictimSearch:
         """Pipeline the pending tasks of a job until it no longer starves. Commit if it can then start, else undo."""
         ssn = self.ssn
         signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
-        if self._failed.stands(ssn, signature):
-            return
+        before = job.deferral
+        if not self._failed.stands(ssn, signature):
+            self._for_job(job, signature)
+            self._failed.deferrals[signature] = job.deferral
+        job.deferral = self._failed.deferrals.get(signature) or job.deferral
+        if job.deferral is not None and job.deferral.until > ssn.now:
+            ssn.wake_at(job.deferral.until)
+            if before is None or before.until <= ssn.now:
+                ssn.accounting.touch(job)
+
+    def _for_job(self, job: Job, signature: Hashable) -> None:
+        ssn = self.ssn
         tasks = waiting_tasks(ssn, job)
         if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
             return
@@ -173,7 +130,7 @@ class VictimSearch:
                 self._partner_rows |= gangs.rows_of_partners(ssn, victims) if job.min_available > 1 else set()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
-        if self._committer.settle(statement, job):
+        if self._is_deferred(job, statement, signature) or self._committer.settle(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
         if is_intricate or self._is_limited_by_node(tasks[0]):
@@ -184,12 +141,25 @@ class VictimSearch:
     def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
         planner = self._planner = self._planner or GangPlanner(self.rules)
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
-        if self._committer.settle(planner.plan(job, tasks), job, is_reprieved=True):
+        statement = planner.plan(job, tasks)
+        if self._is_deferred(job, statement, signature) or self._committer.settle(statement, job, is_reprieved=True):
             return
         if planner.evictions > MANY_DRY_RUNS:
             self._failed.pause(self.ssn, signature)
         else:
             self._failed.add(self.ssn, signature)
+
+    def _is_deferred(self, job: Job, statement: Statement, signature: Hashable) -> bool:
+        """Undo a job's evictions if the action prefers to wait, and return whether it does."""
+        could_start = statement.has_evictions and self.ssn.job_pipelined(job)
+        deferral = self.rules.deferral(job, statement) if could_start else None
+        if could_start:
+            job.deferral = deferral
+        if deferral is None:
+            return False
+        statement.rollback()
+        self._failed.pause(self.ssn, signature, wakes=False)
+        return True
 
     def _is_limited_by_node(self, task: Task) -> bool:
         """Return whether the task's queue may be at a limit on some nodes, which victims on other nodes relieve."""
@@ -329,17 +299,22 @@ class VictimSearch:
         ssn, rules = self.ssn, self.rules
         score = PARTNER_SCORE / 2 if ctx.partner_rows else np.inf  # of `best`, which only a partner's node outscores
         least: Cost = (*rules.cost(ctx, best), -score) if best is not None else ()
-        compared = 0
+        compared = priced = 0
         tried_gangs: set[Job | None] = set()
         index, kinds = rules.index(ctx.ask)
         for candidate in index.cheapest_first(ctx.ask.request, kinds, rows, rules.lower_bound, partial(_scores, ctx)):
             size = len(candidate.bound)
             if best is not None and (
-                compared == ENOUGH_NODES or (*least[:size], least[-1]) <= (*candidate.bound, -candidate.score)
+                compared == ENOUGH_NODES
+                or priced == PRICED_NODES
+                or (*least[:size], least[-1]) <= (*candidate.bound, -candidate.score)
             ):
                 break
             if tried_gangs and all(task.job in tried_gangs for task, _ in candidate.victims):
                 compared += 1  # the same gang would be evicted for a node with a lower score
+                continue
+            if best is not None and (cheapest := _least_loss(ctx, candidate)) and cheapest[0] > least[:2]:
+                priced += 1
                 continue
             trial = ssn.statement()
             found = self._dry_run(ctx, candidate, trial, limit)
@@ -353,11 +328,27 @@ class VictimSearch:
                 return True
             trial.rollback()
             compared += 1
+            if cost[:2] > candidate.bound[:2]:
+                found, cost = self._improved(ctx, candidate, limit, found, cost)
             if len(found.units) == 1 and found.breaks_a_gang:
                 tried_gangs.add(found.victims[0].job)
             if best is None or cost < least:
                 best, least = found, cost
         return best is not None and best.apply(ctx, parent)
+
+    def _improved(
+        self, ctx: PreemptionContext, candidate: Candidate, limit: Iterable[Task] | None, found: Eviction, cost: Cost
+    ) -> tuple[Eviction, Cost]:
+        """Return a node's plan and its cost, or a cheaper one. The eviction order alone misses that where the victims
+        differ in size."""
+        cheapest, trial = _least_loss(ctx, candidate), self.ssn.statement()
+        if cheapest is None or cheapest[0] >= cost[:2]:
+            return found, cost
+        other = self.on_node(ctx, candidate.node, ctx.allowed(cheapest[1]), trial, limit)
+        trial.rollback()
+        if other is not None and (lower := (*self.rules.cost(ctx, other), -candidate.score)) < cost:
+            return other, lower
+        return found, cost
 
     def _dry_run(
         self, ctx: PreemptionContext, candidate: Candidate, trial: Statement, limit: Iterable[Task] | None
@@ -413,6 +404,11 @@ class VictimSearch:
                 yield victim, key[0]
                 if ctx.may_look_at(victim):  # else it was excluded just now, and the next pod may differ from it
                     break
+
+
+def _least_loss(ctx: PreemptionContext, candidate: Candidate) -> tuple[Loss, list[Task]] | None:
+    victims = [victim for victim, _ in candidate.victims if ctx.may_look_at(victim)]
+    return cheapest_on(ctx.ssn, candidate.node, ctx.ask.request, victims)
 
 
 def _scores(ctx: PreemptionContext) -> FloatArray:

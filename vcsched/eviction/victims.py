@@ -7,21 +7,23 @@ either keeps its minimum or is evicted as a whole.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cmp_to_key
-from operator import attrgetter
+from functools import cmp_to_key, partial
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from vcsched.columns.live import LiveQueue
 from vcsched.eviction import gangs
+from vcsched.eviction.cost import minutes_since, priorities_of, rounded, work_of
 from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
 from vcsched.framework import losing, orders
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
+from vcsched.model.job import Deferral, Job
 from vcsched.model.status import EVICTABLE
+from vcsched.model.work import min_runtime_s, minute_of, saved_at
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -51,6 +53,19 @@ def is_refused(ssn: Session, task: Task) -> bool:
     if until <= ssn.steady:
         return False
     ssn.wake_in(until - ssn.steady)
+    return True
+
+
+def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
+    """Return whether a pod has not had its minimum run time yet. If so, tell the job that would evict it."""
+    started = task.pod.status.start_time
+    if started is None or not (least_s := min_runtime_s(task, ssn.queues)):
+        return False
+    until = started.timestamp() + least_s
+    if until <= ssn.now:
+        return False
+    if evictor is not None and (evictor.deferral is None or not ssn.now < evictor.deferral.until <= until):
+        evictor.deferral = Deferral(until, "a pod that it could evict has a minimum run time", until)
     return True
 
 
@@ -121,7 +136,7 @@ class PreemptionContext:
         if self.ssn.eviction_policy.protects and len({task.job.queue for task in tasks if task.job is not None}) == 1:
             by_keys = losing.first_to_last(self.ssn, self.ask.task, tasks)
             if by_keys is not None:
-                return sorted(by_keys, key=attrgetter("job.priority"))
+                return sorted(by_keys, key=partial(_rank, self.ssn))
         less = least_first(self.ssn, self.ask.task)
 
         def compare(a: Task, b: Task) -> int:
@@ -149,13 +164,17 @@ class PreemptionContext:
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:
-        """Sort pods that their gangs cannot spare. Gangs whose queue keeps its share without them come first, then
-        the least important gang, then the smallest."""
+        """Sort pods that their gangs cannot spare. The least important gang comes first, then the one that loses
+        the least work, one whose queue keeps its share without it, and the smallest."""
         first_of = {task.job_key: task for task in tasks}
-        below = {}
-        if self.between_queues and len(first_of) > 1:
-            below = {key: self.goes_below_share([one, *gangs.others(one)]) for key, one in first_of.items()}
-        return sorted(tasks, key=lambda task: (below.get(task.job_key, False), _loss(task, self.ask.task)))
+        if len(first_of) < 2:
+            return sorted(tasks, key=lambda task: _loss(task, self.ask.task))
+        members = {key: [one, *gangs.others(one)] for key, one in first_of.items()}
+        costs = {
+            key: (rounded(work_of(self.ssn, gang)), self.between_queues and self.goes_below_share(gang))
+            for key, gang in members.items()
+        }
+        return sorted(tasks, key=lambda task: (priorities_of(task)[0], costs[task.job_key], _loss(task, self.ask.task)))
 
     def goes_below_share(self, victims: Sequence[Task]) -> bool:
         """Return whether a queue would be down to its share before the last of these pods is evicted."""
@@ -201,7 +220,7 @@ class PreemptionContext:
             return False
         if self._excluded and task.job is not None and (task.job.queue, task.request) in self._excluded:
             return False
-        return self.wanted(task) and not is_refused(self.ssn, task)
+        return self.wanted(task) and not is_refused(self.ssn, task) and not is_too_young(self.ssn, task, self.ask.job)
 
     def _is_beyond_share(self, victim: Task) -> bool:
         """Return whether the victim's queue still exceeds its share after the evictions so far."""
@@ -264,17 +283,21 @@ def closed_for_good(ssn: Session, task: Task) -> BoolArray:
 
 
 def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
-    """Return the plugins' victim order as `less(a, b)`. Within a queue the lowest priority comes first even if no
-    plugin compares priorities, because a more important victim would return and evict the other."""
+    """Return the victim order as `less(a, b)`: the lowest priority first, then the pod with the least unsaved work,
+    then by the plugins. A more important victim would return and evict the other, even if no plugin compares
+    priorities."""
     less = orders.victim_less(ssn, preemptor)
 
-    def by_priority(a: Task, b: Task) -> bool:
-        one, other = a.job, b.job
-        if one is None or other is None or one.priority == other.priority or one.queue is not other.queue:
-            return less(a, b)
-        return one.priority < other.priority
+    def by_cost(a: Task, b: Task) -> bool:
+        one, other = _rank(ssn, a), _rank(ssn, b)
+        return less(a, b) if one == other else one < other
 
-    return by_priority if ssn.eviction_policy.protects else less
+    return by_cost if ssn.eviction_policy.protects else less
+
+
+def _rank(ssn: Session, task: Task) -> tuple[float, int, float]:
+    """Return the priority of a pod's job, its own, and the minutes of work that it would lose."""
+    return *priorities_of(task), minutes_since(ssn, minute_of(saved_at(task)))
 
 
 def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:

@@ -40,6 +40,7 @@ def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     held = _with_hold(cache, job, found)
     context = " (held)" if held is not found else " (not admitted)" if job.pending_phase else ""
     found = _with_pause(cache, compat, job, in_shard(cache, held))
+    found = _with_deferral(cache, job, found)
     if found is None or not context or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT):
         return found
     return Why(found.stage, found.sentence, found.cause, found.text, context)
@@ -70,6 +71,23 @@ def _with_pause(cache: SchedulerCache, compat: Compatibility, job: Job, found: W
     taken = f"a pod of another scheduler took what was freed for it on node {pause.node_name}"
     sentence = f"{taken}, so it evicts nothing for {pause.length_s:.0f} s; {found.sentence}"
     return Why(found.stage, sentence, "overtaken", found.text)
+
+
+def _with_deferral(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+    """Add to a reason about a lack of resources why the job does not evict yet."""
+    deferral = job.deferral
+    if found is None or deferral is None or deferral.until <= cache.clock():
+        return found
+    if found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, RESERVED):
+        return found
+    latest = "" if deferral.latest is None else f" until {_time_text(cache, deferral.latest)} at the latest"
+    return Why(found.stage, f"{found.sentence}; {deferral.sentence}{latest}", found.cause, found.text, " (deferred)")
+
+
+def _time_text(cache: SchedulerCache, at: float) -> str:
+    when = datetime.fromtimestamp(at, UTC)
+    is_today = when.date() == datetime.fromtimestamp(cache.clock(), UTC).date()
+    return when.strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
 
 
 def _with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
@@ -135,9 +153,7 @@ def _obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | N
         return promised
     if job.reserved is not None:
         nodes, at = job.reserved
-        when = datetime.fromtimestamp(at, UTC)
-        is_today = when.date() == datetime.fromtimestamp(cache.clock(), UTC).date()
-        expected = when.strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
+        expected = _time_text(cache, at)
         return Why(
             RESERVED, f"waited long, so nodes are kept for it: {len(nodes):,}, expected to be free at {expected}"
         )

@@ -132,7 +132,7 @@ class Session(SessionAliases):
         self.within_capability: Callable[[Queue, Task], bool] | None = None  # the same if the cluster were larger
         self.exceeds_share: Callable[[Queue, dict[int, float]], bool] | None = None  # with these amounts, by column
         self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
-        self.shares: Callable[[Job], FloatArray] | None = None  # by column and queue row, with the demand of a job
+        self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`

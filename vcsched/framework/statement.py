@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from vcsched.columns.journal import ALLOCATE, COMMITTED, EVICT, OPEN, PIPELINE, UNDONE, Op, Refused
 from vcsched.model.status import ALLOCATED, BOUND, PIPELINED, RELEASING, RUNNING
 from vcsched.model.task import Attempt
+from vcsched.model.work import hours_lost, hours_text
 
 if TYPE_CHECKING:
     from vcsched.framework.plugin import Ledger, Plugin
@@ -186,6 +187,7 @@ class Statement:
     def commit(self) -> None:
         """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends."""
         ssn = self._ssn
+        lost: dict[str, str] | None = None
         for op in self.ops:
             task: Task = op.task
             task.attempt = None
@@ -197,12 +199,21 @@ class Statement:
                 if task.job is not None:
                     ssn.blocked_jobs.lift(task.job)  # so that it is placed on its nominated nodes
             elif op.kind == EVICT:
-                ssn.cache.evictor.evict(task, op.reason, self.beneficiary)
+                lost = self._work_lost() if lost is None else lost
+                ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
                 if op.node is not None:
                     ssn.cluster_state.freed_log.rows.append(op.node.row)
         if self.ops:
             ssn.committed([op.task for op in self.ops if op.kind == ALLOCATE])
         self.ops = []
+
+    def _work_lost(self) -> dict[str, str]:
+        """Return by job key the work that the victims lose, as a text."""
+        victims: dict[str, list[Task]] = {}
+        for op in self.ops if not self._ssn.compat.whole_texts else ():
+            if op.kind == EVICT:
+                victims.setdefault(op.task.job_key, []).append(op.task)
+        return {key: hours_text(*hours_lost(tasks, self._ssn.now)) for key, tasks in victims.items()}
 
 
 def undo(ssn: Session, op: Op) -> None:

@@ -26,6 +26,15 @@ Contribution = tuple[tuple[int, int, float], ...]
 """What a job adds to its queue's reserved sums (`cache.contributions`): (which sum, column, amount); above 0."""
 
 
+class Deferral(NamedTuple):
+    """Why a job does not evict yet, and the unix time until which that holds. The sentence goes on with the time
+    `latest`, if there is one."""
+
+    until: float
+    sentence: str
+    latest: float | None = None
+
+
 class Reserved(NamedTuple):
     """Nodes that are kept for a job, and the unix time at which they should be free."""
 
@@ -47,6 +56,7 @@ class Job:
         "contribution",
         "counts",
         "created",
+        "deferral",
         "denial",
         "derived",
         "failures",
@@ -127,6 +137,7 @@ class Job:
         self.fit_errors: dict[str, FitRecord] = {}  # by task uid, of the last try
         self.refusal: Why | None = None  # why a queue, a gate or admission holds the job back
         self.invalid: Invalid | None = None
+        self.deferral: Deferral | None = None
         self.reserved: Reserved | None = None
         self.verdict: Said | None = None
         self.bind_failures = 0  # in a row

@@ -63,6 +63,8 @@ class Lengths:
             task = next(iter(job.tasks.values()))
             if (started := _started(task)) is None:
                 continue
+            if job.queue is not None:
+                job.queue.last_end = now
             self.note_overrun(task, now)
             self._seen.append(now - started)
             self._sorted = []

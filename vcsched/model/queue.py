@@ -24,7 +24,9 @@ class Queue:
         "created",
         "departures",
         "fault",
+        "first_deferred",
         "jobs",
+        "last_end",
         "name",
         "obj",
         "priority",
@@ -40,6 +42,8 @@ class Queue:
         self.jobs: dict[str, Job] = {}
         self.fault = ""  # why a NamespaceQueue is not ready
         self.borrowed_at = 0  # `ClusterState.changes` when it last borrowed
+        self.first_deferred = "", 0.0  # the uid of the first pod whose reclaim waits, and since when
+        self.last_end = float("-inf")  # the unix time at which one of its jobs last finished
         self.departures = 0  # counts jobs that have left it
         self.status_sent: dict[str, str] | None = None  # `allocated` of the last write, while that is on its way
         self.replace(obj)

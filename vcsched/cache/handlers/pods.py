@@ -19,6 +19,7 @@ from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import resize_is_infeasible
 from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED, TERMINATED, status_of
 from vcsched.model.task import Nomination, Task
+from vcsched.model.work import has_other_terms
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -102,6 +103,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         task.match_version = -1  # its owner determines against which pods it is spread
         if status == PENDING and task.job is not None:
             cache.accounting.touch(task.job)  # it may have said how long it runs, which opens nodes that are kept
+    if task.job is not None and has_other_terms(old.metadata.annotations, pod.metadata.annotations):
+        cache.accounting.touch(task.job)
     task.show(pod)
     _mark_flaw(cache, task)
     if terminating:

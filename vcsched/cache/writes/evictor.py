@@ -63,10 +63,11 @@ class Evictor:
         self.overtaken = OvertakenJobs(cluster_state)
         self.partings = Partings(outbox, cluster_state, steady)
 
-    def evict(self, task: Task, reason: str, beneficiary: str = "") -> None:
-        """Send the eviction of a task, which is Releasing in the cluster state already."""
+    def evict(self, task: Task, reason: str, beneficiary: str = "", lost: str = "") -> None:
+        """Send the eviction of a task, which is Releasing in the cluster state already. `lost` is the work that its job
+        loses, such as `3.0 GPU-hours`."""
         winner = self._cluster_state.jobs.get(beneficiary)
-        whom = _for_whom(task, winner)
+        whom = _for_whom(task, winner) + (f"; the evicted job loses {lost} of work" if lost else "")
         message = f"Pod is evicted, because of {reason}{whom}"
         entry = Evicted(
             at=self._clock(),

@@ -104,7 +104,7 @@ class QueueUsage(Answer, omit_defaults=True):
 
 class Prediction(Answer):
     """What becomes of a job in a trial. `stopped`: there was no time to see the end, and this is what was found.
-    `domain`: the topology domain in which it starts, if any."""
+    `domain`: the topology domain in which it starts, if any. The hours are the work that the evicted pods lose."""
 
     starts: bool
     stopped: bool
@@ -113,6 +113,8 @@ class Prediction(Answer):
     evicts: list[tuple[str, int]]
     why: Reason | None
     domain: str = ""
+    gpu_hours_lost: float = 0.0
+    cpu_hours_lost: float = 0.0
 
 
 class Help(Prediction, kw_only=True):

@@ -39,6 +39,7 @@ class Life:
         self.hidden = hidden  # namespaces whose jobs the caller may not see
         self.scheduler = scheduler
         self.evicted: Counter[str] = Counter()  # pods by job
+        self.victims: list[Task] = []
         self._binds: list[Bind] = []  # of the pods that have not started
         self._first: Job | None = None
         # What is replaced is kept for good: to take it down would touch, and so copy, most of the cluster.
@@ -113,6 +114,7 @@ class Life:
     def _successor(self, evicted: Evict) -> list[Inbound]:
         task = self.cache.cluster_state.tasks[evicted.uid]
         self.evicted[shown(called(task.job) if task.job is not None else task.key, self.hidden)] += 1
+        self.victims.append(task)
         key, pod = task.key, task.pod
         news: list[Inbound] = [Deleted(Pod, key, evicted.uid)]
         if pod.metadata.owner_references:

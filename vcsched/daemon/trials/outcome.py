@@ -9,6 +9,8 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from vcsched.columns.space import PODS
 from vcsched.daemon.questions.domains import asks_for_topology, domain_of
 from vcsched.daemon.questions.schema import Help, Helps, Prediction, Reason
@@ -22,6 +24,7 @@ from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
 from vcsched.model.waiting.notes import WAITS
+from vcsched.model.work import hours_lost
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -47,7 +50,7 @@ def outcome(life: Life, key: str) -> Prediction:
         if cluster_state.jobs[key].has_started():
             break
     job = cluster_state.jobs[key]
-    starts = job.has_started()
+    starts, (gpu_hours, cpu_hours) = job.has_started(), hours_lost(life.victims, life.cache.clock())
     return Prediction(
         starts=starts,
         stopped=False,
@@ -56,6 +59,8 @@ def outcome(life: Life, key: str) -> Prediction:
         evicts=sorted(life.evicted.items()),
         why=None if starts else reason(reasons.why(life.cache, life.scheduler.compat, job)),
         domain=domain_of(life.scheduler, job) if starts and asks_for_topology(job) else "",
+        gpu_hours_lost=round(gpu_hours, 2),
+        cpu_hours_lost=round(cpu_hours, 2),
     )
 
 
@@ -134,7 +139,7 @@ class _Tries:
             if (seen := self.seen(idea.news)) is None:
                 return
             if seen["starts"]:
-                self.found.append(Help(**seen, change=idea.text))
+                self.found.append(msgspec.convert({**seen, "change": idea.text}, Help))
                 return
 
     def seen(self, news: list[Inbound]) -> dict[str, Any] | None:

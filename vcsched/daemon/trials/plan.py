@@ -76,6 +76,7 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     for key in keys:
         life.turn_of(cluster_state.jobs[key])
         life.evicted.clear()
+        life.victims.clear()
         planned.append(told(key, _outcome(life, key)))
     return planned + idle
 

@@ -15,13 +15,14 @@ from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.eviction.dry_run import Eviction
 from vcsched.eviction.gangs import count_partitions
 from vcsched.eviction.give_back import give_back_needless
+from vcsched.eviction.whole_gangs.offers import total_work
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded, stranded
 from vcsched.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
 from vcsched.eviction.whole_gangs.slots import PendingPods, Slots, freed_by
 
 if TYPE_CHECKING:
     from vcsched.columns.node_set import NodeSet
-    from vcsched.eviction.search import VictimRules
+    from vcsched.eviction.rules import VictimRules
     from vcsched.eviction.victims import PreemptionContext
     from vcsched.eviction.whole_gangs.offers import Offer
     from vcsched.framework.statement import Statement
@@ -127,9 +128,10 @@ class InDomain:
         """Try sets of victims by the number of gangs that they break, and return the cheapest plan."""
         is_stranded = {task: stranded(self._ssn, [task]) for offer in offers for task in offer.tasks[:FEW_OFFERS]}
 
-        def estimate(chosen: list[Offer]) -> tuple[int, int, int]:
+        def estimate(chosen: list[Offer]) -> tuple[float, int, int, int]:
             tasks = [task for offer in chosen for task in offer.tasks]
-            return sum([is_stranded.get(task, 1) for task in tasks]), len(tasks), count_partitions(self._ssn, tasks)
+            without_node = sum([is_stranded.get(task, 1) for task in tasks])
+            return total_work(chosen), without_node, len(tasks), count_partitions(self._ssn, tasks)
 
         extra = 0 if self._slots_decide and len(self._shapes) == 1 else 2
         for count in range(sum([offer.breaks for offer in offers]) + 1):
@@ -137,6 +139,8 @@ class InDomain:
                 break
             plans = 0
             for chosen in sorted(enumeration.breaking(count, slots, offers, extra), key=estimate)[:MOST_DRY_RUNS]:
+                if best is not None and total_work(chosen) > best.cost.work:
+                    break
                 if (plan := self._dry_run(chosen)) is not None:
                     best = plan if best is None or plan.cost < best.cost else best
                     plans += 1

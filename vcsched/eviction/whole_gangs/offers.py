@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from vcsched.eviction import gangs
+from vcsched.eviction.cost import rounded, work_of
 from vcsched.model.status import EVICTABLE, HOLDING
 
 if TYPE_CHECKING:
@@ -16,9 +17,11 @@ if TYPE_CHECKING:
 
 
 class Offer:
-    """One pod above its job's minimum or, if `is_whole`, all pods of the job. `breaks` is 1 if a job stops by it."""
+    """One pod above its job's minimum or, if `is_whole`, all pods of the job. `breaks` is 1 if a job stops by it,
+    and `work` is what its pods lose."""
 
-    def __init__(self, job: Job, tasks: list[Task], *, is_whole: bool) -> None:
+    def __init__(self, job: Job, tasks: list[Task], work: float, *, is_whole: bool) -> None:
+        self.work = work
         self.job = job
         self.tasks = tasks
         self.is_whole = is_whole
@@ -41,32 +44,37 @@ class Offer:
         return True
 
 
+def total_work(offers: Iterable[Offer]) -> float:
+    """Return the work that is lost with all of these offers."""
+    return rounded(sum([offer.work for offer in offers]))
+
+
 def is_surplus(task: Task) -> bool:
     """Return whether the pod's job keeps all its minima without it."""
     return task.job is not None and gangs.spare(task.job) > 0 and not gangs.breaks(task)
 
 
 def offers_of(ctx: PreemptionContext, victims: Iterable[Task], *, allows_whole: bool) -> list[Offer]:
-    """Return the offers that these pods are part of: surplus pods first, then the smallest jobs, and among equals
-    the least important and the youngest."""
+    """Return the offers that these pods are part of: those that lose the least work first, then surplus pods, the
+    smallest jobs, the least important and the youngest."""
     offers: list[Offer] = []
     jobs: dict[Job, set[Request]] = {}  # with the requests of the pods that are victims in their own right
     for task in victims:
         if task.job is not None and ctx.may_look_at(task):
             jobs.setdefault(task.job, set()).add(task.request)
             if is_surplus(task):
-                offers.append(Offer(task.job, [task], is_whole=False))
+                offers.append(Offer(task.job, [task], work_of(ctx.ssn, [task]), is_whole=False))
     for job, requests in jobs.items():
         tasks = [task for task in job.tasks.values() if task.status in HOLDING]
         tasks.sort(key=lambda task: task.request not in requests)  # the first one has to exceed its queue's share
         if len(tasks) <= gangs.spare(job) or not (allows_whole or not job.is_whole()):
             continue
         if all(task.status in EVICTABLE and ctx.may_look_at(task) for task in tasks):
-            offers.append(Offer(job, tasks, is_whole=True))
+            offers.append(Offer(job, tasks, work_of(ctx.ssn, tasks), is_whole=True))
     return sorted(offers, key=_cheapness)
 
 
-def _cheapness(offer: Offer) -> tuple[int, int, int, int, float, int, str]:
+def _cheapness(offer: Offer) -> tuple[float, int, int, int, int, float, int, str]:
     first = offer.tasks[0]
     order = first.priority, -first.created, -(first.index or 0), first.uid
-    return offer.breaks, len(offer.tasks), offer.job.priority, *order
+    return rounded(offer.work), offer.breaks, len(offer.tasks), offer.job.priority, *order

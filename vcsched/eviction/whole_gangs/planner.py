@@ -29,7 +29,7 @@ from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray, IntArray
-    from vcsched.eviction.search import VictimRules
+    from vcsched.eviction.rules import VictimRules
     from vcsched.framework.statement import Statement
     from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.job import Job
@@ -167,12 +167,14 @@ class GangPlanner:
 
         rows = nodes.among(prospects.rows)
         levels = prospects.opening_level(rows)
-        order = np.lexsort((rows, prospects.index.smallest_gangs(rows), levels))
-        size = max(SAMPLE, 2 * minimum)
+        size, index = max(SAMPLE, 2 * minimum), prospects.index
+        keys: list[FloatArray | IntArray] = [rows, index.smallest_gangs(rows), levels]
+        if len(rows) > size:
+            priorities = np.array([index.priority(level) for level in range(levels.max() + 1)])[levels]
+            keys += [index.least_work(ssn, rows, ctx.ask.request), priorities]
+        order = np.lexsort(keys)
         plan = among(rows[order[:size]])
-        if len(rows) > size and (
-            plan is None or prospects.index.priority(int(levels[order[size]])) < plan.cost.priority
-        ):
+        if len(rows) > size and (plan is None or index.priority(int(levels[order[size]])) < plan.cost.priority):
             plan = among(rows) or plan
         if plan is None and rival is None and len(rows) < len(prospects.rows):
             plan = among(prospects.rows) if self._is_at_limit(tasks, minimum) else None

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.journal import EVICT
+from vcsched.eviction.cost import loss_of
 from vcsched.eviction.gangs import count_partitions
 from vcsched.search.slots import slots_in
 
@@ -23,6 +24,7 @@ class Cost(NamedTuple):
     """Plans are compared field by field, and the lowest wins."""
 
     priority: float  # the highest of a victim's job
+    work: float  # that the victims lose
     gangs: int  # jobs that fall below their minimum
     stranded: int  # victims for which no node has free resources
     pods: int
@@ -44,8 +46,9 @@ def concluded(ssn: Session, statement: Statement) -> GangPlan:
     without_node = stranded(ssn, victims)
     ops = tuple(sorted(statement.plan(), key=lambda op: op.kind != EVICT))  # the reprieve has mixed them
     broken = sum([job.is_whole() and not is_whole for job, is_whole in jobs.items()])
-    highest = float(max([job.priority for job in jobs])) if jobs else -np.inf
-    return GangPlan(Cost(highest, broken, without_node, len(victims), count_partitions(ssn, victims)), ops)
+    return GangPlan(
+        Cost(*loss_of(ssn, victims), broken, without_node, len(victims), count_partitions(ssn, victims)), ops
+    )
 
 
 def stranded(ssn: Session, victims: list[Task]) -> int:

@@ -9,9 +9,10 @@ from math import comb
 from typing import TYPE_CHECKING, Final
 
 from vcsched.eviction import gangs
-from vcsched.eviction.whole_gangs.offers import Offer, is_surplus
+from vcsched.eviction.cost import rounded
+from vcsched.eviction.cover import cheapest_cover, covered, minus
+from vcsched.eviction.whole_gangs.offers import Offer, is_surplus, total_work
 from vcsched.eviction.whole_gangs.slots import Slots, freed_by
-from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.eviction.victims import PreemptionContext
@@ -21,13 +22,14 @@ if TYPE_CHECKING:
 FEW_OFFERS: Final = 40
 """Sets of victims are enumerated only among this many offers."""
 
-_Step = tuple[tuple[float, float, bool], list[Offer]]
-"""The gangs and the pods lost for each slot gained, whether no partition on the node has lost a pod yet; the offers."""
+_Step = tuple[tuple[float, float, float, bool], list[Offer]]
+"""The work, gangs and pods lost for each slot gained, whether no partition on the node has lost a pod; the offers."""
 
 
 class Greedy:
-    """Evicts for one slot after another, each time where the fewest gangs and then the fewest pods are lost for each
-    slot gained. A gang that is evicted for one node frees its other nodes too, which counts in its favour."""
+    """Evicts for one slot after another, each time where the least work, then the fewest gangs and the fewest pods
+    are lost for each slot gained. A gang that is evicted for one node frees its other nodes too, which counts in its
+    favour."""
 
     def __init__(self, ctx: PreemptionContext, slots: Slots, offers: list[Offer]) -> None:
         self._ctx, self._slots = ctx, slots
@@ -87,19 +89,31 @@ class Greedy:
                 freed = freed_by({task: None for offer in offers for task in offer.tasks})
                 self._gains[key] = self._slots.lacking() - self._slots.lacking(freed)
             if (gain := self._gains[key]) > 0:
-                cost = sum([offer.breaks for offer in offers]) / gain, pods / gain, row not in self._partner_rows
+                work, breaks = sum([offer.work for offer in offers]), sum([offer.breaks for offer in offers])
+                cost = rounded(work / gain), breaks / gain, pods / gain, row not in self._partner_rows
                 if best is None or cost < best[0]:
                     best = cost, offers
         return best
 
     def _cover(self, row: int, short: dict[int, float]) -> list[Offer]:
-        """Return offers that free what a node lacks: those that break no gang if they suffice, else the fewest."""
+        """Return offers that free what a node lacks: those that lose the least work. If that is the same for all, those
+        that break no gang if they suffice, else the fewest."""
         available = [
             (offer, _still_held(offer, row) if offer.is_whole and offer.job in self._shrunk else amounts)
             for offer, amounts in self._on_row.get(row, [])
             if not offer.is_refused and offer not in self._evicted and offer.job not in self._gone
             if offer.is_whole or is_surplus(offer.tasks[0])
         ]
+        fewest = self._fewest(available, short)
+        if not (work := total_work(fewest)):
+            return fewest
+        cheapest = [available[i][0] for i in cheapest_cover([(o.work, amounts) for o, amounts in available], short)]
+        whole = {offer.job for offer in cheapest if offer.is_whole}
+        surplus = tuple([offer for offer in cheapest if not offer.is_whole])
+        is_valid = _can_be_spared(surplus) and not any(offer.job in whole for offer in surplus)
+        return cheapest if cheapest and is_valid and total_work(cheapest) < work else fewest
+
+    def _fewest(self, available: list[tuple[Offer, dict[int, float]]], short: dict[int, float]) -> list[Offer]:
         spared = [each for each in available if not each[0].breaks]
         whole = [each for each in available if each[0].breaks]
         chosen: list[Offer] = []
@@ -113,7 +127,7 @@ class Greedy:
                 return []
             offer, amounts = whole.pop(_most_useful(whole, rest))
             chosen.append(offer)
-            short = _minus(short, amounts)
+            short = minus(short, amounts)
 
 
 def _still_held(offer: Offer, row: int) -> dict[int, float]:
@@ -127,7 +141,7 @@ def _largest_first(
     taken: list[Offer] = []
     while short and offers:
         offer, amounts = offers.pop(_most_useful(offers, short))
-        fewer = _minus(short, amounts)
+        fewer = minus(short, amounts)
         if fewer != short and (
             offer.is_whole or sum([each.job is offer.job for each in taken]) < gangs.spare(offer.job)
         ):
@@ -140,17 +154,12 @@ def _most_useful(offers: list[tuple[Offer, dict[int, float]]], short: dict[int, 
     """Return the position of the first offer that covers the largest part of a shortfall."""
     best, most = 0, 0.0
     for number, (_, amounts) in enumerate(offers):
-        covered = sum([min(1.0, amounts.get(column, 0.0) / amount) for column, amount in short.items()])
-        if covered >= len(short):
+        part = covered(amounts, short)
+        if part >= len(short):
             return number
-        if covered > most:
-            best, most = number, covered
+        if part > most:
+            best, most = number, part
     return best
-
-
-def _minus(short: dict[int, float], amounts: dict[int, float]) -> dict[int, float]:
-    left = {column: amount - amounts.get(column, 0.0) for column, amount in short.items()}
-    return {column: amount for column, amount in left.items() if amount > EPSILON}
 
 
 class Enumeration:

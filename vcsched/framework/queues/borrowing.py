@@ -10,6 +10,7 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
+from vcsched.model.amounts.algebra import tolerance
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -31,6 +32,24 @@ def borrows(ssn: Session, job: Job) -> bool:
     else:
         wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
     return ssn.exceeds_share(job.queue, wanted)
+
+
+def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:
+    """Return whether a queue stays within its own share of the main resource with these amounts, which it may hold
+    already. Idle queues do not enlarge that share. Without shares everything is a queue's own."""
+    if ssn.own_shares is None:
+        return True
+    own = ssn.own_shares()[:, queue.row].tolist()
+    main = main_resource(wanted, own)
+    if main is None:
+        return False
+    held = ssn.queue_table.cells.charged[main][queue.row] + (0.0 if are_held else wanted[main])
+    return bool(held - own[main] < tolerance(ssn.space.names[main]))
+
+
+def reclaims(ssn: Session) -> bool:
+    """Return whether an action is configured that takes back what queues have borrowed."""
+    return "reclaim" in ssn.configuration.actions or "gangreclaim" in ssn.configuration.actions
 
 
 def end_turn(ssn: Session, borrower: Queue) -> None:

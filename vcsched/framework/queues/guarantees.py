@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -30,6 +30,14 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 
+class _Usage(NamedTuple):
+    position: int  # in the log of the nodes' free resources
+    taken: FloatArray  # by row: what a queue holds, plus what its descendants hold or are guaranteed
+    unused: FloatArray  # by row: the rest of its own guarantee
+    left: float  # neither held nor guaranteed
+    reserved: list[tuple[Job, float]]  # idle on the reserved nodes of each job
+
+
 class Guarantees:
     """What the guarantees of other queues leave to a queue. It outlives sessions, as its retry hints do.
 
@@ -45,7 +53,9 @@ class Guarantees:
         self._levels: Sequence[tuple[IntArray, IntArray]] = ()
         self._paths: Mapping[str, tuple[int, ...]] = {}
         self._total: list[float] = []
-        self._reserving: list[Job] | None = None  # jobs with reserved nodes; found at most once in a session
+        # Jobs with their reserved rows and their needs; found at most once in a session.
+        self._reserving: list[tuple[Job, list[int], Mapping[str, float]]] | None = None
+        self._usages: dict[int, _Usage] = {}
 
     def set_amounts(self, amounts: FloatArray) -> None:
         """Set what is kept free, by resource and queue row."""
@@ -61,7 +71,7 @@ class Guarantees:
 
     def begin(self, ssn: Session) -> None:
         """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
-        self._ssn, self._reserving = ssn, None
+        self._ssn, self._reserving, self._usages = ssn, None, {}
         if self.columns:
             self._total = (np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service).tolist()
 
@@ -102,7 +112,7 @@ class Guarantees:
             return None
         excess = dearest(found)
         column, path = ssn.space.index[excess.name], self._path(queue)
-        unused = self._usage(column)[1]
+        unused = self._usage(column).unused
         owners = {other.name: float(unused[other.row]) for other in ssn.queues.values() if other.row not in path}
         besides = ", in use or reserved" if self._reserved(queue, column, _rank(job)) else " or in use"
         return guaranteed_away(queue.name, excess, needs, owners, besides)
@@ -111,36 +121,48 @@ class Guarantees:
         """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
         if column not in self.columns:
             return inf
-        (taken, unused), path = self._usage(column), self._path(queue)
+        (_, taken, unused, left, _), path = self._usage(column), self._path(queue)
         if np.count_nonzero(unused) == sum([bool(unused[row]) for row in path]):
             return inf
-        left = self._total[column] - float(self._ssn.queue_table.charged[column].sum() + unused.sum())
         left -= self._reserved(queue, column, rank)
         for row in path[:-1]:
             left = min(max(left, 0.0) + float(unused[row]), float(self._most[column, row] - taken[row]))
         return max(left, 0.0) + float(unused[queue.row])
 
-    def _usage(self, column: int) -> tuple[FloatArray, FloatArray]:
-        """Return by row what a queue holds, plus what its descendants hold or are guaranteed, and the rest of its own
-        guarantee."""
+    def _usage(self, column: int) -> _Usage:
+        """Return the usage of a resource. It is cached until a node's pods change or a session begins."""
+        position = self._ssn.cluster_state.room_log.position
+        if (known := self._usages.get(column)) is not None and known.position == position:
+            return known
         amounts = self._amounts[column]
         taken = self._ssn.queue_table.charged[column, : len(amounts)]
         for rows, parents in reversed(self._levels):
             taken = taken + np.bincount(parents, weights=np.maximum(taken, amounts)[rows], minlength=len(amounts))
-        return taken, np.maximum(amounts - taken, 0.0)
+        unused = np.maximum(amounts - taken, 0.0)
+        left = self._total[column] - float(self._ssn.queue_table.charged[column].sum() + unused.sum())
+        self._usages[column] = _Usage(position, taken, unused, left, self._idle_on_reserved(column))
+        return self._usages[column]
 
     def _reserved(self, queue: Queue, column: int, rank: float) -> float:
         """Return what is idle on reserved nodes for other queues' jobs of at least this priority. If that counted as
         a free guarantee, small jobs would fill all other nodes, and the guarantee would refuse those jobs for ever."""
-        ssn, reserved = self._ssn, 0.0
+        others = [n for job, n in self._usage(column).reserved if job.queue is not queue and job.priority >= rank]
+        return sum(others, 0.0)
+
+    def _idle_on_reserved(self, column: int) -> list[tuple[Job, float]]:
+        ssn, name = self._ssn, self._ssn.space.names[column]
         if self._reserving is None:
-            self._reserving = [job for job in ssn.cluster_state.placeable.values() if job.reserved is not None]
-        for job in self._reserving:
-            if job.reserved is not None and job.queue is not queue and job.priority >= rank and job.missing_pods() > 0:
-                rows = [ssn.nodes[name].row for name in job.reserved.nodes if name in ssn.nodes]
-                idle = float(np.maximum(ssn.node_table.future[column, rows], 0.0).sum())
-                reserved += min(idle, needs_of(job).amounts.get(ssn.space.names[column], 0.0))
-        return reserved
+            self._reserving = [
+                (job, [ssn.nodes[node].row for node in job.reserved.nodes if node in ssn.nodes], needs_of(job).amounts)
+                for job in ssn.cluster_state.placeable.values()
+                if job.reserved is not None
+            ]
+        future = ssn.node_table.cells.future[column]
+        return [
+            (job, min(sum([future[row] for row in rows if future[row] > 0], 0.0), needs.get(name, 0.0)))
+            for job, rows, needs in self._reserving
+            if job.reserved is not None and job.missing_pods() > 0
+        ]
 
     def _path(self, queue: Queue) -> tuple[int, ...]:
         return self._paths.get(queue.name) or (queue.row,)

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from vcsched.framework.queues.borrowing import reclaims
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.resources import human, rank
 from vcsched.model.waiting.notes import Why
@@ -27,7 +28,7 @@ def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[i
         return why
     name = max(short, key=rank)
     column, least = ssn.space.index[name], tolerance(name)
-    shares, held = ssn.shares(job)[column], ssn.queue_table.charged[column]
+    shares, held = ssn.shares()[column], ssn.queue_table.charged[column]
     if held[queue.row] + needs.amounts[name] - shares[queue.row] >= least:
         return why
     borrowed = held[: len(shares)] - shares
@@ -40,6 +41,6 @@ def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[i
     named = [f"{human(name, float(borrowed[row]))} by queue {names[row]}" for row in most]
     more = f", more by {len(rows) - NAMED:,} other(s)" if len(rows) > NAMED else ""
     text = f"queue {queue.name} is below its share, which others have borrowed: {', '.join(named)}{more}"
-    if not {"reclaim", "gangreclaim"}.intersection(ssn.configuration.actions):
+    if not reclaims(ssn):
         text += "; reclaim is off, so it waits for their pods to end"
     return Why(why.stage, f"{why.sentence}; {text}", why.cause, why.text)

@@ -28,6 +28,7 @@ INHERITED = frozenset(
         keys.QUEUE_NAME,
         keys.RUNNING_ESTIMATE,
         keys.PREEMPTABLE,
+        keys.MIN_RUNTIME,
         keys.SLA_WAITING_TIME,
         keys.JDB_MIN_AVAILABLE,
         keys.JDB_MAX_UNAVAILABLE,

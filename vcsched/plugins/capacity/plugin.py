@@ -125,7 +125,7 @@ class Capacity(Plugin):
         ssn.within_limit, ssn.own_shares = self.fits, lambda: self._limits.deserved
         if not ssn.compat.shares_are_limits:
             ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
-            ssn.shares = lambda job: self._limits.deserved
+            ssn.shares = ssn.own_shares
             ssn.is_at_share = self.is_at_share
         self._charge_filter.register(self, ssn)
         spares = Spares(reclaim.could_spare, self._limits, partial(self._under_limit, reclaim), self.wants)

@@ -189,7 +189,7 @@ class Proportion(Plugin):
             self._lasting = _cells(deserved), _cells(allowance)
         return deserved
 
-    def shares(self, job: Job) -> FloatArray:
+    def shares(self) -> FloatArray:
         """Return what queues would deserve if the jobs that get their pods only after admission had them."""
         if self._with_all_pods is None:
             shared, _, alive, active, weights, requested, *limits = self._inputs

@@ -8,6 +8,7 @@ and the gang runs.
 from __future__ import annotations
 
 from collections.abc import Callable
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.model.lengths import never_ends
@@ -60,6 +61,7 @@ class ActiveReservation:
         self.was_free = plan.is_free()  # when the nodes were chosen
         self.is_gang = True
         self.is_borrower = False
+        self.borrower = inf  # the row of its queue if it yields to owners
         self.lends = False
         self.refresh(ssn)
 

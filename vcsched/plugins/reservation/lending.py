@@ -14,6 +14,7 @@ from vcsched.framework.plugin import ABSTAIN
 from vcsched.kube.keys import GUEST_OF
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import EVICTABLE, RELEASING
+from vcsched.model.work import min_runtime_s
 from vcsched.plugins.reservation.plan import needed_by
 from vcsched.plugins.reservation.trial import pods_to_evict
 
@@ -62,6 +63,7 @@ class Guests:
             and task.preemptable
             and not is_critical(task)
             and not never_ends(task)
+            and not min_runtime_s(task, self._ssn.queues)
             and any(owner.controller for owner in task.pod.metadata.owner_references)
         )
 

@@ -14,6 +14,7 @@ This module connects the parts to the session:
     upkeep     making, moving and ending reservations, with `plan`, `trial` and `stalls`
     rules      the filter and the queue limit that enforce them, with `together`, `kept`, `placements` and `exclusion`
     lending    guests on reserved nodes
+    owners     queues within their own shares, to which the reservations of borrowers yield
 """
 
 from __future__ import annotations

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.placement.fit import nominated_node
+from vcsched.plugins.reservation import owners
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.together import ReservationQuery, named
@@ -35,12 +37,14 @@ LAST_RESORT: Final = -1e9
 
 class Standing(NamedTuple):
     """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
-    respect, its declared run time, the key of its job if that has a reservation, and whether it may be a guest."""
+    respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, and
+    what its queue would have to own for it to pass the reservations of borrowers."""
 
     priority: float
     length_s: float | None
     key: str
     may_be_guest: bool
+    demand: owners.Demand | None = None
 
 
 class Rules:
@@ -60,27 +64,31 @@ class Rules:
     def begin(self, ssn: Session) -> None:
         """Start a session."""
         self._ssn, self._checks = ssn, PlacementChecks(ssn)
+        self._has_owners = owners.have_precedence(ssn)
 
     def standing(self, task: Task) -> Standing:
-        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and a pod that
-        takes nothing and can repel no reserved gang ignores all."""
+        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and so does a
+        pod for which others were evicted. One that takes nothing and can repel no reserved gang ignores all."""
         job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
         is_harmless = task.best_effort and not conflict_kinds(task) and not self._table.has_sensitive()
-        priority = inf if is_harmless else job.priority + job.partially_bound
+        goes_first = job.partially_bound or nominated_node(self._ssn, task) is not None
+        priority = inf if is_harmless else job.priority + goes_first
+        demand = owners.demand_of(job, task) if self._has_owners else None
         if job.key in self._table.all:
-            return Standing(priority, length_s, job.key, False)
-        return Standing(priority, length_s, "", self._guests.may_be_guest(task))
+            return Standing(priority, length_s, job.key, False, demand)
+        return Standing(priority, length_s, "", self._guests.may_be_guest(task), demand)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
         """Return the `ReservationQuery` for a pod of this standing and form that starts now."""
-        priority, length_s, key, may_be_guest = standing
+        priority, length_s, key, may_be_guest, demand = standing
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
         own = self._table.all.get(key)
         end = inf if length_s is None else self._ssn.now + length_s
-        return ReservationQuery(priority, end, inf if own is None else own.number, may_be_guest)
+        owner = owners.NO_OWNER if demand is None else owners.owner_row(self._ssn, demand)
+        return ReservationQuery(priority, end, inf if own is None else own.number, may_be_guest, owner)
 
     # ------------------------------------------------------------------ nodes
 

@@ -16,6 +16,7 @@ import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.plugins.reservation.kept import with_all
+from vcsched.plugins.reservation.owners import NO_OWNER
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
 from vcsched.search.summary import EPSILON
 
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.search.openings import Openings
 
-PRIORITY, AT, NUMBER, LENDS, SPARE = range(5)
+PRIORITY, AT, NUMBER, LENDS, BORROWER, SPARE = range(6)
 """Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
 infinity for a node that is not reserved."""
 
@@ -44,6 +45,7 @@ class ReservationQuery(NamedTuple):
     end: float  # its known end; reservations that start then or later do not apply
     made: float  # the number of its job's reservation; that one and later ones of equal priority do not apply
     is_guest: bool  # reservations that lend their nodes do not apply
+    owner: int = NO_OWNER  # the row of its queue, if within its own share; those of other borrowers do not apply
 
 
 class Beside(NamedTuple):
@@ -151,10 +153,18 @@ class ReservationTable:
         self._changed()
         return kept
 
+    def set_yielding(self, kept: ActiveReservation, yields: bool) -> None:
+        """Record whether a reservation yields to other queues within their own shares."""
+        borrower = float(kept.queue.row) if yields and kept.queue is not None else inf
+        if borrower != kept.borrower:
+            kept.borrower = borrower
+            self._write(kept)
+            self._changed()
+
     def _write(self, kept: ActiveReservation) -> None:
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
-            self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, kept.lends, *spare]
+            self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, kept.lends, kept.borrower, *spare]
 
     def _clear(self, kept: ActiveReservation) -> None:
         """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
@@ -242,6 +252,8 @@ class ReservationTable:
         terms = self._terms
         priority = terms[PRIORITY, rows]
         is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
+        if asker.owner != NO_OWNER:
+            is_ahead &= (terms[BORROWER, rows] == inf) | (terms[BORROWER, rows] == asker.owner)
         return is_ahead & (terms[AT, rows] < asker.end)
 
     def at(self, row: int) -> ActiveReservation | None:
@@ -310,4 +322,6 @@ def _respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
 def _goes_first(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     """Return whether a reservation has precedence over a task, and is due before the task is known to end."""
     goes_first = kept.priority > asker.priority or (kept.priority == asker.priority and kept.number < asker.made)
+    if asker.owner != NO_OWNER and kept.borrower not in (inf, asker.owner):
+        return False
     return goes_first and kept.plan.at < asker.end

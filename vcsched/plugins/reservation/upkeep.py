@@ -19,7 +19,7 @@ from vcsched.model import readiness
 from vcsched.model.job import Reserved
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
-from vcsched.plugins.reservation import budget
+from vcsched.plugins.reservation import budget, owners
 from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
@@ -66,6 +66,7 @@ class Upkeep:
         self.is_planning = False
         self.restored: list[ActiveReservation] = []
         self._changes_seen = -1
+        self._judged_at = -1  # `ClusterView.changes` when it was last decided which reservations yield
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
         self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
@@ -93,6 +94,10 @@ class Upkeep:
 
     def review(self) -> None:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
+        if self._judged_at != self._ssn.cluster.changes:
+            self._judged_at = self._ssn.cluster.changes
+            for kept in self._table.all.values():
+                self._table.set_yielding(kept, owners.yields(self._ssn, kept.job))
         suspect, old = self._due_for_check()
         moving: dict[ActiveReservation, None] = {}
         if not self._ssn.compat.fixed_reservations:
@@ -170,6 +175,7 @@ class Upkeep:
         kept.is_gang, kept.is_borrower = budget.is_gang(ssn, job), budget.is_borrower(ssn, job)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
+        self._table.set_yielding(kept, owners.yields(ssn, job))
         self._note_overruns(kept, strict=False)
         if job.queue is not None:
             self._queue_versions.setdefault(job.queue, _version_of(job.queue))

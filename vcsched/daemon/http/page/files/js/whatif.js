@@ -67,6 +67,7 @@ async function job() {
       ${job.evicts.length
         ? html`<p>Would evict: ${job.evicts.map(([key, pods]) => `${key} (${count(pods, "pod")})`).join(", ")}.</p>`
         : ""}
+      ${job.gpuHoursLost ? html`<p>Work lost: ${job.gpuHoursLost.toFixed(1)} GPU-hours.</p>` : ""}
       <ul class="against">${job.nodes.map(([node, pods]) => html`<li><b>${number(pods)}</b> ${node}</li>`)}</ul>
     `,
   );

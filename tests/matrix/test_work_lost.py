@@ -1,0 +1,254 @@
+"""Evictions lose as little work as possible, in all four actions and with both plugins that compute shares."""
+
+from __future__ import annotations
+
+import itertools
+import random
+
+import pytest
+
+from tests.matrix.cluster import Cluster
+from tests.matrix.configuration import configuration
+from tests.matrix.situations import state_of
+from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, NVIDIA_GPU, SPARK_ROLE
+from vcsched.simulator.storage.registry import stamp_of
+
+HOUR = 3600
+RECLAIMS = [(action, shares) for action in ("reclaim", "gangreclaim") for shares in ("proportion", "capacity")]
+RECLAIMING = pytest.mark.parametrize("setup", RECLAIMS, ids="-".join)
+EVICTING = pytest.mark.parametrize(
+    "setup", [("preempt", "proportion"), ("gangpreempt", "capacity"), *RECLAIMS], ids="-".join
+)
+
+
+class Teams(Cluster):
+    """Nodes of 8 GPUs, of which the queues own equal parts. `of_a` are the annotations of queue `a`."""
+
+    def __init__(self, setup, nodes: int, queues: str = "ab", of_a=None, **arguments) -> None:
+        super().__init__(configuration(evicts=setup[0], shares=setup[1], reclaims_gangs=True, arguments=arguments))
+        self.preempts = setup[0].endswith("preempt")
+        self.nodes(nodes, cpu=640, resources={NVIDIA_GPU: 8})
+        self.priority_class("lowest", -100)
+        for name in queues:
+            deserved = {"cpu": 100, NVIDIA_GPU: 8 * nodes // len(queues)}
+            self.queue(name, deserved=deserved, annotations=of_a if name == "a" else None)
+
+    def started(self, name: str, on: list[int], hours: float, gpus: int = 8, queue: str = "a", **options):
+        nodes = [f"n-{number}" for number in on]
+        options.setdefault("min_member", len(on))
+        gang = self.running(name, on=nodes, cpu=1, requests={NVIDIA_GPU: gpus}, queue=queue, **options)
+        for pod in gang.pods:
+            pod["status"]["startTime"] = stamp_of(self.now - hours * HOUR)
+        return gang
+
+    def wants(self, gpus: int = 8, pods: int = 1, name: str = "new", **options) -> None:
+        """Add a job that may evict those of queue `a`."""
+        options = ({"queue": "a", "priority_class": "high"} if self.preempts else {"queue": "b"}) | options
+        self.gang(name, pods=pods, cpu=1, requests={NVIDIA_GPU: gpus}, min_resources=None, **options)
+
+    def ends_a_job(self, queue: str = "a") -> None:
+        self.gang("short", cpu=1, queue=queue)
+        self.step(times=3)
+        self.jobs.finish("short")
+        self.step(times=2)
+
+    def outcome(self) -> tuple[bool, list[str]]:
+        """Return whether the new job runs, and the jobs that have lost pods."""
+        self.step(times=8)
+        return bool(self.nodes_of("new")), sorted({victim[0].rpartition("-")[0] for victim in self.victims})
+
+
+@EVICTING
+def test_many_young_pods_go_before_one_old_pod(setup):
+    cluster = Teams(setup, 2)
+    cluster.started("old", [0], hours=20)
+    for name in "wxyz":
+        cluster.started(name, [1], hours=1, gpus=2)
+    cluster.wants()
+
+    assert cluster.outcome() == (True, list("wxyz"))
+
+
+@EVICTING
+def test_a_gang_costs_the_work_of_all_its_pods(setup):
+    cluster = Teams(setup, 4)
+    cluster.started("gang", [0, 1, 2], hours=2)
+    cluster.started("single", [3], hours=5)
+    cluster.wants()
+
+    assert cluster.outcome() == (True, ["single"])
+
+
+@EVICTING
+def test_the_lower_priority_goes_whatever_it_loses(setup):
+    cluster = Teams(setup, 2)
+    cluster.started("young", [0], hours=1)
+    cluster.started("old", [1], hours=50, priority_class="lowest")
+    cluster.wants()
+
+    assert cluster.outcome() == (True, ["old"])
+
+
+@EVICTING
+def test_a_spark_driver_costs_the_work_of_its_executors(setup):
+    cluster = Teams(setup, 2)
+    spark = cluster.started("spark", [0, 1], hours=5, min_member=1)
+    spark.pods[1]["metadata"]["labels"] = {SPARK_ROLE: "driver"}
+    spark.pods[1]["status"]["startTime"] = stamp_of(cluster.now - HOUR)
+    cluster.wants()
+
+    assert cluster.outcome()[0]
+    assert [victim[0] for victim in cluster.victims] == ["spark-0"]
+
+
+@EVICTING
+@pytest.mark.parametrize("is_valid", [True, False])
+def test_a_checkpoint_of_one_pod_lowers_the_cost_of_its_gang(setup, is_valid):
+    cluster = Teams(setup, 4)
+    cluster.started("saved", [0, 1], hours=30)
+    cluster.started("youngest", [2], hours=1)
+    cluster.started("young", [3], hours=2)
+    cluster.wants(name="first")
+    cluster.step(times=8)
+
+    saved = stamp_of(cluster.now - 600) if is_valid else "just now"
+    cluster.get("Pod", "saved-0")["metadata"]["annotations"][LAST_CHECKPOINT] = saved
+    cluster.wants()
+
+    assert cluster.outcome() == (True, ["saved" if is_valid else "young", "youngest"])
+
+
+@EVICTING
+@pytest.mark.parametrize("seed", range(6))
+def test_a_pod_takes_the_victims_that_lose_least(setup, seed):
+    chance, cluster, losses, least = random.Random(seed), Teams(setup, 24), {}, float("inf")
+    wanted = chance.choice([1, 2, 4, 8])
+    for node in range(24):
+        sizes = chance.choice([[8], [4, 4], [4, 2, 2], [4, 2, 1, 1], [2, 2, 2, 2]])
+        jobs = [(f"j{node}x{number}", gpus, chance.randint(1, 99)) for number, gpus in enumerate(sizes)]
+        for name, gpus, hours in jobs:
+            cluster.started(name, [node], hours, gpus)
+            losses[name] = gpus * hours
+        for some in itertools.chain(*[itertools.combinations(jobs, count) for count in range(1, 5)]):
+            if sum(gpus for _, gpus, _ in some) >= wanted:
+                least = min(least, sum(losses[name] for name, _, _ in some))
+    cluster.wants(wanted)
+
+    starts, victims = cluster.outcome()
+
+    assert (starts, sum(losses[name] for name in victims)) == (True, least)
+
+
+@EVICTING
+@pytest.mark.parametrize("where", ["queue", "group", "pod"])
+def test_nothing_is_evicted_before_its_minimum_run_time(setup, where):
+    stated = {MIN_RUNTIME: "1h"}
+    cluster = Teams(setup, 2, of_a=stated if where == "queue" else None)
+    gang = cluster.started("gang", [0, 1], hours=0.5)
+    if where != "queue":
+        (gang.group if where == "group" else gang.pods[1])["metadata"].setdefault("annotations", {}).update(stated)
+    cluster.wants()
+
+    assert cluster.outcome() == (False, [])
+    assert "minimum run time until" in state_of(cluster, "new")
+    cluster.step(HOUR / 2)
+    assert cluster.outcome() == (True, ["gang"])
+
+
+def borrowed(setup, hours: float, **arguments) -> Teams:
+    """Return two nodes that queue `a` has filled for so long. Another of its jobs has just ended."""
+    cluster = Teams(setup, 2, **arguments)
+    cluster.started("older", [0], hours + 1)
+    cluster.started("old", [1], hours)
+    cluster.ends_a_job()
+    return cluster
+
+
+@RECLAIMING
+def test_an_expensive_reclaim_waits_for_a_job_to_end(setup):
+    cluster = borrowed(setup, hours=10)
+    cluster.wants(4)
+    cluster.wants(4, name="equal")
+
+    assert cluster.outcome() == (False, [])
+    for name in ("new", "equal"):
+        assert "reclaim would lose 80.0 GPU-hours, so it waits for jobs to end until" in state_of(cluster, name)
+    cluster.jobs.finish("older")
+    assert cluster.outcome() == (True, [])
+
+
+@RECLAIMING
+def test_a_queue_has_its_own_share_back_after_its_patience(setup):
+    cluster = borrowed(setup, hours=10, patience="2h")
+    cluster.wants()
+    cluster.step()
+    cluster.step(1.9 * HOUR)
+    cluster.ends_a_job()
+
+    assert cluster.outcome() == (False, [])
+    cluster.step(0.1 * HOUR)
+    assert cluster.outcome() == (True, ["old"])
+
+
+@RECLAIMING
+@pytest.mark.parametrize(
+    ("hours", "arguments", "options"),
+    [(0.5, {}, {}), (10, {"patience": "0s"}, {}), (10, {}, {"priority_class": "high"})],
+    ids=["little work", "no patience", "higher priority"],
+)
+def test_a_reclaim_does_not_wait_with(setup, hours, arguments, options):
+    cluster = borrowed(setup, hours, **arguments)
+    cluster.wants(**options)
+
+    assert cluster.outcome() == (True, ["old"])
+
+
+@pytest.mark.parametrize("action", ["reclaim", "gangreclaim"])
+def test_no_work_is_evicted_for_the_share_of_an_idle_queue_while_jobs_end(action):
+    cluster = Teams((action, "proportion"), 6, "abc")
+    cluster.ends_a_job("c")
+    cluster.ends_a_job("a")
+    for node in range(6):
+        cluster.started(f"j{node}", [node], hours=(node + 1) / 10, queue="aaaabb"[node])
+    cluster.wants()
+
+    assert cluster.outcome() == (False, [])
+    assert "more than queue b owns when all queues are busy" in state_of(cluster, "new")
+    cluster.step(24 * HOUR)
+    assert cluster.outcome() == (True, ["j0"])
+
+
+def reserved_by_a_borrower(setup, **options) -> Teams:
+    """Return four nodes. Queue `a` runs on three, and its gang of three has reserved the idle one and two others."""
+    cluster = Teams(setup, 4)
+    for node in range(3):
+        cluster.started(f"j{node}", [node], hours=10)
+    cluster.wants(pods=3, name="large", queue="a", **options)
+    cluster.step(400, times=4)
+    assert "nodes are kept for it" in state_of(cluster, "large")
+    return cluster
+
+
+@RECLAIMING
+def test_an_owner_takes_the_idle_node_of_a_borrowers_reservation_instead_of_evicting(setup):
+    cluster = reserved_by_a_borrower(setup)
+    cluster.wants(name="borrower", queue="a")
+    cluster.step(times=3)
+    cluster.wants()
+
+    assert cluster.outcome() == (True, [])
+    assert not cluster.nodes_of("borrower")
+
+
+@RECLAIMING
+def test_a_gang_larger_than_its_share_gets_its_minimum_run_time_beside_a_busy_owner(setup):
+    cluster = reserved_by_a_borrower(setup, annotations={MIN_RUNTIME: "2h"})
+    cluster.wants()
+    cluster.wants(name="second")
+    cluster.step(times=8)
+    for node in range(3):
+        cluster.jobs.delete(f"j{node}")
+    cluster.step(times=8)
+    cluster.step(HOUR)
+
+    assert len(cluster.nodes_of("large")) == 3

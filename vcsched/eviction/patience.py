@@ -1,0 +1,61 @@
+"""Defers a reclaim that would lose much work while the borrowers' jobs keep ending by themselves.
+
+Within its own share, a queue waits until that has cost it as much as the victims would lose. Beyond that share it
+evicts no work: it would lose the same resources when the idle queues return, so work would be lost twice.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.columns.journal import EVICT
+from vcsched.eviction.cost import loss_of
+from vcsched.framework.queues.borrowing import is_own, main_resource, total_of
+from vcsched.model.job import Deferral
+from vcsched.model.work import MINUTE_S, hours_lost, hours_text
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+
+AT_ONCE_S: Final = 3600.0
+"""A reclaim that loses less than this time of waiting would is not deferred."""
+
+
+def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:
+    """Return why a job does not make the evictions of a statement yet, or None. The statement is in effect."""
+    queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
+    ends = [task.job.queue.last_end for task in victims if task.job is not None and task.job.queue is not None]
+    until = min(ends, default=0.0) + patience_s
+    if until <= ssn.now or queue is None or ssn.own_shares is None:
+        return None
+    tasks = [op.task for op in statement.ops if op.kind != EVICT]
+    loss, taken = loss_of(ssn, victims), total_of([task.request for task in tasks])
+    own = ssn.own_shares()[:, queue.row].tolist()
+    main = main_resource(taken, own)
+    if not loss.work or loss.priority < job.priority or main is None:
+        return None
+    sentence = f"reclaim would lose {hours_text(*hours_lost(victims, ssn.now)) or 'work'}, so it waits for jobs to end"
+    if not is_own(ssn, queue, taken, are_held=True):
+        return Deferral(until, f"{sentence}: it needs more than queue {queue.name} owns when all queues are busy")
+    cells = ssn.queue_table.cells
+    further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
+    wait_s = MINUTE_S * loss.work * float(ssn.total[main]) / (taken[main] + max(0.0, further))
+    if wait_s < AT_ONCE_S:
+        return None
+    since = _waiting_since(ssn, queue, tasks[0])
+    until = min(until, since + wait_s, since + patience_s)
+    return Deferral(until, sentence, since + patience_s) if until > ssn.now else None
+
+
+def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:
+    """Return when the queue began to wait. The time starts again once the pod that was deferred first has a node."""
+    uid, since = queue.first_deferred
+    first = ssn.cluster_state.tasks.get(uid)
+    if first is not None and not first.pod.spec.node_name:
+        return since
+    queue.first_deferred = task.uid, ssn.now
+    return ssn.now

@@ -1,0 +1,130 @@
+"""The work that an eviction loses, and the minimum run time that protects a pod from it.
+
+A pod loses what it has done since its start or its last checkpoint. Victims are compared in whole minutes, so that
+pods which have just started cost the same.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
+from functools import lru_cache
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, PODS
+from vcsched.model.amounts.resources import CPU
+from vcsched.model.gotext import parse_duration
+
+if TYPE_CHECKING:
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Request, Task
+
+log = logging.getLogger(__name__)
+
+MINUTE_S: Final = 60.0
+
+
+def saved_at(task: Task) -> float:
+    """Return the unix time of a pod's start or its later checkpoint; infinity if it has not started."""
+    started = task.pod.status.start_time
+    return inf if started is None else max(started.timestamp(), _checkpoint(task))
+
+
+def minute_of(when: float) -> float:
+    """Return the number of the first minute that begins at or after a unix time, which may be infinite."""
+    return when if when == inf else -(-when // MINUTE_S)
+
+
+def saved_together(tasks: Iterable[Task]) -> dict[Task, float]:
+    """Return `saved_at` for each of these pods. A gang saves its state together, so the latest checkpoint of its pods
+    counts for all of them."""
+    times = {task: saved_at(task) for task in tasks}
+    latest: dict[str, float] = {}
+    for task in times:
+        if task.job is not None and task.job.min_available > 1 and (checkpoint := _checkpoint(task)) > 0:
+            latest[task.job_key] = max(checkpoint, latest.get(task.job_key, 0.0))
+    return {task: max(when, latest.get(task.job_key, 0.0)) for task, when in times.items()} if latest else times
+
+
+def dominant_share(request: Request, total: list[float], index: Mapping[str, int]) -> float:
+    """Return the largest fraction of the cluster that a request takes of any resource. `total` is by column."""
+    share = 0.0
+    for name, amount in request.by_name.items():
+        if name != PODS and total[index[name]] > 0:
+            share = max(share, amount / total[index[name]])
+    return share
+
+
+def hours_lost(tasks: Iterable[Task], now: float) -> tuple[float, float]:
+    """Return the GPU-hours and the CPU-hours that these pods lose."""
+    gpu_hours = cpu_hours = 0.0
+    for task, when in saved_together(tasks).items():
+        hours = max(0.0, now - when) / 3600
+        gpus = sum([amount for name, amount in task.request.by_name.items() if name.endswith("/gpu")])
+        gpu_hours += gpus / 1000 * hours
+        cpu_hours += task.request.get(CPU) / 1000 * hours
+    return gpu_hours, cpu_hours
+
+
+def hours_text(gpu_hours: float, cpu_hours: float) -> str:
+    """Return an amount of work such as `12.5 GPU-hours`, in CPU-hours if it has no GPUs; "" for none."""
+    hours, unit = (gpu_hours, "GPU") if gpu_hours else (cpu_hours, "CPU")
+    return f"{hours:,.{1 if hours >= 1 else 2}f} {unit}-hours" if hours >= 0.005 else ""
+
+
+def min_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
+    """Return the longest of the minimum run times that a pod, its PodGroup and its queue state. A queue without one
+    has that of its parent."""
+    job = task.job
+    longest = _stated_s(task.pod.metadata.annotations) or 0.0
+    if job is None:
+        return longest
+    if job.obj is not None:
+        longest = max(longest, _stated_s(job.obj.metadata.annotations) or 0.0)
+    queue = job.queue
+    for _ in range(len(queues)):  # parents may form a cycle
+        if queue is None:
+            break
+        if (stated := _stated_s(queue.obj.metadata.annotations)) is not None:
+            return max(longest, stated)
+        queue = queues.get(queue.obj.spec.parent)
+    return longest
+
+
+def has_other_terms(old: Mapping[str, str], new: Mapping[str, str]) -> bool:
+    """Return whether a change of a pod's annotations affects its eviction."""
+    return old.get(LAST_CHECKPOINT) != new.get(LAST_CHECKPOINT) or old.get(MIN_RUNTIME) != new.get(MIN_RUNTIME)
+
+
+def _stated_s(annotations: Mapping[str, str]) -> float | None:
+    text = annotations.get(MIN_RUNTIME)
+    return None if text is None else _duration_s(text)
+
+
+def _checkpoint(task: Task) -> float:
+    text = task.pod.metadata.annotations.get(LAST_CHECKPOINT)
+    return 0.0 if text is None else _unix_time(text)
+
+
+@lru_cache(maxsize=1024)
+def _duration_s(text: str) -> float | None:
+    seconds = parse_duration(text)
+    if seconds is None or seconds < 0:
+        log.warning("annotation %s is %.80r and is ignored; it must be a duration such as 30m", MIN_RUNTIME, text)
+        return None
+    return seconds
+
+
+@lru_cache(maxsize=4096)
+def _unix_time(text: str) -> float:
+    try:
+        when = datetime.fromisoformat(text)
+    except ValueError:
+        example = "2026-01-31T09:00:00Z"
+        log.warning(
+            "annotation %s is %.80r and is ignored; it must be a time such as %s", LAST_CHECKPOINT, text, example
+        )
+        return 0.0
+    return when.replace(tzinfo=when.tzinfo or UTC).timestamp()

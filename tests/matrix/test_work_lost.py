@@ -6,10 +6,12 @@ import itertools
 import random
 
 import pytest
+import yaml
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import state_of
+from vcsched.daemon.trials.plan import plan
 from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, NVIDIA_GPU, SPARK_ROLE
 from vcsched.simulator.storage.registry import stamp_of
 
@@ -113,6 +115,7 @@ def test_a_checkpoint_of_one_pod_lowers_the_cost_of_its_gang(setup, is_valid):
 
     saved = stamp_of(cluster.now - 600) if is_valid else "just now"
     cluster.get("Pod", "saved-0")["metadata"]["annotations"][LAST_CHECKPOINT] = saved
+    cluster.update(cluster.get("Pod", "saved-0"))
     cluster.wants()
 
     assert cluster.outcome() == (True, ["saved" if is_valid else "young", "youngest"])
@@ -252,3 +255,18 @@ def test_a_gang_larger_than_its_share_gets_its_minimum_run_time_beside_a_busy_ow
     cluster.step(HOUR)
 
     assert len(cluster.nodes_of("large")) == 3
+
+
+@EVICTING
+def test_plan_states_the_gpu_hours_that_the_eviction_then_loses(setup):
+    cluster, draft = Teams(setup, 2), Teams(setup, 2)
+    cluster.started("gang", [0, 1], hours=3)
+    cluster.step()
+    draft.wants()
+    draft.sync()
+
+    (job,) = cluster.ask(plan, manifest=yaml.safe_dump_all([*draft.of("PodGroup"), *draft.of("Pod")]))["jobs"]
+    cluster.wants()
+
+    assert job["gpuHoursLost"] == pytest.approx(48, abs=0.1)
+    assert cluster.outcome() == (True, ["gang"])

@@ -55,8 +55,8 @@ class Compatibility:
         "reclaimNodeOrder",
         "cheapest",
         "rotating",
-        "Reclaim picks the node with the fewest victims, then one whose victims' queues keep their shares, then the "
-        "lowest priority, then the best score. With `rotating`, it picks the first suitable node of a rotating order.",
+        "Reclaim picks the node whose victims have the lowest priority and then lose the least work. With `rotating`, "
+        "it picks the first suitable node of a rotating order.",
     )
     preempt_no_reprieve: bool = _switch(
         "preemptNoReprieve",

@@ -260,6 +260,8 @@ def rows_to_try(ssn: Session, ask: Ask, *, are_all: bool) -> IntArray:
     rows = ssn.search.openable(ask) if are_all else ssn.search.tolerable(ask)
     record = ssn.refusals.fits.get(ask.task.uid)
     rows = rows if record is None or record.unresolvable is None else rows[~record.unresolvable[rows]]
+    if are_all and ssn.reserved_against is not None:
+        rows = rows[~ssn.reserved_against(ask, rows)]
     return rows if ssn.preferred_nodes is None else np.concatenate(by_preference(ssn, rows))
 
 

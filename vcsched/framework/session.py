@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryCondition, RetryHint
+    from vcsched.search.rules import Ask
     from vcsched.search.search import NodeSearch
 
 log = logging.getLogger(__name__)
@@ -134,6 +135,7 @@ class Session(SessionAliases):
         self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
         self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
+        self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`
         self.config_maps = cache.config_maps

@@ -98,6 +98,7 @@ class Reservation(Plugin):
         if not self._table.all and not self._unplanned:
             return
         ssn.reserved_nodes.add(self, self.prepare)
+        ssn.reserved_against = rules.reserved_against
         ssn.pre_predicate.add(self, rules.examine)
         ssn.predicate.add(self, vector=rules.filter, reads="job", version=rules.version, hint=rules.nodes_hint)
         ssn.allocatable.add(

@@ -6,6 +6,8 @@ from copy import copy
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+import numpy as np
+
 from vcsched.model.status import PENDING
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.placement.fit import nominated_node
@@ -17,6 +19,7 @@ from vcsched.plugins.reservation.together import ReservationQuery, named
 if TYPE_CHECKING:
     from collections.abc import Hashable
 
+    from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.plugin import Ask, Nodes
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
@@ -126,12 +129,24 @@ class Rules:
         if self._upkeep.is_planning:
             return
         asker = self.asker(self.standing(ask.task), ask.form)
-        contested = self._contested(ask.task)
-        closed = [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
-        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, closed)
+        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask))
         refuse_domains(self._closed_domains(ask.task), nodes, verdict)
         if asker.is_guest and ask.queue is not None and self._borrows_share(ask.queue, ask.task, asker):
             self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
+
+    def _closed_rows(self, ask: Ask) -> list[int]:
+        contested = self._contested(ask.task)
+        return [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
+
+    def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
+        """Return for each row whether the filter refuses the pod whatever is evicted, which spares the dry run."""
+        if not any(entry.plugin == NAME for entry in self._ssn.predicate.registered):
+            return np.zeros(len(rows), dtype=np.bool_)
+        asker = self.asker(self.standing(ask.task), ask.form)
+        refused: BoolArray = self._table.withholds(asker, ask.request, self._ssn.node_table.idle, rows)
+        if closed := self._closed_rows(ask):
+            refused |= np.isin(rows, closed)
+        return refused
 
     def version(self, ask: Ask) -> Hashable:
         """Return the version of the filter's answer for a pod."""

@@ -228,14 +228,8 @@ class ReservationTable:
     ) -> None:
         """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
         may be many rows or one."""
-        rows, terms, idle = nodes.rows, self._terms, nodes.table.idle
-        refused: Any = False
-        for column, amount in request.items:
-            if amount > 0:
-                refused |= idle[column, rows] + terms[SPARE + column, rows] <= amount - EPSILON
-        refused &= self._go_first(asker, rows)
-        if asker.is_guest:
-            refused &= terms[LENDS, rows] != 1
+        rows, terms = nodes.rows, self._terms
+        refused = self.withholds(asker, request, nodes.table.idle, rows)
         if closed:
             refused |= np.isin(np.arange(nodes.table.n)[rows], closed)
         if np.count_nonzero(refused):
@@ -246,6 +240,18 @@ class ReservationTable:
                 whom = named(self._keys[int(numbers[0])], namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
+
+    def withholds(self, asker: ReservationQuery, request: Request, idle: Any, rows: Any) -> Any:
+        """Return for these rows whether the request would take reserved amounts."""
+        terms = self._terms
+        refused: Any = False
+        for column, amount in request.items:
+            if amount > 0:
+                refused |= idle[column, rows] + terms[SPARE + column, rows] <= amount - EPSILON
+        refused &= self._go_first(asker, rows)
+        if asker.is_guest:
+            refused &= terms[LENDS, rows] != 1
+        return refused
 
     def _go_first(self, asker: ReservationQuery, rows: Any) -> Any:
         """Return for these rows what `_goes_first` says of their reservations."""

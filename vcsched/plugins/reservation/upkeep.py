@@ -71,6 +71,7 @@ class Upkeep:
         self._freed_at = -1  # the position in `freed_log` at that time
         self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
         self._no_nodes_at = -1  # `ClusterView.changes` at that time
+        self._ends: dict[Hashable, list[float]] = {}  # see `_ends_on_node`
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
 
     # ------------------------------------------------------------------ in each session
@@ -81,6 +82,7 @@ class Upkeep:
         self.is_planning = False
         self.restored = []
         self._no_nodes.clear()
+        self._ends.clear()
         self._end_needless()
         for key in ssn.cluster.departed:
             self._stalls.forget(key)
@@ -345,10 +347,19 @@ class Upkeep:
             return now
         return self._ssn.cluster.lengths.known_end(task, now, learned=self._learns)
 
+    def _ends_on_node(self, tasks: list[Task]) -> list[float]:
+        """Return `Lengths.expected_ends`. Each queue's plan asks about the same nodes, so it is cached by the pods and
+        their statuses for one session."""
+        lengths = self._ssn.cluster.lengths
+        key = tuple(tasks), tuple([task.status for task in tasks]), lengths.credit_changes
+        if (ends := self._ends.get(key)) is None:
+            ends = self._ends[key] = lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
+        return list(ends)
+
     def _expected_ends(self, job: Job, tasks: Collection[Task]) -> list[float]:
         ssn, guests = self._ssn, self._guests
         others = [task for task in tasks if not guests.is_guest_of(job, task)]
-        ends = ssn.cluster.lengths.expected_ends(others, ssn.now, learned=self._learns)
+        ends = self._ends_on_node(others)
         for place, task in enumerate(others) if job.key not in self._table.all else ():
             if self._stalls.has_outlasted(task, ssn.steady) and (self._known_end(job, task, ssn.now) or 0.0) <= ssn.now:
                 ends[place] = inf

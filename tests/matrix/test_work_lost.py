@@ -158,6 +158,18 @@ def test_nothing_is_evicted_before_its_minimum_run_time(setup, where):
     assert cluster.outcome() == (True, ["gang"])
 
 
+@pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
+@pytest.mark.parametrize(("hours", "victim"), [(1, "gang"), (6, "single")])
+def test_the_limit_of_a_queue_is_relieved_with_the_least_loss(action, hours, victim):
+    cluster = Teams((action, "proportion"), 4)
+    cluster.queue("limited", capability={NVIDIA_GPU: 24})
+    cluster.started("gang", [0, 1], hours, queue="limited")
+    cluster.started("single", [2], hours=10, queue="limited")
+    cluster.wants(queue="limited")
+
+    assert cluster.outcome() == (True, [victim])
+
+
 def borrowed(setup, hours: float, **arguments) -> Teams:
     """Return two nodes that queue `a` has filled for so long. Another of its jobs has just ended."""
     cluster = Teams(setup, 2, **arguments)
@@ -265,7 +277,7 @@ def test_plan_states_the_gpu_hours_that_the_eviction_then_loses(setup):
     draft.wants()
     draft.sync()
 
-    (job,) = cluster.ask(plan, manifest=yaml.safe_dump_all([*draft.of("PodGroup"), *draft.of("Pod")]))["jobs"]
+    (job,) = cluster.ask(plan, manifest=yaml.safe_dump_all([*draft.of("PodGroup"), *draft.of("Pod")]))
     cluster.wants()
 
     assert job["gpuHoursLost"] == pytest.approx(48, abs=0.1)

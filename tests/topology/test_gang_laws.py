@@ -9,6 +9,7 @@ import pytest
 
 from vcsched.kube import keys
 from vcsched.model.status import PIPELINED
+from vcsched.simulator.storage.registry import stamp_of
 
 from .racks import RACK, add_node, empty, settle
 
@@ -23,8 +24,8 @@ class Pod(NamedTuple):
 class Cluster:
     """A few nodes in two racks, nearly full of small gangs, and one pending gang."""
 
-    def __init__(self, seed):
-        rng = random.Random(seed)
+    def __init__(self, seed, most_hours):
+        rng, ages, self.hours = random.Random(seed), random.Random(seed), {}
         self.free = [rng.choice([2, 4, 4]) for _ in range(rng.randint(2, 6))]
         self.world = world = empty("allocate, gangpreempt")
         for number, cpu in enumerate(self.free):
@@ -40,7 +41,10 @@ class Cluster:
                 self.minimum[job] = rng.choice([len(nodes), rng.randint(1, len(nodes))])
                 name, self.priority[job] = rng.choice([("low", 10), ("low", 10), ("middle", 50)])
                 on = [f"n{node}" for node in nodes]
-                world.running(job, on=on, min_member=self.minimum[job], cpu=cpu, priority_class=name)
+                gang = world.running(job, on=on, min_member=self.minimum[job], cpu=cpu, priority_class=name)
+                self.hours[job] = ages.randint(0, most_hours)
+                for pod in gang.pods:
+                    pod["status"]["startTime"] = stamp_of(world.now - 3600 * self.hours[job])
                 self.pods += [Pod(f"{job}-{index}", job, cpu, node) for index, node in enumerate(nodes)]
         self.wanted = [rng.choice([1, 2, 3])] * rng.randint(1, 3) + [rng.choice([1, 2])] * rng.choice([0, 0, 1])
         self.in_one_rack = rng.random() < 0.4
@@ -68,7 +72,8 @@ class Cluster:
         stranded = [self.stranded(victims, free, each) for each in choices]
         if not (stranded := [count for count in stranded if count is not None]):
             return None
-        return max((self.priority[job] for job in lost), default=0), len(broken), min(stranded), len(victims)
+        work = sum(pod.cpu * self.hours[pod.job] for pod in victims)
+        return max((self.priority[job] for job in lost), default=0), work, len(broken), min(stranded), len(victims)
 
     def stranded(self, victims, free, nodes):
         left = list(free)
@@ -102,13 +107,14 @@ class Cluster:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("clusters", [120, pytest.param(1000, marks=pytest.mark.fuzz)])
-def test_plans_are_as_good_as_those_of_an_exhaustive_search(clusters):
+@pytest.mark.parametrize("most_hours", [0, 20])
+def test_plans_are_as_good_as_those_of_an_exhaustive_search(clusters, most_hours):
     evicting = worse = 0
     for seed in range(clusters):
-        cluster = Cluster(seed)
+        cluster = Cluster(seed, most_hours)
         best, found = cluster.best(), cluster.decided()
         assert (found and found[0]) == (best and best[0]), f"cluster {seed}: {found}, but the best is {best}"
-        evicting += bool(best and best[3])
+        evicting += bool(best and best[-1])
         worse += found != best
     print(f"{worse} of {evicting} plans with victims are worse than the best")
     assert evicting > clusters / 3

@@ -11,6 +11,8 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from vcsched.eviction import gangs
+from vcsched.eviction.cost import loss_of
 from vcsched.eviction.limits import AT_ONCE
 from vcsched.eviction.victims import PreemptionContext, Unit, in_order
 from vcsched.placement.fit import Test, WithoutLeaving, fit_test, has_room, may_hold
@@ -84,7 +86,19 @@ def evict_within_limit(
 def _allowed_in_batches(ctx: PreemptionContext, victims: Iterable[Task]) -> Iterator[Task]:
     left = filter(ctx.may_look_at, victims)
     while batch := list(islice(left, AT_ONCE)):
-        yield from in_order(ctx, ctx.allowed(batch))
+        yield from _with_cheaper_gangs(ctx, ctx.allowed(batch))
+
+
+def _with_cheaper_gangs(ctx: PreemptionContext, victims: list[Task]) -> Iterator[Task]:
+    """Yield the victims in eviction order, but a whole gang before a spare pod that costs more."""
+    ssn = ctx.ssn
+    needed = {task.job: task for task in reversed(victims) if ssn.eviction_policy.whole_gangs and gangs.breaks(task)}
+    losses = {task: loss_of(ssn, [task, *gangs.others(task)]) for task in needed.values()}
+    whole = sorted(losses, key=losses.__getitem__, reverse=True)
+    for victim in in_order(ctx, victims):
+        while whole and losses[whole[-1]] < loss_of(ssn, [victim]):
+            yield whole.pop()
+        yield victim
 
 
 def evict_until(

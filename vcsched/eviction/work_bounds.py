@@ -71,7 +71,7 @@ class WorkBounds:
             self._is_known = np.zeros((ssn.space.width, ssn.node_table.n), dtype=np.bool_)
             self._terms = np.zeros((ssn.space.width, _TERMS, ssn.node_table.n))
         pricing = Pricing(ssn)
-        for row in rows[~self._is_known[np.ix_(columns, rows)].all(axis=0)].tolist():
+        for row in rows[~self._is_known[columns][:, rows].all(axis=0)].tolist():
             node = ssn.cluster_state.node_at[row]
             units = pricing.units([task for task, _ in victims_on(node)]) if node is not None else []
             for column in columns:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from vcsched.columns.space import PODS
+from vcsched.columns.table import FloatArray, IntArray
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.reporting.shortages import dearest, guaranteed_away, needs_of
 from vcsched.framework.rule_points import Limit
@@ -23,7 +24,6 @@ from vcsched.model.waiting.notes import Why
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
-    from vcsched.columns.table import FloatArray, IntArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue

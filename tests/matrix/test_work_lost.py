@@ -11,6 +11,7 @@ import yaml
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.situations import state_of
+from vcsched.daemon.questions.waiting import obstacle
 from vcsched.daemon.trials.plan import plan
 from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, NVIDIA_GPU, SPARK_ROLE
 from vcsched.simulator.storage.registry import stamp_of
@@ -231,6 +232,34 @@ def test_no_work_is_evicted_for_the_share_of_an_idle_queue_while_jobs_end(action
     assert "more than queue b owns when all queues are busy" in state_of(cluster, "new")
     cluster.step(24 * HOUR)
     assert cluster.outcome() == (True, ["j0"])
+
+
+@RECLAIMING
+def test_explain_names_the_borrower_and_the_current_loss(setup):
+    cluster = borrowed(setup, hours=10)
+    cluster.wants()
+    cluster.step(times=3)
+    cluster.get("Pod", "old-0")["metadata"]["annotations"][LAST_CHECKPOINT] = stamp_of(cluster.now - 5 * HOUR)
+    cluster.update(cluster.get("Pod", "old-0"))
+    cluster.step()
+
+    sentence = obstacle(cluster.cache, cluster.scheduler.compat, cluster.job("new")).sentence
+
+    assert "borrowed: 8 by queue a; reclaim would lose 40.0 GPU-hours" in sentence
+
+
+@pytest.mark.parametrize(
+    ("key", "text"),
+    [(MIN_RUNTIME, "1d"), (MIN_RUNTIME, "-5m"), (LAST_CHECKPOINT, "yesterday"), (LAST_CHECKPOINT, "2099-01-01")],
+)
+def test_an_unusable_annotation_gets_one_warning(key, text):
+    cluster = Teams(RECLAIMS[0], 1)
+    cluster.started("job", [0], hours=1).pods[0]["metadata"]["annotations"][key] = text
+    cluster.step()
+    cluster.update(cluster.get("Pod", "job-0"))
+    cluster.step()
+
+    assert [event.about.name for event in cluster.events() if f"{key} is {text!r}" in event.message] == ["job-0"]
 
 
 def reserved_by_a_borrower(setup, **options) -> Teams:

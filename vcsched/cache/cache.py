@@ -21,6 +21,7 @@ from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
 from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.devices.devices import Devices
+from vcsched.cache.eviction_terms import EvictionTerms
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
 from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, loads, pods
@@ -43,7 +44,7 @@ from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
-from vcsched.kube.keys import GROUP_NAME, REASON_INVALID
+from vcsched.kube.keys import GROUP_NAME, LAST_CHECKPOINT, MIN_RUNTIME, REASON_INVALID
 from vcsched.kube.link import (
     Deleted,
     Event,
@@ -128,6 +129,7 @@ class SchedulerCache:
         self.synced: set[type] = set()
         # why the cluster state of a vital kind grows old; nothing is decided on it
         self.unwatched: dict[type, str] = {}
+        self._terms = EvictionTerms()
         self.refused: dict[tuple[str, str], str] = {}  # (kind, key) -> why an object cannot be used
         self.gone_queues: list[str] = []
         self.questions: list[Question] = []
@@ -182,11 +184,15 @@ class SchedulerCache:
             log.exception("%s %s could not be processed", kind, key)
             self.judge(kind, key, f"could not be processed: {error!r}")
             return
+        annotations = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
+        has_terms = isinstance(annotations, dict) and (MIN_RUNTIME in annotations or LAST_CHECKPOINT in annotations)
+        if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
+            self._tell(_reference_to(obj), news)
         if not flaw and not self.refused:  # the usual case: there is nothing to say, and nothing to take back
             return
-        resource, meta = KINDS[type(obj)], obj.metadata
+        resource = KINDS[type(obj)]
         if self.judge(resource.kind, key_of(obj), flaw) and type(obj) is not Pod:  # a pod has it in its condition
-            self._tell(Reference(resource.kind, meta.namespace, meta.name, meta.uid, resource.api_version), flaw)
+            self._tell(_reference_to(obj), flaw)
 
     def _read_node_again(self, node: Node) -> None:
         self._upsert(node.obj)
@@ -200,6 +206,7 @@ class SchedulerCache:
 
     def _delete(self, message: Deleted) -> None:
         self.refused.pop((KINDS[message.kind].kind, message.key), None)
+        self._terms.forget(message.uid)
         try:
             self._handlers[message.kind].delete(self, message.key, message.uid)
         except Exception:
@@ -334,3 +341,8 @@ class SchedulerCache:
     def revert(self, task: Task) -> None:
         """Undo a bind or eviction that failed for good: the task gets the status that its pod shows."""
         pods.revert(self, task)
+
+
+def _reference_to(obj: Any) -> Reference:
+    resource, meta = KINDS[type(obj)], obj.metadata
+    return Reference(resource.kind, meta.namespace, meta.name, meta.uid, resource.api_version)

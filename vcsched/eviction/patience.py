@@ -40,7 +40,8 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
         return None
     sentence = f"reclaim would lose {hours_text(*hours_lost(victims, ssn.now)) or 'work'}, so it waits for jobs to end"
     if not is_own(ssn, queue, taken, are_held=True):
-        return Deferral(until, f"{sentence}: it needs more than queue {queue.name} owns when all queues are busy")
+        sentence += f": it needs more than queue {queue.name} owns when all queues are busy"
+        return Deferral(ssn.now, until, sentence)
     cells = ssn.queue_table.cells
     further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
     wait_s = MINUTE_S * loss.work * float(ssn.total[main]) / (taken[main] + max(0.0, further))
@@ -48,7 +49,7 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
         return None
     since = _waiting_since(ssn, queue, tasks[0])
     until = min(until, since + wait_s, since + patience_s)
-    return Deferral(until, sentence, since + patience_s) if until > ssn.now else None
+    return Deferral(ssn.now, until, sentence, since + patience_s) if until > ssn.now else None
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:

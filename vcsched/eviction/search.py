@@ -56,6 +56,9 @@ ENOUGH_NODES = 16
 PRICED_NODES = 64
 """It also stops after this many candidates whose cheapest victims lose more than those of the best plan."""
 
+LARGE_PLAN = 32
+"""A deferred plan with more pods and victims than this is not made again after every change."""
+
 MANY_DRY_RUNS = 2_000
 """A gang whose dry runs have evicted this many pods without a plan is not tried again for a while."""
 
@@ -101,9 +104,9 @@ class VictimSearch:
             self._for_job(job, signature)
             self._failed.deferrals[signature] = job.deferral
         job.deferral = self._failed.deferrals.get(signature) or job.deferral
-        if job.deferral is not None and job.deferral.until > ssn.now:
+        if job.deferral is not None and job.deferral.holds(ssn.now):
             ssn.wake_at(job.deferral.until)
-            if before is None or before.until <= ssn.now:
+            if before is None or not before.holds(ssn.now):
                 ssn.accounting.touch(job)
 
     def _for_job(self, job: Job, signature: Hashable) -> None:
@@ -157,8 +160,12 @@ class VictimSearch:
             job.deferral = deferral
         if deferral is None:
             return False
+        is_large = len(statement.ops) > LARGE_PLAN
         statement.rollback()
-        self._failed.pause(self.ssn, signature, wakes=False)
+        if is_large:
+            self._failed.pause(self.ssn, signature, wakes=False)
+        else:
+            self._failed.add(self.ssn, signature)
         return True
 
     def _is_limited_by_node(self, task: Task) -> bool:

@@ -64,8 +64,9 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
     until = started.timestamp() + least_s
     if until <= ssn.now:
         return False
-    if evictor is not None and (evictor.deferral is None or not ssn.now < evictor.deferral.until <= until):
-        evictor.deferral = Deferral(until, "a pod that it could evict has a minimum run time", until)
+    known = evictor.deferral if evictor is not None else None
+    if evictor is not None and (known is None or known.at != ssn.now or known.until > until):
+        evictor.deferral = Deferral(ssn.now, until, "a pod that it could evict has a minimum run time", until)
     return True
 
 

@@ -40,7 +40,7 @@ def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     held = _with_hold(cache, job, found)
     context = " (held)" if held is not found else " (not admitted)" if job.pending_phase else ""
     found = _with_pause(cache, compat, job, in_shard(cache, held))
-    found = _with_deferral(cache, job, found)
+    found = with_deferral(cache, job, found)
     if found is None or not context or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT):
         return found
     return Why(found.stage, found.sentence, found.cause, found.text, context)
@@ -73,10 +73,10 @@ def _with_pause(cache: SchedulerCache, compat: Compatibility, job: Job, found: W
     return Why(found.stage, sentence, "overtaken", found.text)
 
 
-def _with_deferral(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+def with_deferral(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
     """Add to a reason about a lack of resources why the job does not evict yet."""
     deferral = job.deferral
-    if found is None or deferral is None or deferral.until <= cache.clock():
+    if found is None or deferral is None or not deferral.holds(cache.clock()):
         return found
     if found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, RESERVED):
         return found

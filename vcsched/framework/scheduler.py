@@ -103,6 +103,8 @@ class Scheduler:
             plugins.insert(0, (Opening(ShardRules.name, -1, _always), ShardRules(Arguments())))
         if self.cache.options.gate_removals:
             plugins.append((Opening(QueueGates.name, len(configuration.tiers), _always), self._queue_gates))
+        for job in self.cache.cluster_state.placeable.values():
+            job.deferral = None
         names = {opening.plugin for opening, _ in plugins}
         for name in self.cache.plugin_state.keys() - names:
             del self.cache.plugin_state[name]

@@ -7,6 +7,7 @@ changed by `cache.accounting` only.
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
@@ -26,13 +27,19 @@ Contribution = tuple[tuple[int, int, float], ...]
 """What a job adds to its queue's reserved sums (`cache.contributions`): (which sum, column, amount); above 0."""
 
 
-class Deferral(NamedTuple):
-    """Why a job does not evict yet, and the unix time until which that holds. The sentence goes on with the time
-    `latest`, if there is one."""
+@dataclass(frozen=True, slots=True)
+class Deferral:
+    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`. The sentence goes on
+    with the time `latest`, if there is one."""
 
+    at: float
     until: float
     sentence: str
     latest: float | None = None
+
+    def holds(self, now: float) -> bool:
+        """Return whether it is current. The search confirms it twice a minute for as long as it is."""
+        return now < min(self.until, self.at + 60)
 
 
 class Reserved(NamedTuple):

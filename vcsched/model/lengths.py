@@ -63,7 +63,7 @@ class Lengths:
             task = next(iter(job.tasks.values()))
             if (started := _started(task)) is None:
                 continue
-            if job.queue is not None:
+            if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
                 job.queue.last_end = now
             self.note_overrun(task, now)
             self._seen.append(now - started)

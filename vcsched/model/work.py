@@ -6,7 +6,6 @@ pods which have just started cost the same.
 
 from __future__ import annotations
 
-import logging
 from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -21,9 +20,8 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
 
-log = logging.getLogger(__name__)
-
 MINUTE_S: Final = 60.0
+_SKEW_S: Final = 300.0  # how far the clock of a pod may be ahead
 
 
 def saved_at(task: Task) -> float:
@@ -98,6 +96,18 @@ def has_other_terms(old: Mapping[str, str], new: Mapping[str, str]) -> bool:
     return old.get(LAST_CHECKPOINT) != new.get(LAST_CHECKPOINT) or old.get(MIN_RUNTIME) != new.get(MIN_RUNTIME)
 
 
+def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
+    """Return what is wrong with a minimum run time or a checkpoint among these annotations, or ""."""
+    if (text := annotations.get(MIN_RUNTIME)) is not None and _duration_s(text) is None:
+        return f"annotation {MIN_RUNTIME} is {text[:80]!r} and is ignored; use a duration such as 30m or 24h"
+    if (text := annotations.get(LAST_CHECKPOINT)) is None:
+        return ""
+    stated = f"annotation {LAST_CHECKPOINT} is {text[:80]!r}"
+    if not _unix_time(text):
+        return f"{stated} and is ignored; use a time such as 2026-01-31T09:00:00Z"
+    return f"{stated}, in the future, so the pod is evicted first" if _unix_time(text) > now + _SKEW_S else ""
+
+
 def _stated_s(annotations: Mapping[str, str]) -> float | None:
     text = annotations.get(MIN_RUNTIME)
     return None if text is None else _duration_s(text)
@@ -111,10 +121,7 @@ def _checkpoint(task: Task) -> float:
 @lru_cache(maxsize=1024)
 def _duration_s(text: str) -> float | None:
     seconds = parse_duration(text)
-    if seconds is None or seconds < 0:
-        log.warning("annotation %s is %.80r and is ignored; it must be a duration such as 30m", MIN_RUNTIME, text)
-        return None
-    return seconds
+    return None if seconds is None or seconds < 0 else seconds
 
 
 @lru_cache(maxsize=4096)
@@ -122,9 +129,5 @@ def _unix_time(text: str) -> float:
     try:
         when = datetime.fromisoformat(text)
     except ValueError:
-        example = "2026-01-31T09:00:00Z"
-        log.warning(
-            "annotation %s is %.80r and is ignored; it must be a time such as %s", LAST_CHECKPOINT, text, example
-        )
         return 0.0
     return when.replace(tzinfo=when.tzinfo or UTC).timestamp()

@@ -12,14 +12,13 @@ from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.framework import reasons
 from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.model import readiness
-from vcsched.model.waiting.notes import NO_ROOM
+from vcsched.model.waiting.notes import NO_ROOM, Why
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.conf.compat import Compatibility
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
-    from vcsched.model.waiting.notes import Why
 
 MOST = 500
 """So many are listed, those that wait for longest: nobody reads more, and the next session waits for the answer."""
@@ -112,7 +111,10 @@ def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | No
     looked up again."""
     why = reasons.why(cache, compat, job) or reasons.waits_for_volumes(cache, job)
     if why is not None and why.stage == NO_ROOM and job.refusal is not None and job.refusal.stage == NO_ROOM:
-        return reasons.in_shard(cache, lack_of_nodes(cache.holdings, job, needs_of(job))) or why
+        if (fresh := lack_of_nodes(cache.holdings, job, needs_of(job))) is None:
+            return why
+        fresh = Why(fresh.stage, fresh.sentence + job.refusal.remark, fresh.cause, fresh.text)
+        return reasons.with_deferral(cache, job, reasons.in_shard(cache, fresh))
     return why
 
 

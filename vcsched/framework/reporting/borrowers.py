@@ -43,4 +43,4 @@ def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[i
     text = f"queue {queue.name} is below its share, which others have borrowed: {', '.join(named)}{more}"
     if not reclaims(ssn):
         text += "; reclaim is off, so it waits for their pods to end"
-    return Why(why.stage, f"{why.sentence}; {text}", why.cause, why.text)
+    return Why(why.stage, f"{why.sentence}; {text}", why.cause, why.text, remark=f"; {text}")

@@ -137,4 +137,5 @@ class Refusals:
             if found is not None and job.pending_phase:
                 found = self._with_holder(job, found)
         if found is not None:
-            job.refusal = Why(found.stage, found.sentence, found.cause, refusal.text if refusal is not None else "")
+            text = refusal.text if refusal is not None else ""
+            job.refusal = Why(found.stage, found.sentence, found.cause, text, remark=found.remark)

@@ -39,7 +39,7 @@ class Why:
 
     `cause` identifies the obstacle within its stage where the sentence is too variable for that. `text` is Volcano's
     message for this case, if it has one. `context` tells apart equal obstacles whose sentences would be stale in
-    each other's place, as before and after admission.
+    each other's place, as before and after admission. `remark` is the end of the sentence that only a session knows.
     """
 
     stage: str = ""
@@ -47,6 +47,7 @@ class Why:
     cause: str = ""
     text: str = ""
     context: str = ""
+    remark: str = ""
 
     @property
     def obstacle(self) -> str:

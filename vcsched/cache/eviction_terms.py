@@ -1,0 +1,28 @@
+"""Tells an object's owner that its minimum run time or checkpoint is unusable, before an eviction depends on it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.work import flaw_of_terms
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+
+class EvictionTerms:
+    """What has been reported, by uid."""
+
+    def __init__(self) -> None:
+        self._told: dict[str, str] = {}
+
+    def news(self, uid: str, annotations: Mapping[str, str], now: float) -> str:
+        """Return what is wrong with an object's annotations, unless that has been reported."""
+        flaw, before = flaw_of_terms(annotations, now), self._told.pop(uid, "")
+        if flaw:
+            self._told[uid] = flaw
+        return "" if flaw == before else flaw
+
+    def forget(self, uid: str) -> None:
+        """Drop the entry of a deleted object."""
+        self._told.pop(uid, None)

@@ -98,3 +98,10 @@ def test_a_source_with_its_own_queues_takes_no_others():
 
 def test_the_report_does_not_replace_the_queues():
     assert "would replace the input" in run(queue("a"), output="queues.yaml").output
+
+
+def test_a_weight_of_zero_is_reported_and_a_missing_one_is_not():
+    output = run(queue("a", weight=0), queue("b")).output
+
+    assert "Queue a: spec.weight is 0 and counts as 1" in output
+    assert "Queue b: spec.weight" not in output

@@ -39,6 +39,11 @@ def with_queues(workload: Workload, path: Path) -> Workload:
                 raise ValueError(f"Queue {name} is defined twice; remove one")
             unknown = [key for key in manifest.get("spec") or () if key not in _FIELDS]
             notes += [f"{path.name}: Queue {name}: spec.{key} is unknown, and ignored" for key in unknown]
+            if (manifest.get("spec") or {}).get("weight") == 0:
+                notes.append(
+                    f"{path.name}: Queue {name}: spec.weight is 0 and counts as 1, as with the admission webhook; "
+                    "a cluster without it refuses 0"
+                )
     except (yaml.YAMLError, ValueError) as error:
         raise SourceError(f"{path}: {' '.join(str(error).split())}") from None
     if not given:

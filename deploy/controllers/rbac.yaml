@@ -116,7 +116,7 @@ rules:
     verbs: [get]
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get]
+    verbs: [get, list, watch]
   # job, podgroup, webhook: the default queue of a namespace
   - apiGroups: [""]
     resources: [namespaces]

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.controllers.objects import BOTH_TIERS, hypernode, obj, pod_spec, queue, shares
-from vcsched.controllers import kinds, podgroup, quota
+from vcsched.controllers import kinds, min_runtime, podgroup, quota
 from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.hypernode import discover, node_count, read_conf
 from vcsched.controllers.objects import name_of
@@ -127,6 +127,11 @@ def test_a_group_inherits_the_topology_annotations_of_the_owner():
 def test_an_update_of_a_group_keeps_its_queue_and_what_others_wrote():
     group = podgroup.pod_group(plain({keys.QUEUE_NAME: "q", keys.PREEMPTABLE: "true"}), None)
     assert podgroup.changes(group, podgroup.pod_group(plain(), None)) == {}
+
+
+def test_a_minimum_run_time_that_was_set_on_the_group_itself_stays():
+    group = obj(kinds.POD_GROUP, "g", annotations={keys.MIN_RUNTIME: "1h"})
+    assert min_runtime.changes(group, obj(kinds.BATCH_JOB, "j")) == {}
 
 
 def test_a_pod_with_a_scheduling_group_is_left_alone():

@@ -28,6 +28,7 @@ from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, Event, PodStatus, QueueStatus
 from vcsched.kube.workloads import kinds
+from vcsched.model.work import min_runtime_s
 
 EVICTING = (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text().replace("backfill", "preempt")
 
@@ -115,6 +116,31 @@ def test_a_gang_of_the_pod_annotation_stays_as_it_is(world):
     world.create(*objects)
 
     assert [(each.bare, each.min_available) for each in world.cache.cluster_state.jobs.values()] == [(True, 2)] * 2
+
+
+def annotated_gang(of_job, of_pods):
+    owner, *pods = everything(job(indexed(3), annotations=of_job))
+    for each in pods:
+        each["metadata"]["annotations"] |= {keys.GROUP_MIN_MEMBER: "2"} | of_pods
+    return owner, *pods
+
+
+@pytest.mark.parametrize(("of_pods", "queue"), [({}, "team"), ({QUEUE: "own"}, "own")])
+def test_a_gang_of_the_pod_annotation_is_in_the_queue_of_its_pods_or_else_of_its_owner(world, of_pods, queue):
+    world.create(*annotated_gang({QUEUE: "team"}, of_pods))
+
+    assert [(each.queue_name, each.min_available) for each in world.cache.cluster_state.jobs.values()] == [(queue, 2)]
+
+
+def test_a_running_gang_of_the_pod_annotation_follows_the_minimum_run_time_of_its_owner(world):
+    world.nodes(1, cpu=9)
+    owner, *pods = annotated_gang({}, {})
+    assert world.create(owner, *pods) == 3
+
+    for given, seconds in (({keys.MIN_RUNTIME: "1m"}, 60), ({keys.MIN_RUNTIME: "2m"}, 120), ({}, 0)):
+        world.create(owner | {"metadata": owner["metadata"] | {"annotations": given}})
+        [gang] = world.cache.cluster_state.jobs.values()
+        assert [min_runtime_s(task, {}) for task in gang.tasks.values()] == [seconds] * 3
 
 
 def test_topology_annotations_are_inherited_and_the_nearest_wins(world):

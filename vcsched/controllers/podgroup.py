@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from fractions import Fraction
 
-from vcsched.controllers import kinds, quota
+from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import Cluster, decode
 from vcsched.controllers.objects import (
     Note,
@@ -21,6 +21,7 @@ from vcsched.controllers.objects import (
     key_of,
     labels_of,
     merge_patch,
+    name_of,
     namespace_of,
     owned_meta,
     picked,
@@ -34,7 +35,7 @@ from vcsched.controllers.watches import Outlines, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import ReplicaSet, StatefulSet
+from vcsched.kube.objects import Object, ReplicaSet, StatefulSet
 from vcsched.model.gotext import parse_int
 
 _PREFIX = "podgroup-"
@@ -68,7 +69,7 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     given = annotations_of(pod)
     inherited = annotations_of(owner)
     annotations = {name: text for name, text in inherited.items() if name.startswith(keys.VOLCANO_PREFIX)}
-    annotations |= picked(inherited, (*keys.TOPOLOGY_ANNOTATIONS, keys.MIN_RUNTIME))
+    annotations |= picked(inherited, keys.TOPOLOGY_ANNOTATIONS) | min_runtime.inherited(owner)
     budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in given else keys.JDB_MAX_UNAVAILABLE
     annotations |= picked(given, (*_LABELS, keys.REVOCABLE_ZONE, budget))
     meta = owned_meta(kinds.POD, pod, group_name(pod))
@@ -78,10 +79,11 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     meta |= without_empty({"annotations": annotations, "labels": picked(labels_of(pod), _LABELS)})
     least = min_member(owner, pod)
     least = _clamped(1 if least is None else least, owner)
+    of_job = inherited.get(keys.QUEUE_NAME) if refers_to(controller_of(pod), kinds.BATCH_JOB) else None
     spec = {
         "minResources": quota.quantities(quota.total([(least, quota.pod_usage(pod["spec"]))])),
         "priorityClassName": pod["spec"].get("priorityClassName"),
-        "queue": given.get(keys.QUEUE_NAME) or default_queue,
+        "queue": given.get(keys.QUEUE_NAME) or of_job or default_queue,
         "networkTopology": _topology(given),
     }
     return {"metadata": meta, "spec": {"minMember": least, **without_empty(spec)}, "status": {"phase": "Pending"}}
@@ -110,6 +112,14 @@ def resized(group: Obj, owner: Obj) -> Obj:
     return group | {"spec": group["spec"] | {"minMember": new, "minResources": quota.quantities(resources)}}
 
 
+def _has_scaled_owner(obj: Obj) -> bool:
+    return any(refers_to(controller_of(obj), resource) for resource in _SCALED)
+
+
+def _followed(owner: Obj | None) -> tuple[object, ...]:
+    return at(owner, "spec"), min_member(owner), min_runtime.inherited(owner)
+
+
 def _clamped(least: int, owner: Obj | None) -> int:
     return min(least, at(owner, "spec", "replicas") or least)
 
@@ -123,7 +133,7 @@ def _topology(annotations: dict[str, str]) -> Obj | None:
 
 
 class PodGroupController:
-    """Creates PodGroups for pods that have none, and keeps those of ReplicaSets and StatefulSets up to date."""
+    """Creates PodGroups for pods that have none, and keeps those of Jobs, ReplicaSets and StatefulSets up to date."""
 
     def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
         self._cluster = cluster
@@ -132,25 +142,41 @@ class PodGroupController:
         self._work = WorkQueue("podgroup", self._reconcile)
         self._ungrouped: dict[str, dict[str, Obj]] = {}  # key of the group -> pods to annotate, by UID
         self._needs_owners = asyncio.Event()
+        self._needs_jobs = asyncio.Event()
+        self._outlines = {
+            kinds.REPLICA_SET: Outlines(ReplicaSet),
+            kinds.STATEFUL_SET: Outlines(StatefulSet),
+            kinds.BATCH_JOB: Outlines(Object),
+        }
+        for one in self._outlines.values():
+            one.store.subscribe(self._owner_changed)
         self._groups.subscribe(self._group_changed)
         pods.on_ungrouped = self._pod_seen
 
     async def run(self) -> None:
-        await asyncio.gather(self._work.run(self._settings.workers), self._watch_owners())
+        await asyncio.gather(self._work.run(self._settings.workers), self._watch_owners(), self._watch_jobs())
 
     async def _watch_owners(self) -> None:
         await self._needs_owners.wait()  # clusters that run only batch jobs never pay for these watches
-        outlines = [Outlines(ReplicaSet), Outlines(StatefulSet)]
-        for one in outlines:
-            one.store.subscribe(self._owner_changed)
-        await asyncio.gather(*(Reflection(self._cluster.client, one).run() for one in outlines))
+        await asyncio.gather(*(Reflection(self._cluster.client, self._outlines[one]).run() for one in _SCALED))
+
+    async def _watch_jobs(self) -> None:
+        await self._needs_jobs.wait()
+        # Not vital: an older role may only get Jobs.
+        await Reflection(self._cluster.client, self._outlines[kinds.BATCH_JOB], kinds.BATCH_JOB, vital=False).run()
 
     def _group_changed(self, old: Obj | None, new: Obj | None) -> None:
-        if new is not None and any(refers_to(controller_of(new), resource) for resource in _SCALED):
+        if new is None:
+            return
+        if _has_scaled_owner(new):
             self._needs_owners.set()
+        elif refers_to(controller_of(new), kinds.BATCH_JOB):
+            self._needs_jobs.set()
+        if self._min_runtime_changes(new):
+            self._work.add(key_of(new))
 
     def _owner_changed(self, old: Obj | None, new: Obj | None) -> None:
-        if new is not None and (at(old, "spec"), min_member(old)) != (at(new, "spec"), min_member(new)):
+        if new is not None and _followed(old) != _followed(new):
             key = f"{namespace_of(new)}/{_PREFIX}{uid_of(new)}"
             if self._groups.get(key) is not None:
                 self._work.add(key)
@@ -167,17 +193,27 @@ class PodGroupController:
         pods = list(self._ungrouped.get(key, {}).values())
         if pods:
             await self._group(key, pods)
-        elif (group := self._groups.get(key)) and (owner := await self._owner_of(group)):
+        elif (group := self._groups.get(key)) and _has_scaled_owner(group) and (owner := await self._owner_of(group)):
             if at(owner, "spec", "replicas") == 0:
                 await self._cluster.delete(kinds.POD_GROUP, group)
             elif self._settings.inherit_owner_annotations:
                 await self._update(group, resized(group, owner), owner)
+        if (group := self._groups.get(key)) and (patch := self._min_runtime_changes(group)):
+            await self._cluster.patch(kinds.POD_GROUP, group, patch)
+
+    def _min_runtime_changes(self, group: Obj) -> Obj:
+        """Return the merge patch that gives a generated group the minimum run time of its watched owner."""
+        if self._settings.inherit_owner_annotations and (reference := controller_of(group)):
+            for one in self._outlines.values():
+                owner = one.store.get(f"{namespace_of(group)}/{reference['name']}")
+                if owner is not None and name_of(group) == _PREFIX + uid_of(owner):
+                    return min_runtime.changes(group, owner)
+        return {}
 
     async def _group(self, key: str, pods: list[Obj]) -> None:
         sample = pods[-1]
         group = self._groups.get(key)
-        follows_pods = any(refers_to(controller_of(sample), resource) for resource in _SCALED)
-        if group is None or follows_pods:
+        if group is None or _has_scaled_owner(sample):
             owner = await self._owner_of(sample) if self._settings.inherit_owner_annotations else None
             if group is None:
                 await self._create(key, sample, owner)

@@ -28,9 +28,11 @@ _RETRY_S = 2.0
 class Reflection:
     """A `kube` reflector that feeds `known`. `synced` is set once the first list is complete."""
 
-    def __init__(self, client: Client, known: Known[Any], resource: Resource | None = None) -> None:
+    def __init__(
+        self, client: Client, known: Known[Any], resource: Resource | None = None, *, vital: bool = True
+    ) -> None:
         self.synced = asyncio.Event()
-        reflector = Reflector(client, known.kind, self._notice, vital=True, resource=resource)
+        reflector = Reflector(client, known.kind, self._notice, vital=vital, resource=resource)
         reflector.known = known
         self.run = reflector.run
 

@@ -120,6 +120,34 @@ def test_p1_p3_p5_p6_p10_the_pods_of_a_workload_share_one_group_that_follows_it(
     wait(lambda: user.all(kinds.POD_GROUP), {})
 
 
+def batch_job(user, annotations):
+    spec = {"template": {"spec": pod_spec(restartPolicy="Never")}}
+    return user.create(obj(kinds.BATCH_JOB, "owner", spec, annotations=annotations))
+
+
+@pytest.mark.parametrize(("of_pod", "expected"), [({}, "team"), ({keys.QUEUE_NAME: "own"}, "own")])
+def test_the_group_of_a_job_is_in_the_queue_of_its_pods_or_else_of_the_job(user, of_pod, expected):
+    user.create(queue(expected))
+    state_becomes(user, expected, "Open")
+    plain_pod(user, "p", batch_job(user, {keys.QUEUE_NAME: "team"}), kinds.BATCH_JOB, of_pod)
+
+    assert group_of(user, "p")["spec"]["queue"] == expected
+
+
+@pytest.mark.parametrize("resource", [kinds.JOB, kinds.BATCH_JOB, kinds.STATEFUL_SET], ids=lambda one: one.full_name)
+def test_a_group_follows_the_minimum_run_time_of_its_owner(user, resource):
+    if resource == kinds.JOB:
+        owner = user.create(job())
+    else:
+        owner = batch_job(user, {}) if resource == kinds.BATCH_JOB else workload(user, resource, {})
+        plain_pod(user, "p", owner, resource)
+    [name] = wait(lambda: user.all(kinds.POD_GROUP))
+
+    for text in ("1h", "2h", None):
+        user.patch(resource, owner["metadata"]["name"], {"metadata": {"annotations": {keys.MIN_RUNTIME: text}}})
+        wait(lambda: [user.field(kinds.POD_GROUP, name, "metadata", "annotations", keys.MIN_RUNTIME)], [text])
+
+
 def test_hypernodes_follow_the_labels_of_nodes(user, plane):
     def members():
         found = user.all(kinds.HYPER_NODE).values()

@@ -145,13 +145,15 @@ def parent_of(group: Workload) -> Name:
 
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
     """Whether a derived gang differs from the group that the pod has without it. Gangs that the annotation
-    `group-min-member` forms stay as they are, unless an owner asks for a topology."""
+    `group-min-member` forms stay as they are, unless an owner asks for a topology, a queue or a minimum run time."""
     given = pod.metadata.annotations
     if any(not TOPOLOGY.isdisjoint(each.metadata.annotations) for each in chain if each.metadata.annotations):
         return True
     is_generated = keys.GROUP_NAME in given
     if keys.GROUP_MIN_MEMBER in given or (is_generated and keys.GROUP_MIN_MEMBER in chain[0].metadata.annotations):
-        return False
+        inherited = {name for each in chain for name in each.metadata.annotations}
+        adds_queue = keys.QUEUE_NAME in inherited and not given.get(keys.QUEUE_NAME)
+        return adds_queue or (keys.MIN_RUNTIME in inherited and not is_generated)  # a generated PodGroup has it
     if origin.minimum > 1 or origin.roles or origin.flaw or (origin.size > 1 and not TOPOLOGY.isdisjoint(given)):
         return True
     return any(each.metadata.annotations for each in chain) or (is_own_job and not is_generated)

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TypeVar
 from weakref import WeakValueDictionary
 
-from vcsched.controllers import kinds, metrics
+from vcsched.controllers import kinds, metrics, min_runtime
 from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
 from vcsched.controllers.commands import Commands
 from vcsched.controllers.job import lifecycle, manifests, policies, validation
@@ -296,10 +296,11 @@ class JobController:
     async def _provision(self, memory: _Memory, status: Obj) -> Note | None:
         """Create what must exist before the pods. Returns what the job waits for, if anything."""
         job = memory.job
-        has_group = self._resources.group_of(job) is not None
-        if memory.provisioned and has_group:
+        group = self._resources.group_of(job)
+        # A change of an annotation makes no new generation.
+        if memory.provisioned and group is not None and not min_runtime.changes(group, job.obj):
             return None
-        if not has_group and not status.get("version") and not self._pods_of(job):
+        if group is None and not status.get("version") and not self._pods_of(job):
             name = job.spec.queue
             if why := validation.queue_flaw(name, self._queues.get(name), len(self._children.get(name))):
                 return Note(lifecycle.QUEUE_ERROR, why)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from vcsched.controllers import kinds, quota
+from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import decode, encode
 from vcsched.controllers.job.plugins.base import Plugin
 from vcsched.controllers.job.spec import Job, Task
@@ -25,6 +25,7 @@ def group_name(job: Job) -> str:
 def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
+    annotations |= min_runtime.inherited(job.obj)
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
     spec = {
         "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},

@@ -1,0 +1,22 @@
+"""Keeps the minimum run time of a generated PodGroup equal to that of its owner."""
+
+from __future__ import annotations
+
+from vcsched.controllers.objects import Obj, annotations_of, merge_patch, picked
+from vcsched.kube import keys
+
+_KEYS = (keys.MIN_RUNTIME, keys.INHERITED_MIN_RUNTIME)
+
+
+def inherited(owner: Obj | None) -> dict[str, str]:
+    """Return the annotations that give a PodGroup the minimum run time of its owner."""
+    text = annotations_of(owner).get(keys.MIN_RUNTIME)
+    return {} if text is None else dict.fromkeys(_KEYS, text)
+
+
+def changes(group: Obj, owner: Obj) -> Obj:
+    """Return the merge patch for a group. A value that was set on the group itself stays while its owner has none."""
+    old, new = picked(annotations_of(group), _KEYS), inherited(owner)
+    if old == new or (not new and old.get(keys.MIN_RUNTIME) != old.get(keys.INHERITED_MIN_RUNTIME)):
+        return {}
+    return {"metadata": {"annotations": merge_patch(old, new)}}

@@ -184,7 +184,7 @@ class SchedulerCache:
             log.exception("%s %s could not be processed", kind, key)
             self.judge(kind, key, f"could not be processed: {error!r}")
             return
-        annotations = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
+        annotations: Any = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
         has_terms = isinstance(annotations, dict) and (MIN_RUNTIME in annotations or LAST_CHECKPOINT in annotations)
         if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
             self._tell(_reference_to(obj), news)

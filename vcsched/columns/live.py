@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterable, Iterator
+from heapq import heappop, heappush
 from itertools import chain
 from operator import itemgetter
 from typing import Any, Generic, Protocol, TypeVar
@@ -136,7 +137,14 @@ class JoinedQueue(Generic[T]):
 
     def __init__(self, key: Callable[[T], Any], lines: Iterable[Iterator[tuple[Any, T]]]) -> None:
         self._pushed = KeyedQueue(key)
-        self._lines = [(first, line) for line in lines if (first := next(line, None)) is not None]
+        # A heap of each line's first key, the line's number, its first item, and its rest.
+        self._lines: list[tuple[Any, int, T, Iterator[tuple[Any, T]]]] = []
+        for number, line in enumerate(lines):
+            self._advance(number, line)
+
+    def _advance(self, number: int, line: Iterator[tuple[Any, T]]) -> None:
+        if (first := next(line, None)) is not None:
+            heappush(self._lines, (first[0], number, first[1], line))
 
     def __len__(self) -> int:
         """0 only when it is empty; of those in the lines only the first ones are counted."""
@@ -151,21 +159,12 @@ class JoinedQueue(Generic[T]):
     def pop(self) -> T:
         """Remove and return the first item; IndexError when empty."""
         lines = self._lines
-        if not lines:
+        if not lines or (self._pushed and self._pushed.first()[0] < lines[0][0]):
             return self._pushed.pop()
-        key, item = lines[0][0]
-        for (other_key, other), _ in lines:
-            if other is not item and other_key < key:
-                key, item = other_key, other
-        if self._pushed and self._pushed.first()[0] < key:
-            return self._pushed.pop()
-        for place in range(len(lines) - 1, -1, -1):
-            first, line = lines[place]
-            if first[1] is item:
-                if (after := next(line, None)) is None:
-                    del lines[place]
-                else:
-                    lines[place] = after, line
+        item = lines[0][2]
+        while lines and lines[0][2] is item:
+            _, number, _, line = heappop(lines)
+            self._advance(number, line)
         return item
 
 

@@ -14,7 +14,7 @@ import numpy as np
 from vcsched.eviction import gangs
 from vcsched.eviction.cover import Amounts, cheapest_cover, minus
 from vcsched.kube.keys import SPARK_ROLE
-from vcsched.model.work import MINUTE_S, dominant_share, minute_of, saved_at, saved_together
+from vcsched.model.work import MINUTE_S, dominant_share, minute_of, saved_minute, saved_together
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
@@ -95,7 +95,7 @@ class Pricing:
             elif _is_driver(task):
                 units.append(PricedUnit([task], amounts, *self.of([task])))
             else:
-                units.append(PricedUnit([task], amounts, share, minute_of(saved_at(task))))
+                units.append(PricedUnit([task], amounts, share, saved_minute(task)))
         for key, tasks in of_gangs.items():
             if key not in self._gangs:
                 self._gangs[key] = self.of([tasks[0], *gangs.others(tasks[0])])

@@ -7,7 +7,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from vcsched.model.status import RELEASING
-from vcsched.model.work import minute_of, saved_at
+from vcsched.model.work import saved_minute
 
 if TYPE_CHECKING:
     from vcsched.framework.rule_points import Limit
@@ -52,5 +52,5 @@ class LimitVictims:
                 if task.request not in counts:
                     counts[task.request] = self._limit is None or self._limit.counts(task.request)
                 if counts[task.request] and task.node is not None:
-                    groups.setdefault((-job.priority, minute_of(saved_at(task)), task.created), []).append(task)
+                    groups.setdefault((-job.priority, saved_minute(task), task.created), []).append(task)
         return [groups[key] for key in sorted(groups)]

@@ -23,7 +23,7 @@ from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
 from vcsched.model.job import Deferral, Job
 from vcsched.model.status import EVICTABLE
-from vcsched.model.work import min_runtime_s, minute_of, saved_at
+from vcsched.model.work import min_runtime_s, saved_minute
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -300,7 +300,7 @@ def least_first(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:
 
 def _rank(ssn: Session, task: Task) -> tuple[float, int, float]:
     """Return the priority of a pod's job, its own, and the minutes of work that it would lose."""
-    return *priorities_of(task), minutes_since(ssn, minute_of(saved_at(task)))
+    return *priorities_of(task), minutes_since(ssn, saved_minute(task))
 
 
 def victim_less(ssn: Session, preemptor: Task) -> Callable[[Task, Task], bool]:

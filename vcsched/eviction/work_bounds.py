@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from math import inf
+from operator import truediv
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -16,9 +17,9 @@ if TYPE_CHECKING:
 
     from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.eviction.cost import PricedUnit
-    from vcsched.eviction.index import Victim
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
+    from vcsched.model.task import Task
 
 _TERMS = 7
 
@@ -44,7 +45,7 @@ class WorkBounds:
         ssn: Session,
         rows: IntArray,
         shortfalls: list[tuple[int, FloatArray]],
-        victims_on: Callable[[Node], list[Victim]],
+        victims_on: Callable[[Node], list[tuple[Task, int]]],
     ) -> FloatArray:
         """Return the least work that is lost on each row to free more than the shortfalls, which are by column.
 
@@ -63,7 +64,7 @@ class WorkBounds:
         return work.astype(np.float32).astype(np.float64)  # as `cost.rounded`
 
     def _read(
-        self, ssn: Session, rows: IntArray, columns: list[int], victims_on: Callable[[Node], list[Victim]]
+        self, ssn: Session, rows: IntArray, columns: list[int], victims_on: Callable[[Node], list[tuple[Task, int]]]
     ) -> None:
         made_for = ssn.node_table.n, ssn.total.tobytes()
         if made_for != self._made_for:
@@ -83,13 +84,12 @@ def _terms(units: list[PricedUnit], column: int, minute: float) -> tuple[float, 
     """Summarize the units that hold a resource: the latest start, the smallest share, the largest amount, the lowest
     share for an amount of one, the sum of the amounts, the same weighted by the minutes before the latest start, and
     the most such minutes."""
-    latest, first, smallest, rate, largest, held, weighted = -inf, minute, inf, inf, 0.0, 0.0, 0.0
-    for unit in units:
-        if (amount := unit.amounts.get(column, 0.0)) > 0:
-            latest, first = max(latest, unit.since), min(first, unit.since)
-            smallest, rate, largest = min(smallest, unit.share), min(rate, unit.share / amount), max(largest, amount)
-            held, weighted = held + amount, weighted + amount * max(0.0, minute - unit.since)
-    if not held:
+    holders = [unit for unit in units if unit.amounts.get(column, 0.0) > 0]
+    if not holders:
         return inf, 0.0, 1.0, 0.0, 0.0, 0.0, 0.0
+    starts, amounts = [unit.since for unit in holders], [unit.amounts[column] for unit in holders]
+    shares, latest = [unit.share for unit in holders], max(starts)
     last = min(latest, minute)
-    return latest, smallest, largest, rate, held, weighted - held * (minute - last), last - first
+    earlier = sum([unit.amounts[column] * (last - unit.since) for unit in holders if unit.since < last], 0.0)
+    rate = min(map(truediv, shares, amounts))
+    return latest, min(shares), max(amounts), rate, sum(amounts), earlier, max(0.0, last - min(starts))

@@ -111,6 +111,7 @@ class Task:
         "priority",
         "request",
         "role",
+        "saved_minute",
         "shape",
         "status",
         "subjob",
@@ -172,6 +173,7 @@ class Task:
     def show(self, pod: Pod) -> None:
         """Take a version of the API object, and what is asked of thousands of waiting pods in a session."""
         self.pod = pod
+        self.saved_minute: float | None = None  # see `work.saved_minute`
         self.nominated = pod.status.nominated_node_name
         derived = self.job.derived if self.job is not None else None
         self.never_preempts = pod.spec.preemption_policy == "Never" or (derived is not None and derived.never_preempts)

@@ -35,6 +35,13 @@ def minute_of(when: float) -> float:
     return when if when == inf else -(-when // MINUTE_S)
 
 
+def saved_minute(task: Task) -> float:
+    """Return `minute_of` a pod's start or checkpoint. It orders victims, so it is cached until the pod changes."""
+    if task.saved_minute is None:
+        task.saved_minute = minute_of(saved_at(task))
+    return task.saved_minute
+
+
 def saved_together(tasks: Iterable[Task]) -> dict[Task, float]:
     """Return `saved_at` for each of these pods. A gang saves its state together, so the latest checkpoint of its pods
     counts for all of them."""

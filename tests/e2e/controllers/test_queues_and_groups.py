@@ -125,11 +125,11 @@ def batch_job(user, annotations):
     return user.create(obj(kinds.BATCH_JOB, "owner", spec, annotations=annotations))
 
 
-@pytest.mark.parametrize(("of_pod", "expected"), [({}, "team"), ({keys.QUEUE_NAME: "own"}, "own")])
+@pytest.mark.parametrize(("of_pod", "expected"), [({}, "of-job"), ({keys.QUEUE_NAME: "own"}, "own")])
 def test_the_group_of_a_job_is_in_the_queue_of_its_pods_or_else_of_the_job(user, of_pod, expected):
     user.create(queue(expected))
     state_becomes(user, expected, "Open")
-    plain_pod(user, "p", batch_job(user, {keys.QUEUE_NAME: "team"}), kinds.BATCH_JOB, of_pod)
+    plain_pod(user, "p", batch_job(user, {keys.QUEUE_NAME: "of-job"}), kinds.BATCH_JOB, of_pod)
 
     assert group_of(user, "p")["spec"]["queue"] == expected
 

@@ -92,9 +92,9 @@ class LiveWorld(SessionWorld):
                 self.made_way.add(task.uid)
 
     def _may_hold(self, queue: Queue, task: Task) -> bool:
-        """Whether the queue may hold the task besides what it holds and was promised."""
+        """Whether the queue may hold the task besides what it holds, was promised, and others are guaranteed."""
         sharing = [plugin for _, plugin in self.scheduler.plugins if plugin.name in ("proportion", "capacity")]
-        return all(plugin.fits(queue, task) for plugin in sharing)
+        return all(plugin.fits(queue, task) and not plugin._guarantees.short(queue, task) for plugin in sharing)
 
     # -- playing
 

@@ -75,7 +75,7 @@ class VictimIndex:
         self._rows: IntArray = np.zeros(0, dtype=np.int64)
         self._steps: list[int] = []
         self._sums: FloatArray = np.zeros((3, 0, 0, 0))  # [_ALL.., level, resource, place]
-        self._least: FloatArray = np.zeros((3, 0))  # [priority, priority of a gang, size of a gang; place]
+        self._least: FloatArray = np.zeros((2, 0))  # [priority, size of a gang; place]
         self._fits: dict[tuple[Shape, int], bool] = {}
         self._fits_at = -1
 
@@ -190,17 +190,17 @@ class VictimIndex:
         if len(self._rows) > (capacity := self._least.shape[1]):
             more = max(len(self._rows) - capacity, capacity)
             self._sums = np.concatenate((self._sums, np.zeros((*self._sums.shape[:3], more))), axis=3)
-            self._least = np.concatenate((self._least, np.zeros((3, more))), axis=1)
+            self._least = np.concatenate((self._least, np.zeros((2, more))), axis=1)
         steps, levels, width = self._steps, self._sums.shape[1], self._sums.shape[2]
         block = np.zeros((len(rows), 3, levels, width))
         flat: memoryview[float] = cells(block.reshape(-1))
         least, table = [], levels * width
         for number, row in enumerate(rows):
-            lowest = gang_priority = smallest_gang = inf
+            lowest = smallest_gang = inf
             for (kind, priority, request, gang), count in self._groups[row].items():
                 lowest = min(lowest, priority)
                 if gang:
-                    gang_priority, smallest_gang = min(gang_priority, priority), min(smallest_gang, gang)
+                    smallest_gang = min(smallest_gang, gang)
                 level = kind * len(steps) + max(0, bisect_right(steps, priority) - 1)
                 first = (3 * number * levels + level) * width
                 for column, amount in request.items:
@@ -210,7 +210,7 @@ class VictimIndex:
                         flat[cell + table] += count * amount
                         if flat[cell + 2 * table] < amount:
                             flat[cell + 2 * table] = amount
-            least.append((lowest, gang_priority, smallest_gang))
+            least.append((lowest, smallest_gang))
         np.add.accumulate(block[:, :_LARGEST], axis=2, out=block[:, :_LARGEST])
         np.maximum.accumulate(block[:, _LARGEST], axis=1, out=block[:, _LARGEST])
         places = [self._places[row] for row in rows]
@@ -267,7 +267,7 @@ class VictimIndex:
 
     def smallest_gangs(self, rows: IntArray) -> FloatArray:
         """Return the size of the smallest gang that has victims on each of these rows; 0 if no gang needs them."""
-        sizes = self._least[2, [self._places[row] for row in rows.tolist()]]
+        sizes = self._least[1, [self._places[row] for row in rows.tolist()]]
         return np.where(np.isinf(sizes), 0.0, sizes)
 
     def least_work(self, ssn: Session, rows: IntArray, request: Request) -> FloatArray:
@@ -388,8 +388,7 @@ class Bounds:
         self.rows: IntArray = self._index._rows[places]
         least = self._index._least.take(places, axis=1)
         self.lowest_priority: FloatArray = least[0]
-        self.gang_priority: FloatArray = least[1]  # the lowest among the gangs that cannot spare a pod
-        self.gang_size: FloatArray = least[2]  # the smallest of these gangs
+        self.gang_size: FloatArray = least[1]  # the smallest of the gangs that cannot spare a pod
         self._shortfalls: list[tuple[int, FloatArray]] = []
         is_short_everywhere = False
         for column, amount in self._request.items:

@@ -154,11 +154,10 @@ class VictimSearch:
 
     def _is_deferred(self, job: Job, statement: Statement, signature: Hashable) -> bool:
         """Undo a job's evictions if the action prefers to wait, and return whether it does."""
-        could_start = statement.has_evictions and self.ssn.job_pipelined(job)
-        deferral = self.rules.deferral(job, statement) if could_start else None
-        if could_start:
-            job.deferral = deferral
-        if deferral is None:
+        if not (statement.has_evictions and self.ssn.job_pipelined(job)):
+            return False
+        job.deferral = self.rules.deferral(job, statement)
+        if job.deferral is None:
             return False
         is_large = len(statement.ops) > LARGE_PLAN
         statement.rollback()

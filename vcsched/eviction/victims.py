@@ -14,7 +14,7 @@ import numpy as np
 
 from vcsched.columns.live import LiveQueue
 from vcsched.eviction import gangs
-from vcsched.eviction.cost import minutes_since, priorities_of, rounded, work_of
+from vcsched.eviction.cost import loss_of, minutes_since, priorities_of
 from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
 from vcsched.framework import losing, orders
 from vcsched.framework.combining import ABSTAIN
@@ -172,10 +172,10 @@ class PreemptionContext:
             return sorted(tasks, key=lambda task: _loss(task, self.ask.task))
         members = {key: [one, *gangs.others(one)] for key, one in first_of.items()}
         costs = {
-            key: (rounded(work_of(self.ssn, gang)), self.between_queues and self.goes_below_share(gang))
+            key: (loss_of(self.ssn, gang), self.between_queues and self.goes_below_share(gang))
             for key, gang in members.items()
         }
-        return sorted(tasks, key=lambda task: (priorities_of(task)[0], costs[task.job_key], _loss(task, self.ask.task)))
+        return sorted(tasks, key=lambda task: (costs[task.job_key], _loss(task, self.ask.task)))
 
     def goes_below_share(self, victims: Sequence[Task]) -> bool:
         """Return whether a queue would be down to its share before the last of these pods is evicted."""

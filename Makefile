@@ -1,21 +1,21 @@
 # Every target that needs Python makes .venv first, and again only when pyproject.toml has changed.
-# Needs Python 3.11 or newer and make; `make e2e`, `make e2e-scale` and `make fuzz` also need Go 1.26.
+# Needs Python 3.11 or newer and make; `make e2e`, `e2e-scale`, `operators-test` and `fuzz` also need Go 1.26.
 
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo $$p && break; done)
 VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
-# The markers (pyproject.toml) give every test to exactly one of test, test-slow, e2e, e2e-scale and fuzz.
-NO_CLUSTER := not controlplane and not fuzz
+# The markers (pyproject.toml) give every test to exactly one of test, test-slow, e2e, e2e-scale, operators-test and fuzz.
+NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale cluster-test page screenshots fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
-		| while IFS='|' read -r name text; do printf '  make %-12s %s\n' "$$name" "$$text"; done
+		| while IFS='|' read -r name text; do printf '  make %-14s %s\n' "$$name" "$$text"; done
 
 venv: $(READY) ## Make .venv with vcsched (editable) and the tools of its tests
 
@@ -67,6 +67,11 @@ e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once wit
 
 e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise idle machine
 	$(BIN)/pytest tests/e2e -m scale --timeout 900
+
+operators-test: $(READY) ## Run real operators on that API server, built once with Go (ARGS="-k jobset")
+	$(BIN)/python -m tests.controlplane.build
+	$(BIN)/python -m tests.operators.build
+	$(BIN)/pytest tests/operators -m operators --timeout 600 $(ARGS)
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
 	tests/cluster/run.sh $(ARGS)

@@ -41,6 +41,15 @@ class Kubelet:
         """Stop following; what was begun for single pods is dropped."""
         self._api.call(self._end())
 
+    def resume(self) -> None:
+        """Set `run`, and catch up with the pods that were bound or deleted while it was false."""
+        self._api.call(self._resume())
+
+    async def _resume(self) -> None:
+        self.run = True
+        for pod in self.pods.values():
+            self._look_after(pod)
+
     async def _start(self) -> asyncio.Task[None]:
         return asyncio.create_task(self._follow())
 

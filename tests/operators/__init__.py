@@ -1,0 +1,1 @@
+"""Real operators against vcsched on a real API server: `make operators-test`."""

@@ -1,0 +1,39 @@
+"""One cluster with all operators and vcsched serves the whole run. Each test is a `user` with a new namespace."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from contextlib import closing
+
+import pytest
+
+from tests.e2e.daemon import CONFIGURATION
+from tests.operators.build import SOURCES
+from tests.operators.environment import Environment, environment
+from tests.operators.user import User
+
+SETTINGS = {name: {} for name in SOURCES} | {"jobset": {"featureGates": {"ElasticJobSet": True}}}
+STRICT_OWNERS = "--enable-admission-plugins=OwnerReferencesPermissionEnforcement"
+
+_namespaces = itertools.count(1)
+
+
+@pytest.fixture(scope="session")
+def all_operators(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Environment]:
+    with environment(tmp_path_factory.mktemp("operators"), SETTINGS, STRICT_OWNERS) as running:
+        running.start_scheduler()
+        yield running
+
+
+@pytest.fixture
+def user(all_operators: Environment) -> Iterator[User]:
+    """A user of the empty cluster, whose scheduler has the chart's configuration and must log no traceback."""
+    all_operators.configure(CONFIGURATION)
+    scheduler, offset = all_operators.scheduler, len(all_operators.scheduler.log)
+    with closing(User(all_operators, f"test-{next(_namespaces)}")) as user:
+        yield user
+        all_operators.kubelet.resume()
+    log = scheduler.log[offset:] + ("" if all_operators.scheduler is scheduler else all_operators.scheduler.log)
+    print(log[-6000:])
+    assert "Traceback" not in log

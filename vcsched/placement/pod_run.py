@@ -64,7 +64,7 @@ class PodRun:
     def __init__(self, ssn: Session, mode: Mode) -> None:
         self._ssn = ssn
         self._allocates, self._pipelines, self._explains = mode.allocates, mode.pipelines, mode.explains
-        self._failed_roles: dict[str, dict[str, set[Shape]]] = {}  # sub-job -> role -> shapes that found no node
+        self._failed_roles: dict[str, dict[str, dict[Shape, FitRecord | None]]] = {}  # by sub-job, role and shape
         self._keeps_errors = mode.explains and RoleErrors.are_kept(ssn, "allocate")
         if mode.explains and ssn.compat.role_skip:  # also for what an earlier action could not place
             for uid in ssn.refusals.fits:
@@ -278,12 +278,12 @@ class PodRun:
     def _failed(self, task: Task, record: FitRecord, reasons: Reasons) -> None:
         reasons.fits[task] = record
         if task.job is not None and len(task.job.tasks) > 1:  # a job's only task has no others to skip
-            self._note_role(task)
+            self._note_role(task, record)
 
-    def _note_role(self, task: Task) -> None:
+    def _note_role(self, task: Task, record: FitRecord | None = None) -> None:
         assert task.subjob is not None
         failed = self._failed_roles.setdefault(task.subjob.key, {})
-        failed.setdefault(task.role, set()).add(self._ssn.search.shapes.of(task))
+        failed.setdefault(task.role, {})[self._ssn.search.shapes.of(task)] = record
 
     def _skips_role(self, sub: SubJob, task: Task, reasons: Reasons) -> bool:
         """Return whether to skip a task because one of the same role has failed, and record that as its reason (rule
@@ -294,7 +294,8 @@ class PodRun:
         if not self._ssn.compat.role_skip and self._ssn.search.shapes.of(task) not in failed:
             return False
         text = f"Task {task.name} with role spec {task.role} has already predicated failed, skip"
-        reasons.fits[task] = FitRecord(base=text)
+        equal = None if self._ssn.compat.role_skip else failed[self._ssn.search.shapes.of(task)]
+        reasons.fits[task] = FitRecord(base=text) if equal is None or self._ssn.compat.whole_texts else equal
         return True
 
     def _goes_on(self, job: Job, sub: SubJob, wanted: int, possible: int) -> bool:

@@ -74,7 +74,7 @@ rules:
   - { apiGroups: [argoproj.io], resources: [workflows], verbs: [list, watch] }
   - { apiGroups: [tekton.dev], resources: [taskruns, pipelineruns], verbs: [list, watch] }
   - apiGroups: [kubeflow.org]
-    resources: [pytorchjobs, tfjobs, xgboostjobs, jaxjobs, mpijobs, notebooks]
+    resources: [pytorchjobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs, mpijobs, notebooks]
     verbs: [list, watch]
   # The CPUs of nodes, as an agent on each reports them; read if the plugin numa-aware is configured.
   - apiGroups: [nodeinfo.volcano.sh]

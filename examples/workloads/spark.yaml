@@ -1,4 +1,4 @@
-# A Spark application with Kubeflow's Spark operator: the driver starts first, then its three executors together.
+# A Spark application with Kubeflow's Spark operator: the driver starts only if its three executors fit too.
 apiVersion: sparkoperator.k8s.io/v1beta2
 kind: SparkApplication
 metadata:

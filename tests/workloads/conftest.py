@@ -10,7 +10,7 @@ import pytest
 from tests.harness import SessionWorld, start_pod, wire
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
-from vcsched.kube.link import Deleted, Upsert
+from vcsched.kube.link import Bind, Deleted, Upsert
 from vcsched.kube.objects import Workload
 from vcsched.kube.workloads import kinds
 from vcsched.model.job import Job
@@ -25,6 +25,14 @@ class WorkloadWorld(SessionWorld):
         options = CacheOptions(gangs_from=self.gangs_from)
         self.cache = SchedulerCache(options=options, clock=self.cache.clock, steady=self.cache.steady)
         self.made: dict[str, Obj] = {}
+        self._owners: dict[str, Obj] = {}
+
+    def restart(self) -> None:
+        objects = [*self._owners.values(), *self.made.values()]
+        self._know_nothing()
+        self.sync()
+        self.upsert(objects)
+        self.scheduler.cache.successors.find_partially_bound()
 
     def upsert(self, objects: Iterable[Obj]) -> None:
         for obj in objects:
@@ -34,6 +42,8 @@ class WorkloadWorld(SessionWorld):
             self.cache.link.put(Upsert(read))
             if obj["kind"] == "Pod":
                 self.made[obj["metadata"]["name"]] = obj
+            elif is_workload:
+                self._owners[obj["metadata"]["uid"]] = obj
         self.cache.drain()
 
     def delete(self, obj: Obj) -> None:
@@ -49,8 +59,9 @@ class WorkloadWorld(SessionWorld):
         self.sync()
         self.upsert(objects)
         self.session()
-        for key, node in self.binds().items():
-            if (pod := self.made.get(key.partition("/")[2])) is not None and "nodeName" not in pod["spec"]:
+        nodes = {bind.uid: bind.node for bind in self.of_type(Bind)}
+        for pod in list(self.made.values()):
+            if (node := nodes.get(pod["metadata"]["uid"])) and "nodeName" not in pod["spec"]:
                 start_pod(pod, node, self.now)
                 self.upsert([pod])
         self.session()

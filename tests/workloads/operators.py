@@ -206,7 +206,7 @@ _OPERATORS = {
     "CronJob": _cron_job,
     "JobSet": _job_set,
     "TrainJob": _wrapping("jobset.x-k8s.io/v1alpha2", "JobSet", "runtime"),  # the real one reads it from a runtime
-    **dict.fromkeys(("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob"), _training),
+    **dict.fromkeys(("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "PaddleJob"), _training),
     "MPIJob": _mpi,
     "RayCluster": _ray_cluster,
     "RayJob": _wrapping("ray.io/v1", "RayCluster", "rayClusterSpec"),
@@ -225,6 +225,11 @@ _OPERATORS = {
 
 def operate(obj: Obj) -> Stages:
     return _OPERATORS[obj["kind"]](obj)
+
+
+def everything(obj: Obj) -> list[Obj]:
+    """A workload and the objects of all its stages."""
+    return [obj, *(each for stage in operate(obj) for each in stage)]
 
 
 def job_set(name: str, *parts: tuple[str, int, int], **spec: object) -> Obj:
@@ -260,6 +265,7 @@ def samples() -> dict[str, tuple[Obj, int]]:
         ("kubeflow.org/v1", "TFJob", {"tfReplicaSpecs": replicas(Chief=1, PS=1, Worker=2)}, 4),
         ("kubeflow.org/v1", "XGBoostJob", {"xgbReplicaSpecs": replicas(Master=1, Worker=1)}, 2),
         ("kubeflow.org/v1", "JAXJob", {"jaxReplicaSpecs": replicas(Worker=2)}, 2),
+        ("kubeflow.org/v1", "PaddleJob", {"paddleReplicaSpecs": replicas(Worker=2)}, 2),
         ("kubeflow.org/v2beta1", "MPIJob", {"mpiReplicaSpecs": replicas(Launcher=1, Worker=2)}, 3),
         ("ray.io/v1", "RayCluster", ray, 3),
         ("ray.io/v1", "RayJob", {"rayClusterSpec": ray}, 3),

@@ -12,6 +12,7 @@ from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import (
     EXAMPLES,
     QUEUE,
+    everything,
     example,
     executor,
     indexed,
@@ -31,10 +32,6 @@ from vcsched.kube.workloads import kinds
 from vcsched.model.work import min_runtime_s
 
 EVICTING = (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text().replace("backfill", "preempt")
-
-
-def everything(obj):
-    return [obj, *(each for stage in operate(obj) for each in stage)]
 
 
 def job(spec, **meta):
@@ -164,25 +161,6 @@ def test_subgroups_of_a_leader_worker_set_are_segments(world):
     world.create(*everything(obj))
 
     assert world.gang_of().obj.metadata.annotations == {keys.SEGMENT_SIZE: "2", keys.SEGMENT_TOPOLOGY_REQUIRED: "rack"}
-
-
-def staged():
-    mpi, served = samples()["MPIJob"][0], samples()["LeaderWorkerSet"][0]
-    mpi["spec"]["launcherCreationPolicy"], served["spec"]["startupPolicy"] = "WaitForWorkersReady", "LeaderReady"
-    ordered = job_set("set", ("a", 1, 2), ("b", 1, 3), startupPolicy={"startupPolicyOrder": "InOrder"})
-    return [(mpi, 2, 3), (served, 1, 3), (ordered, 2, 5), (samples()["SparkApplication"][0], 1, 3)]
-
-
-@pytest.mark.parametrize(("obj", "first", "total"), staged(), ids=["mpi", "lws", "jobset", "spark"])
-def test_a_gang_does_not_wait_for_pods_that_come_once_it_runs(world, obj, first, total):
-    world.queue("team")
-    world.nodes(1, cpu=total - 1)
-    stages = operate(obj)
-
-    assert world.create(obj, *next(stages)) == first
-    assert world.create(*next(stages)) == first
-    world.nodes(1, cpu=1, prefix="more")
-    assert world.create() == total
 
 
 def test_a_later_stage_starts_after_the_pods_of_an_earlier_one_are_collected(world):

@@ -169,8 +169,8 @@ class SchedulerCache:
                 loads.take(self, message.loads)  # type: ignore[union-attr]
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
+        self.derived.settle()
         if changed:
-            self.derived.settle()
             self.cluster_state.changes += 1
         self.flush()
         return changed
@@ -242,7 +242,7 @@ class SchedulerCache:
         yield from (queue.obj for queue in cluster_state.queues.values())
         yield from (node.obj for node in cluster_state.nodes_by_name.values())
         yield from (job.obj for job in cluster_state.jobs.values() if job.obj is not None and job.derived is None)
-        yield from (task.pod for task in cluster_state.tasks.values())
+        yield from (task.pod for task in cluster_state.tasks.values() if not task.is_placeholder)
 
     def detach(self) -> Link:
         """Cut the cache off from the API server, for a trial in a copy of the process; returns its new link."""
@@ -272,6 +272,7 @@ class SchedulerCache:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
+        self.derived.stages.expire()
         self.derived.settle()
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()

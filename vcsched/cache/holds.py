@@ -1,7 +1,7 @@
 """Idle resources that the last session held for pods that do not run yet, so that the jobs they block can be told.
 
 To a filter such a node is simply full. Its resources are held for a pipelined pod, for the replacement of a lost pod,
-or for a bind that waits for volumes.
+for a pod of a later stage, or for a bind that waits for volumes.
 """
 
 from __future__ import annotations
@@ -83,6 +83,8 @@ def _covers(amounts: list[float], request: Request) -> bool:
 
 def _awaited_by(task: Task) -> str:
     """Return what a held bind waits for. A pod that holds neither waits for another pod of its gang."""
+    if task.is_placeholder:
+        return "its operator to create more pods"
     if (task.devices is None) == (not task.volume_claims):
         return "volumes or devices"
     return "volumes" if task.volume_claims else "devices"

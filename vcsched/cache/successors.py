@@ -80,6 +80,7 @@ class Successors:
         """Mark the gangs that an earlier scheduler left in pieces, and expect what they have lost. To be called once
         the first lists are in. The phase of a PodGroup may tell that its gang was never whole. Else it counts as if it
         had been: what has run is not evicted because a part of it is lost."""
+        self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
             self._cache.groups.history.restore(job)
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]

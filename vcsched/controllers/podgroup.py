@@ -9,6 +9,8 @@ from __future__ import annotations
 import asyncio
 from fractions import Fraction
 
+import msgspec
+
 from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import Cluster, decode
 from vcsched.controllers.objects import (
@@ -36,12 +38,12 @@ from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import Object, ReplicaSet, StatefulSet
+from vcsched.model import generated_group
 from vcsched.model.gotext import parse_int
 
 _PREFIX = "podgroup-"
 _SCALED = (kinds.REPLICA_SET, kinds.STATEFUL_SET)
 _OWNERS = (*_SCALED, kinds.DAEMON_SET, kinds.BATCH_JOB)
-_LABELS = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
 _GATHER_S = 0.05  # pods of one owner that arrive within this time share the requests for their group
 _BATCH = 16
 
@@ -70,13 +72,12 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     inherited = annotations_of(owner)
     annotations = {name: text for name, text in inherited.items() if name.startswith(keys.VOLCANO_PREFIX)}
     annotations |= picked(inherited, keys.TOPOLOGY_ANNOTATIONS) | min_runtime.inherited(owner)
-    budget = keys.JDB_MIN_AVAILABLE if keys.JDB_MIN_AVAILABLE in given else keys.JDB_MAX_UNAVAILABLE
-    annotations |= picked(given, (*_LABELS, keys.REVOCABLE_ZONE, budget))
+    annotations |= generated_group.annotations(given)
     meta = owned_meta(kinds.POD, pod, group_name(pod))
     # Without blockOwnerDeletion, which can need a right on the finalizers of each kind of owner.
     owners = (pod["metadata"] if controller_of(pod) else meta)["ownerReferences"]
     meta["ownerReferences"] = [picked(one, ("apiVersion", "kind", "name", "uid", "controller")) for one in owners]
-    meta |= without_empty({"annotations": annotations, "labels": picked(labels_of(pod), _LABELS)})
+    meta |= without_empty({"annotations": annotations, "labels": generated_group.labels(labels_of(pod))})
     least = min_member(owner, pod)
     least = _clamped(1 if least is None else least, owner)
     of_job = inherited.get(keys.QUEUE_NAME) if refers_to(controller_of(pod), kinds.BATCH_JOB) else None
@@ -124,12 +125,9 @@ def _clamped(least: int, owner: Obj | None) -> int:
     return min(least, at(owner, "spec", "replicas") or least)
 
 
-def _topology(annotations: dict[str, str]) -> Obj | None:
-    if not picked(annotations, (keys.TOPOLOGY_MODE, keys.TOPOLOGY_HIGHEST_TIER)):
-        return None
-    topology: Obj = {"mode": "soft" if annotations.get(keys.TOPOLOGY_MODE, "").lower() == "soft" else "hard"}
-    tier = parse_int(annotations.get(keys.TOPOLOGY_HIGHEST_TIER, ""), 32)
-    return topology if tier is None or tier < 0 else topology | {"highestTierAllowed": tier}
+def _topology(annotations: dict[str, str]) -> Obj:
+    fields = msgspec.to_builtins(generated_group.network_topology(annotations)) or {}
+    return {name: value for name, value in fields.items() if value not in (None, "")}
 
 
 class PodGroupController:

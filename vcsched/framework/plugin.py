@@ -78,6 +78,8 @@ class Plugin:
     """What queues deserved in the last session, float64[C, rows] by row of the queue table; of a plugin that knows."""
     sharing: Settings | None = None
     """The shared devices that the cluster state is to follow; of the plugin that chooses their cards."""
+    stage_hold_s: float = 0.0
+    """How long resources are held for the later stages of a gang; of the plugin that starts gangs whole."""
 
     def __init__(self, args: Arguments) -> None:
         self.args = args

@@ -9,6 +9,7 @@ A job with a reservation reports that instead. `reporting.refusals` chooses amon
 from __future__ import annotations
 
 from datetime import UTC, datetime
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.cache.devices.reporting import about_devices
@@ -20,7 +21,19 @@ from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
-from vcsched.model.waiting.notes import ANY, INCOMPLETE, LIMIT, NO_ROOM, RESERVED, SHARE, UNFIT, UNMET, WAITS, Why
+from vcsched.model.waiting.notes import (
+    ANY,
+    INCOMPLETE,
+    LIMIT,
+    NO_ROOM,
+    RESERVED,
+    SHARE,
+    TOPOLOGY,
+    UNFIT,
+    UNMET,
+    WAITS,
+    Why,
+)
 from vcsched.model.waiting.texts import first_unfit
 
 if TYPE_CHECKING:
@@ -40,7 +53,7 @@ def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     held = _with_hold(cache, job, found)
     context = " (held)" if held is not found else " (not admitted)" if job.pending_phase else ""
     found = _with_pause(cache, compat, job, in_shard(cache, held))
-    found = with_deferral(cache, job, found)
+    found = with_later_pods(cache, job, with_deferral(cache, job, found))
     if found is None or not context or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT):
         return found
     return Why(found.stage, found.sentence, found.cause, found.text, context)
@@ -84,6 +97,30 @@ def with_deferral(cache: SchedulerCache, job: Job, found: Why | None) -> Why | N
     return Why(found.stage, f"{found.sentence}; {deferral.sentence}{latest}", found.cause, found.text, " (deferred)")
 
 
+def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+    """Add to a reason about a lack of resources that it counts pods which do not exist yet."""
+    if found is None or job.derived is None or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, TOPOLOGY):
+        return found
+    count, _ = cache.derived.stages.awaited(job)
+    if not count:
+        return found
+    later = f"with {_pods(count)} that its operator creates later"
+    return Why(found.stage, f"{later}: {found.sentence}", found.cause, found.text, found.context)
+
+
+def waits_for_later_pods(cache: SchedulerCache, job: Job) -> Why | None:
+    """Return the reason of a gang that has its nodes, and holds some for pods that do not exist yet, or None."""
+    count, until = cache.derived.stages.awaited(job)
+    if not count or until == inf:
+        return None
+    sentence = f"its operator has yet to create {_pods(count)}; resources are held until {_time_text(cache, until)}"
+    return Why("later stage", sentence)
+
+
+def _pods(count: int) -> str:
+    return "1 pod" if count == 1 else f"{count:,} pods"
+
+
 def _time_text(cache: SchedulerCache, at: float) -> str:
     when = datetime.fromtimestamp(at, UTC)
     is_today = when.date() == datetime.fromtimestamp(cache.clock(), UTC).date()
@@ -99,7 +136,9 @@ def _with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None
     hold = None if task is None else cache.holds.against(task)
     if hold is None:
         return found
-    whom = hold.job_key if hold.job_key.startswith(f"{job.namespace}/") else "a job of another namespace"
+    holder = cache.cluster_state.jobs.get(hold.job_key)
+    name = f"{job.namespace}/{holder.derived.name}" if holder is not None and holder.derived else hold.job_key
+    whom = name if hold.job_key.startswith(f"{job.namespace}/") else "a job of another namespace"
     held = f"idle resources of node {hold.node_name} are held for {whom}, which waits for {hold.waits_for}"
     return Why(found.stage, f"{held}; {found.sentence}", found.obstacle.partition(": ")[2], found.text)
 

@@ -178,7 +178,8 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        cache.holds.record(self.journal, cache.successors.expected, cache.binder.volume_binds.tasks())
+        unbound = cache.binder.volume_binds.tasks() + cache.derived.stages.held()
+        cache.holds.record(self.journal, cache.successors.expected, unbound)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -323,6 +324,9 @@ class Session(SessionAliases):
         """Bind an allocated task. If a plugin fails to give its annotations the bind goes ahead, so that the gang is
         bound whole."""
         assert task.node is not None
+        if task.is_placeholder:
+            self.cache.derived.stages.bind(task)
+            return
         self.cache.binder.bind(task, task.node, self._annotations(task) if self.binding.registered else None)
 
     def _annotations(self, task: Task) -> dict[str, str] | None:

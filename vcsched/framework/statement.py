@@ -200,7 +200,10 @@ class Statement:
                     ssn.blocked_jobs.lift(task.job)  # so that it is placed on its nominated nodes
             elif op.kind == EVICT:
                 lost = self._work_lost() if lost is None else lost
-                ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
+                if task.is_placeholder:
+                    ssn.cache.derived.stages.evict(task)
+                else:
+                    ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
                 if op.node is not None:
                     ssn.cluster_state.freed_log.rows.append(op.node.row)
         if self.ops:

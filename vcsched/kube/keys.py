@@ -51,17 +51,25 @@ KUEUE_GROUP = "kueue.x-k8s.io/pod-group-name"
 """Pod label: Plain pods with the same value form a gang."""
 KUEUE_GROUP_SIZE = "kueue.x-k8s.io/pod-group-total-count"
 """Pod annotation: The minimum of a gang of plain pods."""
+KUEUE_FAST_ADMISSION = "kueue.x-k8s.io/pod-group-fast-admission"  # pod annotation: the pods come one by one
 JOBSET_ROLE = "jobset.sigs.k8s.io/replicatedjob-name"
+JOBSET_NAME = "jobset.sigs.k8s.io/jobset-name"
+JOBSET_JOB_KEY = "jobset.sigs.k8s.io/job-key"
+JOBSET_PRIORITY = "jobset.sigs.k8s.io/priority"  # placement is exclusive among pods with an equal value
+JOBSET_NODE_SELECTOR = "alpha.jobset.sigs.k8s.io/node-selector"  # annotation: exclusive placement on labelled nodes
 JOBSET_EXCLUSIVE = "alpha.jobset.sigs.k8s.io/exclusive-topology"  # annotation of a JobSet or of a Job template
 LWS_NAME = "leaderworkerset.sigs.k8s.io/name"
 LWS_GROUP_INDEX = "leaderworkerset.sigs.k8s.io/group-index"
 LWS_WORKER_INDEX = "leaderworkerset.sigs.k8s.io/worker-index"
+LWS_GROUP_KEY = "leaderworkerset.sigs.k8s.io/group-key"
 LWS_SIZE = "leaderworkerset.sigs.k8s.io/size"  # pod annotation
 LWS_EXCLUSIVE = "leaderworkerset.sigs.k8s.io/exclusive-topology"  # this and the next: annotations of the set
 LWS_SUBGROUP_EXCLUSIVE = "leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology"
 KUBEFLOW_REPLICA_TYPE = "training.kubeflow.org/replica-type"
+KUBEFLOW_JOB_NAME = "training.kubeflow.org/job-name"
 KUBEFLOW_JOB_ROLE = "training.kubeflow.org/job-role"
 RAY_GROUP = "ray.io/group"
+RAY_REPLICA = "ray.io/worker-group-replica-name"
 RAY_PRIORITY_CLASS = "ray.io/priority-class-name"
 SPARK_APPLICATION = "sparkoperator.k8s.io/app-name"
 SPARK_SELECTOR = "spark-app-selector"

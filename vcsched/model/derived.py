@@ -13,8 +13,8 @@ class Derived:
     """The origin of a job whose PodGroup exists in the cache only."""
 
     __slots__ = (
-        "about", "groups", "is_evicted_whole", "is_missing", "is_staged", "kind", "labels", "name", "names",
-        "never_preempts", "note", "obstacle", "sent",
+        "about", "groups", "is_evicted_whole", "is_exclusive", "is_missing", "is_staged", "kind", "labels", "name",
+        "names", "needs_admission", "never_preempts", "note", "obstacle", "sent", "started",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -27,6 +27,9 @@ class Derived:
         self.is_missing = False  # whether that is an object that does not exist
         self.note = ""
         self.is_staged = False  # its minimum depends on the pods that exist
+        self.started: frozenset[str] = frozenset()  # the roles of a staged gang that have had their minimum on nodes
+        self.is_exclusive = False  # its operator gives each replica a domain of its own
+        self.needs_admission = False  # its user has stated `minResources`
         self.is_evicted_whole = False
         self.never_preempts = False
         self.groups: tuple[Workload, ...] = ()  # PodGroups of Kubernetes, which get conditions

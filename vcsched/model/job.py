@@ -185,6 +185,13 @@ class Job:
         """Whether its group of Kubernetes asks that all pods be evicted together, also those above the minimum."""
         return self.derived is not None and self.derived.is_evicted_whole
 
+    def counts_of_existing(self) -> Counts:
+        """Return `counts` without the placeholders for pods that an operator creates later."""
+        counts = list(self.counts)
+        for task in self.tasks.values() if self.derived is not None and self.derived.is_staged else ():
+            counts[task.status] -= task.is_placeholder
+        return counts
+
     def is_ready(self) -> bool:
         return readiness.counted(self.counts) >= self.min_available
 

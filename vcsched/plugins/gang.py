@@ -60,6 +60,12 @@ class Gang(Plugin):
         self._complete_within_s = args.duration_s(
             "complete-within", "5m", about="How long a partially bound gang may hold its nodes."
         )
+        self.stage_hold_s = args.duration_s(
+            "stage-hold",
+            "15m",
+            about="How long resources are held for pods that an operator creates later; 0s: not at all.",
+            may_be_zero=True,
+        )
         self._pieces: dict[str, Pieces] = {}  # by job key
 
     def open(self, ssn: Session) -> None:

@@ -68,8 +68,7 @@ def test_one_object_of_each_kind_is_a_gang_in_its_queue(server, cluster, daemon,
         named = [(each.get("name", "").removeprefix("default/"), each["needs"]) for each in waiting]
         return sorted((name.partition("-")[0], needs) for name, needs in named)
 
-    # The driver of Spark is alone until it runs.
-    expected = {kind.lower(): minimum for kind, (_, minimum) in samples().items()} | {"sparkapplication": 1}
+    expected = {kind.lower(): minimum for kind, (_, minimum) in samples().items()}
     cluster.wait(lambda: minima() == sorted(expected.items()))
     cluster.wait(lambda: told(server, "queue team"))
     assert not bound(server)

@@ -11,8 +11,11 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from vcsched.cache.derived import ray
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
-from vcsched.cache.derived.podgroup import Obstacle, derive, leaves
+from vcsched.cache.derived.minima import roles_of
+from vcsched.cache.derived.podgroup import Obstacle, derive, follows_roles, leaves
+from vcsched.cache.derived.stages import Stages
 from vcsched.cache.handlers import podgroups, pods
 from vcsched.kube import keys
 from vcsched.kube.link import Event, Reference
@@ -37,11 +40,13 @@ class DerivedGangs:
     def __init__(self, cache: SchedulerCache) -> None:
         self.workloads = Workloads(cache.options.gangs_from)
         self.unused: dict[str, PodGroup | None] = {}
+        self.stages = Stages(cache, self.left)
         self._cache = cache
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
         self._read: dict[Job, list[Name]] = {}  # the same by job
         self._changed: dict[Name, bool] = {}  # since `settle`: whether pods may be in other gangs now
         self._deleted: set[Name] = set()  # owners that are kept until their pods are gone
+        self._of_kuberay: dict[Job, PodGroup] = {}  # as the API server has them
         self._stale: dict[Job, None] = {}
         self._last: tuple[Pod, Member | None] | None = None  # a new pod is asked about twice
         if cache.options.gangs_from:
@@ -63,6 +68,8 @@ class DerivedGangs:
         member = self.member(task.pod)
         self._track(job)
         if member is None:
+            if job in self._of_kuberay:
+                self._stale[job] = None
             if self.unused and (group := self.unused.pop(job.key, None)) is not None:
                 podgroups.upsert(self._cache, group)
             return
@@ -71,7 +78,7 @@ class DerivedGangs:
         self.changed(job, task.pod)
 
     def left(self, job: Job) -> None:
-        """Note that a derived gang has lost a pod."""
+        """Note that a derived gang has lost a pod, or that one has another status."""
         if job.derived is not None and (job.derived.is_staged or job.derived.obstacle):
             self._stale[job] = None
 
@@ -90,6 +97,8 @@ class DerivedGangs:
 
     def _dropped(self, job: Job) -> None:
         self._stale.pop(job, None)
+        self._of_kuberay.pop(job, None)
+        self.stages.drop(job)
         for name in self._read.pop(job, ()):
             self._readers[name].remove(job)
             if not self._readers[name]:
@@ -112,6 +121,18 @@ class DerivedGangs:
             self.unused[key_of(group)] = group
         return is_unused
 
+    def completed(self, group: PodGroup) -> PodGroup:
+        """Return a PodGroup as it is to be scheduled. One of KubeRay is completed again as its pods come."""
+        job = self._cache.groups.job(key_of(group))
+        if not ray.is_made_by_kuberay(group):
+            self._of_kuberay.pop(job, None)
+            return group
+        self._of_kuberay[job] = group
+        self._last, self.workloads.looked_up = None, []
+        found = ray.completed(group, job.tasks.values(), self.workloads)
+        self._track(job)
+        return found
+
     # ---------------------------------------------------------------- workloads and namespaces
 
     def upsert(self, workload: Workload) -> None:
@@ -130,7 +151,7 @@ class DerivedGangs:
         resource = KINDS[type(obj)]
         source = kinds.BY_KIND.get((resource.api_version, resource.kind))
         is_known = obj.metadata.uid in self.workloads.by_uid
-        if source is not None and (is_known or not kinds.INHERITED.isdisjoint(obj.metadata.annotations)):
+        if source is not None and (is_known or any(map(kinds.is_inherited, obj.metadata.annotations))):
             self.upsert(kinds.from_metadata(source, resource.api_version, obj.metadata))
 
     def delete(self, uid: str) -> None:
@@ -176,7 +197,7 @@ class DerivedGangs:
             for job, regroups in jobs.items():
                 if regroups:
                     self._regroup(job)
-                if job.derived is not None:
+                if job.derived is not None or job in self._of_kuberay:
                     self._stale[job] = None
         while self._stale:
             stale, self._stale = self._stale, {}
@@ -188,29 +209,41 @@ class DerivedGangs:
 
     def _regroup(self, job: Job) -> None:
         names = self._cache.options.scheduler_names
-        for task in [task for task in job.tasks.values() if task.pod.spec.scheduler_name in names]:
+        for task in [task for task in _existing(job) if task.pod.spec.scheduler_name in names]:
             pods.read_again(self._cache, (task,))
             if task.job is job:
                 self._track(job)
 
     def _derive(self, job: Job) -> None:
         derived, cache = job.derived, self._cache
-        task = next(reversed(job.tasks.values()), None)
-        if derived is None or task is None:
+        if job.obj is not None and (given := self._of_kuberay.get(job)) is not None:
+            if (group := self.completed(given)).spec != job.obj.spec:
+                cache.groups.apply(group)
             return
-        member = self.member(task.pod)
+        tasks = _existing(job)
+        if derived is None or not tasks:
+            self.stages.drop(job)
+            return
+        member = self.member(tasks[-1].pod)
         if member is None or member.key != job.key:  # its owner was replaced
+            self.stages.drop(job)
             if job.obj is None:
                 self._regroup(job)
             return
         origin = member.origin
         _describe(derived, member)
+        self._track(job)
         try:
             is_kubernetes = origin is not None and origin.source in (kinds.POD_GROUP.name, kinds.COMPOSITE.name)
             derived.groups = (origin,) if origin is not None and origin.source == kinds.POD_GROUP.name else ()
             groups = leaves(self.workloads, origin) if origin is not None and is_kubernetes else []
             derived.groups = tuple(groups)
-            group = derive(job, member, groups, cache.groups.default_queue(job.namespace))
+            if origin is not None and derived.is_staged and follows_roles(origin, member.chain, tasks):
+                self.stages.update(job, origin, roles_of(origin, tasks), tasks)
+            else:
+                self.stages.drop(job)
+            self._stale.pop(job, None)  # by its own placeholders
+            group = derive(job, tasks, member, groups, cache.groups.default_queue(job.namespace))
         except Obstacle as obstacle:
             self._refuse(job, derived, obstacle)
             return
@@ -236,6 +269,10 @@ class DerivedGangs:
         self._cache.cluster_state.touched[job.key] = job
 
 
+def _existing(job: Job) -> list[Task]:
+    return [task for task in job.tasks.values() if not task.is_placeholder]
+
+
 def _describe(derived: Derived, member: Member) -> None:
     """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
     origin = member.origin
@@ -248,7 +285,9 @@ def _describe(derived: Derived, member: Member) -> None:
     shown = origin if origin.source == kinds.JOB.name else shown
     derived.kind, derived.name = kinds.BY_NAME[shown.source].kind, shown.metadata.name
     derived.about, derived.note, derived.labels = _about(shown), origin.note, member.chain[-1].metadata.labels
-    derived.is_staged = any(role.is_deferred for role in origin.roles)
+    derived.is_staged = any(role.is_staged or role.finished for role in origin.roles)
+    derived.is_exclusive = any(role.exclusive for role in origin.roles)
+    derived.needs_admission = origin.min_resources is not None
 
 
 def _about(workload: Workload) -> Reference:
@@ -258,4 +297,4 @@ def _about(workload: Workload) -> Reference:
 
 def _without_status(workload: Workload) -> Workload:
     meta = replace(workload.metadata, resource_version="", generation=0)
-    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, conditions=())
+    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, is_stopped=False, conditions=())

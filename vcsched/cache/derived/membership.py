@@ -10,6 +10,7 @@ from vcsched.kube.objects import Pod, Workload
 from vcsched.kube.workloads import kinds, owners
 from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, labelled_owner
 from vcsched.model import podflags
+from vcsched.model.generated_group import network_topology
 
 TOPOLOGY = frozenset(keys.TOPOLOGY_ANNOTATIONS)
 _DEEPEST = 8  # owners and parents may form a cycle
@@ -78,6 +79,11 @@ class Workloads:
             return self._of_group(pod, group.name)
         return self._of_owner(pod) if self._reads_owners else None
 
+    def controller(self, pod: Pod) -> Workload | None:
+        """Return the controller of a pod, if it is known."""
+        ref = controller_of(pod.metadata)
+        return None if ref is None else self._find(*ref)
+
     def _find(self, name: Name, uid: str = "") -> Workload | None:
         self.looked_up.append(name)
         found = self.by_name.get(name)
@@ -119,7 +125,8 @@ class Workloads:
         chain = chain or self._chain(controller_of(meta))
         origin = None
         for each in chain[:1] if is_annotated or is_labelled else chain:
-            if origin is None or each.source in _FORMING:
+            # A Job of a RayCluster cleans up after it.
+            if origin is None or (each.source in _FORMING and each.source != "raycluster"):
                 origin = each
         if origin is None:
             return None if is_annotated else _of_labels(pod)
@@ -136,6 +143,10 @@ class Workloads:
         elif origin.roles and not (role and any(each.name == role for each in origin.roles)):
             label = kinds.BY_NAME[origin.source].role_label
             role = meta.labels.get(label) or meta.labels.get(keys.KUBEFLOW_REPLICA_TYPE) or role
+        if meta.labels.get(keys.KUBEFLOW_REPLICA_INDEX) == "0" and any(
+            r.name == owners.RENDEZVOUS for r in origin.roles
+        ):
+            role = owners.RENDEZVOUS
         return Member(intern(key), intern(role), name_of(origin), origin, chain)
 
 
@@ -150,6 +161,8 @@ def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own
     if any(not TOPOLOGY.isdisjoint(each.metadata.annotations) for each in chain if each.metadata.annotations):
         return True
     is_generated = keys.GROUP_NAME in given
+    if not is_generated and network_topology(given) is not None:
+        return True
     if keys.GROUP_MIN_MEMBER in given or (is_generated and keys.GROUP_MIN_MEMBER in chain[0].metadata.annotations):
         inherited = {name for each in chain for name in each.metadata.annotations}
         adds_queue = keys.QUEUE_NAME in inherited and not given.get(keys.QUEUE_NAME)
@@ -162,6 +175,8 @@ def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own
 def _of_labels(pod: Pod) -> Member | None:
     """Return the place of a pod whose labels alone group it: one of `spark-submit`, or of a plain group of Kueue."""
     meta = pod.metadata
+    if meta.annotations.get(keys.KUEUE_FAST_ADMISSION) == "true":
+        return None  # as in a StatefulSet, the others may be created only when this one runs
     for source, label in (("kueue", keys.KUEUE_GROUP), ("spark", keys.SPARK_SELECTOR)):
         if name := meta.labels.get(label):
             role = podflags.role(pod) or meta.labels.get(keys.SPARK_ROLE, "")

@@ -2,20 +2,28 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
 from vcsched.cache.derived.membership import TOPOLOGY, Member, Workloads
+from vcsched.cache.derived.minima import role_minima, roles_of
+from vcsched.cache.derived.ray import replica_policies
 from vcsched.kube import keys
-from vcsched.kube.objects import ObjectMeta, OwnerReference, PodGroup, PodGroupSpec, PodGroupStatus, Workload
-from vcsched.kube.workloads import kinds, owners
+from vcsched.kube.objects import (
+    ObjectMeta,
+    PodGroup,
+    PodGroupSpec,
+    PodGroupStatus,
+    Workload,
+)
+from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import number_in
-from vcsched.model.status import FAILED, RELEASING
+from vcsched.kube.workloads.references import reference_to
+from vcsched.model import generated_group
+from vcsched.model.amounts.resources import quantities
 
 if TYPE_CHECKING:
-    from vcsched.kube.objects.workload import Role
+    from vcsched.kube.objects.base import Quantities
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -52,9 +60,9 @@ def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Worklo
     return [leaf for child in children for leaf in leaves(workloads, child, depth + 1)]
 
 
-def derive(job: Job, member: Member, groups: list[Workload], default_queue: str) -> PodGroup:
-    """Return the PodGroup of a job that has pods. `groups` are its `leaves`, if any. Raises `Obstacle`."""
-    origin, tasks = member.origin, list(job.tasks.values())
+def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], default_queue: str) -> PodGroup:
+    """Return the PodGroup of a job with these existing pods. `groups` are its `leaves`, if any. Raises `Obstacle`."""
+    origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])
     if origin is None and source is not None:
         text = f"{source.kind} {job.namespace}/{member.name[2]} of {source.group} does not exist; create it"
@@ -69,35 +77,36 @@ def derive(job: Job, member: Member, groups: list[Workload], default_queue: str)
     elif is_group:
         minimum, roles = _of_group(origin, groups, tasks[0])
     else:
-        minimum, roles = _of_owner(origin, chain, inherited, tasks)
+        minimum, roles = _of_owner(job, origin, chain, inherited, tasks)
     own = next((each.metadata.annotations.get(keys.QUEUE_NAME) for each in chain[:1] if is_group), None)
     first = min(tasks, key=lambda task: task.created).pod.metadata
     is_shared = origin is None or job.name.count(":") > 2  # one object, several gangs
     meta = origin.metadata if origin is not None and not is_shared else first
+    copied = {name: text for name, text in inherited.items() if name not in _NOT_COPIED}
+    asking = (generated_group.network_topology(task.pod.metadata.annotations) for task in job.tasks.values())
+    stated = origin.min_resources if origin is not None else None
     return PodGroup(
         metadata=ObjectMeta(
             name=job.name,
             namespace=job.namespace,
             uid=job.uid or meta.uid,
             creation_timestamp=job.obj.metadata.creation_timestamp if job.obj is not None else meta.creation_timestamp,
-            annotations={name: text for name, text in inherited.items() if name not in _NOT_COPIED},
-            owner_references=() if origin is None or is_shared else (_reference(origin),),
+            annotations=copied | generated_group.annotations(first.annotations),
+            labels=generated_group.labels(first.labels),
+            owner_references=() if origin is None or is_shared else (reference_to(origin),),
         ),
         spec=PodGroupSpec(
             min_member=max(1, minimum),
-            min_task_member=roles if len(roles) > 1 else {},
+            min_task_member=roles if len({*roles, *(task.role for task in tasks)}) > 1 else {},
             queue=own or _queue_of_pods(tasks) or inherited.get(keys.QUEUE_NAME) or default_queue,
             priority_class_name=next((each.priority_class for each in chain if each.priority_class), "")
             or max(tasks, key=lambda task: task.pod.spec.priority or 0).pod.spec.priority_class_name,
-            min_resources=origin.min_resources if origin is not None else None,
+            min_resources=stated or _min_resources(job, max(1, minimum), roles),
+            network_topology=next(filter(None, asking), None),
+            sub_group_policy=replica_policies(origin, tasks) if origin is not None else (),
         ),
         status=PodGroupStatus(succeeded=origin.succeeded if origin is not None else 0),
     )
-
-
-def _reference(origin: Workload) -> OwnerReference:
-    meta, kind = origin.metadata, kinds.BY_NAME[origin.source].kind
-    return OwnerReference(api_version=origin.api_version, kind=kind, name=meta.name, uid=meta.uid, controller=True)
 
 
 def _number(meta: ObjectMeta, annotation: str, kind: str) -> int:
@@ -126,56 +135,48 @@ def _of_group(origin: Workload, groups: list[Workload], task: Task) -> tuple[int
     return role.minimum, {}
 
 
+def _stated_minimum(origin: Workload, chain: list[Workload]) -> int | None:
+    """Return the minimum in an annotation of the origin or of its owners, or None. Raises `Obstacle`."""
+    for each in chain[chain.index(origin) :]:
+        for annotation in kinds.MINIMUM_ANNOTATIONS:
+            if annotation in each.metadata.annotations:
+                return _number(each.metadata, annotation, kinds.BY_NAME[each.source].kind)
+    return None
+
+
+def follows_roles(origin: Workload, chain: list[Workload], tasks: list[Task]) -> bool:
+    """Return whether a gang needs the minimum of each role. It does not if a user has asked for fewer pods, or if the
+    operator labels its pods otherwise than expected. Raises `Obstacle`."""
+    names, said = {role.name for role in origin.roles}, _stated_minimum(origin, chain)
+    if said is not None and said < origin.minimum:
+        return False
+    return all(task.role in names and keys.GROUP_MIN_MEMBER not in task.pod.metadata.annotations for task in tasks)
+
+
 def _of_owner(
-    origin: Workload, chain: list[Workload], inherited: dict[str, str], tasks: list[Task]
+    job: Job, origin: Workload, chain: list[Workload], inherited: dict[str, str], tasks: list[Task]
 ) -> tuple[int, dict[str, int]]:
     """Return the minimum of an owner's gang, and that of each role."""
     youngest = max(tasks, key=lambda task: task.created).pod.metadata
     if keys.GROUP_MIN_MEMBER in youngest.annotations:
         return _number(youngest, keys.GROUP_MIN_MEMBER, "pod"), {}
-    roles, minimum = origin.roles, origin.minimum
-    if origin.source == kinds.LEADER_WORKER_SET.name and (size := number_in(youngest.annotations.get(keys.LWS_SIZE))):
-        # During a rolling update, old replicas keep their size.
-        roles = tuple(replace(each, minimum=size - 1) if each.name == owners.WORKER else each for each in roles)
-        minimum = size
-    wanted = _role_minima(roles, tasks)
-    absent = sum(each.minimum for each in roles) - sum(wanted.values())
-    for each in chain[chain.index(origin) :]:
-        for annotation in kinds.MINIMUM_ANNOTATIONS:
-            if annotation in each.metadata.annotations:
-                said = _number(each.metadata, annotation, kinds.BY_NAME[each.source].kind)
-                return min(said, origin.size - absent) if origin.size else said, {}
+    wanted = role_minima(job, origin, roles_of(origin, tasks))
+    absent = sum(each.minimum for each in origin.roles) - sum(wanted.values())
+    roles = {name: least for name, least in wanted.items() if least} if follows_roles(origin, chain, tasks) else {}
+    if (said := _stated_minimum(origin, chain)) is not None:
+        return min(said, origin.size - absent) if origin.size else said, roles
     if origin.source == kinds.JOB.name and not TOPOLOGY.isdisjoint((*inherited, *youngest.annotations)):
         return origin.size, {}
-    # Where an operator labels its pods otherwise than expected, only their number counts.
-    is_labelled = all(task.role in wanted for task in tasks)
-    return minimum - absent, {name: least for name, least in wanted.items() if least and is_labelled}
+    return origin.minimum - absent, roles
 
 
-def _role_minima(roles: tuple[Role, ...], tasks: list[Task]) -> dict[str, int]:
-    """Return the minimum of each role at the gang's present stage.
-
-    A deferred role counts from its first pod on. From then on, roles that have no pending pod count with the pods that
-    they have, since they may have ended.
-    """
-    if not any(role.is_deferred for role in roles):
-        return {role.name: role.minimum for role in roles}
-    live = [task for task in tasks if task.status not in (FAILED, RELEASING)]
-    there = Counter(task.role for task in live)
-    waiting = {task.role for task in live if not task.node_name}
-    has_advanced = any(role.is_deferred and there[role.name] for role in roles)
-    minima = {}
-    for role in roles:
-        least = role.minimum
-        if role.later is not None and any(_is_past_start(task, least) for task in live if task.role == role.name):
-            least = role.later
-        if role.name not in waiting and (role.is_deferred or has_advanced):
-            least = min(least, there[role.name])
-        minima[role.name] = least
-    return minima
-
-
-def _is_past_start(executor: Task, initial: int) -> bool:
-    """Whether an executor of Spark shows that the initial ones have started."""
-    number = number_in(executor.pod.metadata.labels.get(keys.SPARK_EXECUTOR_ID)) or 0
-    return bool(executor.node_name) or number > initial
+def _min_resources(job: Job, minimum: int, roles: dict[str, int]) -> Quantities:
+    """Return the requests of a gang's minimum. Pods that no role's minimum needs count as one of the largest role."""
+    requests = {task.role: task.request for task in job.tasks.values()}
+    counts = Counter({role: least for role, least in roles.items() if role in requests})
+    counts[max(requests, key=lambda role: sum(job.role_counts[role]))] += max(0, minimum - sum(roles.values()))
+    total: dict[str, float] = defaultdict(float)
+    for role, count in counts.items():
+        for name, amount in requests[role].by_name.items():
+            total[name] += count * amount
+    return {**quantities(total)}

@@ -88,7 +88,7 @@ class Devices:
 
     def expects_claims_of(self, task: Task) -> bool:
         """Return whether a pod may be placed before its claims are created: in a simulation, or as the placeholder of a
-        gang's lost pod."""
+        gang's lost or later pod."""
         return self.is_simulated or _is_placeholder(task.uid)
 
     def begin_session(self) -> None:
@@ -327,7 +327,7 @@ class Devices:
 
 
 def _is_placeholder(uid: str) -> bool:
-    """Return whether a uid is one that `cache.successors` gives to the placeholder of a lost pod."""
+    """Return whether a uid is that of a placeholder, for a lost pod or for one of a later stage."""
     return " " in uid
 
 

@@ -30,6 +30,8 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
             cache.groups.remove(known)
         return f"{excess}; its pods are not scheduled"
     if known is None or known.obj is None or not is_older(obj, known.obj):
+        if cache.options.gangs_from:
+            obj = cache.derived.completed(obj)
         if known is None or not _says_the_same(known, obj):
             return "; ".join(_flaws(cache, cache.groups.apply(obj), obj))
         _show_status(cache, known, obj)

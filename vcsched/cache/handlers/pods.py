@@ -214,6 +214,8 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.lingering.terminating(task, cache.clock(), cache.steady())
     if task.job is not None:
         cache.accounting.touch(task.job)
+        if task.job.derived is not None:
+            cache.derived.left(task.job)
         if status in (FAILED, RELEASING):
             cache.successors.lost(task)
         elif status == SUCCEEDED:
@@ -313,8 +315,8 @@ def _unpark(cache: SchedulerCache, task: Task) -> None:
 
 
 def _forget_bind(cache: SchedulerCache, task: Task) -> None:
-    """A bind that waits for volumes is not sent any more."""
-    if cache.binder.volume_binds:
+    """A bind that waits for volumes is not sent any more, and what was chosen for it is free again."""
+    if cache.binder.volume_binds or task.is_placeholder:
         cache.binder.volume_binds.forget(task)
 
 

@@ -34,7 +34,10 @@ def verify_storage(cluster_state: ClusterState, *, inside_session: bool) -> None
                 chosen.add(claim.choice.volume.name)
             for uid in claim.choice.holders if not inside_session else ():
                 holder = cluster_state.tasks.get(uid)
-                same(who, "chosen outside a session for", holder is not None and holder.status == BINDING, True)
+                is_held = holder is not None and (
+                    holder.status == BINDING or (holder.is_placeholder and holder.assumed)
+                )
+                same(who, "chosen outside a session for", is_held, True)
     same("claims", "used and not known", users, {})
     _verify_used(cluster_state)
     free: dict[str, set[str]] = {name: set() for name in storage.pools}

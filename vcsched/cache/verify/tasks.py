@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.handlers import pods
 from vcsched.cache.verify.differences import same, same_objects
-from vcsched.model.status import ALLOCATED, BINDING, NAMES, PENDING, PIPELINED, RELEASING, TERMINATED
+from vcsched.model.status import ALLOCATED, BINDING, BOUND, NAMES, PENDING, PIPELINED, RELEASING, TERMINATED
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -71,6 +71,7 @@ def _verify_settled(task: Task, who: str) -> None:
     same(who, "standing operation outside a session", task.op, None)
     same(who, f"attempt, with status {status}", task.attempt is not None and task.status != PENDING, False)
     same(who, "after_eviction outside a session", task.after_eviction, False)
-    same(who, f"assumed, with status {status}", task.assumed and task.status not in (BINDING, RELEASING), False)
+    may_be_assumed = task.status in (BINDING, RELEASING) or (task.is_placeholder and task.status == BOUND)
+    same(who, f"assumed, with status {status}", task.assumed and not may_be_assumed, False)
     same(who, "Binding, but not assumed", task.status == BINDING and not task.assumed, False)
     same(who, "Pending, but on a node", task.status == PENDING and task.node is not None, False)

@@ -79,6 +79,8 @@ class StatusWriter:
         if stands and (not obstacle or said.obstacle is None) and not texts.is_news(said.text, message):
             return False
         task.marked = Mark(reason, message, obstacle, nominated or said.nominated)
+        if task.is_placeholder:
+            return True
         number = self._outbox.number(self._marked, task)
         self._outbox.send(
             PodStatus(
@@ -110,9 +112,11 @@ class StatusWriter:
         """Remove a nominated node that no longer takes the pod, so that other pods can use its room."""
         if task.uid in self._clearing:
             return
-        self._clearing.add(task.uid)
         if (said := task.marked) is not None:
             task.marked = Mark(said.reason, said.text, said.obstacle, "")
+        if task.is_placeholder:
+            return
+        self._clearing.add(task.uid)
         number = self._outbox.number(lambda uid, wrote: self._clearing.discard(uid), task.uid)
         self._outbox.send(
             PodStatus(

@@ -63,12 +63,13 @@ def _batch_job(job: Job) -> str:
 
 
 def _gang(job: Job) -> Gang:
-    statuses = {NAMES[status].lower(): job.counts[status] for status in range(STATUSES) if job.counts[status]}
+    counts = job.counts_of_existing()
+    statuses = {NAMES[status].lower(): counts[status] for status in range(STATUSES) if counts[status]}
     invalid = sum(bool(task.flaw) for task in job.tasks.values()) if job.gated_count else 0
     return Gang(
         needs=job.min_available,
-        created=readiness.valid(job.counts),
-        placed=readiness.ready(job.counts),
+        created=readiness.valid(counts),
+        placed=readiness.ready(counts),
         gated=job.gated_count - invalid,
         invalid=invalid,
         statuses=statuses,

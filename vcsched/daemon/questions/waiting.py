@@ -100,7 +100,7 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
         age_seconds=age(cache, job.created),
         placed=readiness.ready(job.counts),
         needs=job.min_available,
-        created=readiness.valid(job.counts),
+        created=readiness.valid(job.counts_of_existing()),
         name=called(job) if job.bare or job.derived is not None else "",
         pods=sorted(task.name for task in job.pending.values())[:MOST] if job.bare else [],
     )
@@ -109,12 +109,16 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
 def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job. It is refused once and not again while nothing has helped it, so who has the room is
     looked up again."""
-    why = reasons.why(cache, compat, job) or reasons.waits_for_volumes(cache, job)
+    why = (
+        reasons.why(cache, compat, job)
+        or reasons.waits_for_volumes(cache, job)
+        or reasons.waits_for_later_pods(cache, job)
+    )
     if why is not None and why.stage == NO_ROOM and job.refusal is not None and job.refusal.stage == NO_ROOM:
         if (fresh := lack_of_nodes(cache.holdings, job, needs_of(job))) is None:
             return why
         fresh = Why(fresh.stage, fresh.sentence + job.refusal.remark, fresh.cause, fresh.text)
-        return reasons.with_deferral(cache, job, reasons.in_shard(cache, fresh))
+        return reasons.with_later_pods(cache, job, reasons.with_deferral(cache, job, reasons.in_shard(cache, fresh)))
     return why
 
 

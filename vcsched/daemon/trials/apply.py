@@ -11,7 +11,7 @@ from vcsched.conf.findings import did_you_mean
 from vcsched.daemon.questions.schema import Planned, Reason
 from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.life import upserts
-from vcsched.daemon.trials.workloads import why_no_pods
+from vcsched.daemon.trials.workloads import LATE, why_no_pods
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
 from vcsched.kube.workloads.kinds import OWNERS
@@ -92,7 +92,7 @@ def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str,
             continue
         for task in job.tasks.values():
             meta = task.pod.metadata
-            if meta.deletion_timestamp is not None:
+            if meta.deletion_timestamp is not None or task.is_placeholder:
                 continue
             found["v1", KINDS[Pod].kind, namespace, meta.name].append(task)
             direct = {(owner.kind, owner.name) for owner in meta.owner_references}
@@ -143,7 +143,7 @@ def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
         shapes = list({repr(pod.spec): pod for pod in wanted}.values())
         if len(live) > len(wanted) or not all(any(_alike(pod, task.pod) for pod in shapes) for task in live):
             raise ManifestError(f"{where} with other pods; {_ANOTHER_NAME}")
-        if 0 < len(live) < len(wanted):
+        if 0 < len(live) < sum(LATE not in pod.metadata.annotations for pod in wanted):
             raise ManifestError(f"{where} with {len(live):,} of {len(wanted):,} pods; {_ANOTHER_NAME}")
         return []
     if wanted and not all(_alike(wanted[0], task.pod) for task in live or tasks):
@@ -185,6 +185,7 @@ def _alike(wanted: Pod, found: Pod) -> bool:
 def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
     """Create the objects of an entry, and return the tasks of its pods."""
     state = life.cache.cluster_state
+    objects = [obj for obj in objects if LATE not in obj.metadata.annotations]
     pods = [obj for obj in objects if isinstance(obj, Pod)]
     if pods and entry.kind == "StatefulSet" and entry.given["spec"].get("podManagementPolicy") != "Parallel":
         # Its controller waits for each pod to be ready, so a gang never gets the second one.

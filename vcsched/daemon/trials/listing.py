@@ -109,6 +109,7 @@ def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
 
 def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, position: int | None) -> ListedJob:
     tasks = [task for task in job.tasks.values() if task.status not in TERMINATED]
+    existing = job.counts_of_existing()
     kind, name = _as_kubectl_has_it(job)
     return ListedJob(
         pod_group=job.key,
@@ -118,12 +119,12 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         queue=job.queue_name,
         state=_state(job) or "Pending",
         priority=job.priority,
-        placed=readiness.holding(job.counts),
+        placed=readiness.holding(existing),
         pods=max(len(tasks), 0 if job.has_started() else job.min_available),
         requests=resources.human(main, sum(task.request.get(main) for task in tasks)),
         age_seconds=age(cache, job.created),
         position=position,
-        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() else None,
+        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or existing != job.counts else None,
     )
 
 

@@ -13,9 +13,9 @@ import msgspec
 import yaml
 
 from vcsched.conf import go_yaml
-from vcsched.daemon.trials.defaults import ManifestError, Obj, default_pod, default_spec
+from vcsched.daemon.trials.defaults import ManifestError, Obj, default_priority, default_spec
 from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
-from vcsched.kube import yaml_text
+from vcsched.kube import keys, yaml_text
 from vcsched.kube.objects import (
     KINDS,
     DeviceClass,
@@ -33,6 +33,7 @@ from vcsched.kube.objects import (
     decode,
 )
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.defaults import default_pod
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
@@ -231,10 +232,14 @@ def _stored(obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, Priorit
     if kind is Pod:
         given = obj["spec"].get("schedulerName") or "default-scheduler"
         if given not in schedulers:
-            raise ManifestError(f"spec.schedulerName is {given}, so {schedulers[0]} would not look at it")
+            hint = "" if obj["spec"].get("schedulerName") else "; if an operator sets it, set it in this file too"
+            raise ManifestError(f"spec.schedulerName is {given}, so {schedulers[0]} would not look at it{hint}")
         if not obj["spec"].get("containers"):
             raise ManifestError("spec.containers is missing")
-        default_pod(obj, classes, ranges)
+        default_priority(obj["spec"], classes)
+        if keys.JOBSET_JOB_KEY in (labels := obj["metadata"].get("labels", {})):  # as JobSet's webhook does
+            labels[keys.JOBSET_PRIORITY] = str(obj["spec"]["priority"])
+        default_pod(obj, ranges)
         obj["status"] = {"phase": "Pending"}
     else:
         default_spec(obj)

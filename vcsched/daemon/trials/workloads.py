@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-import re
+import itertools
 from collections.abc import Callable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.trials.defaults import ManifestError, Obj
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds, owners
-from vcsched.kube.workloads.outline import FieldError, PodSet, at, mapping, text
+from vcsched.kube.workloads.outline import FieldError, at, mapping
+from vcsched.kube.workloads.pods import pod_of
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import PriorityClass
 
 Classes = Mapping[str, "PriorityClass"]
+
+LATE = "comes late"
+"""Marks a pod that a trial does not create, since the scheduler has to start the gang without seeing it."""
 
 
 def why_no_pods(obj: Obj) -> str:
@@ -106,44 +110,16 @@ def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
 
 def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
     """The pods of an operator's kind, from the rule that gives the scheduler its gang. Those that the operator creates
-    later are included, and the Jobs or StatefulSets in between are left out."""
+    late are marked, and the Jobs or StatefulSets in between are left out."""
     source = kinds.BY_KIND[obj["apiVersion"], obj["kind"]]
-    outline, number = source.rule(obj), 0
+    outline, numbers = source.rule(obj), itertools.count()
     for gang in range(outline.gangs):
-        first = number
         for pods in outline.pod_sets:
-            owner = {
-                **obj,
-                "spec": {"template": _spark_template(obj, pods) if source is kinds.SPARK else pods.template},
-            }
-            for _index in range(pods.count):
-                labels = {source.role_label: pods.name, source.label: obj["metadata"]["name"]}
-                if source is kinds.LEADER_WORKER_SET:
-                    labels |= {keys.LWS_GROUP_INDEX: str(gang), keys.LWS_WORKER_INDEX: str(number - first)}
-                yield _pod(owner, number, {name: value for name, value in labels.items() if name})
-                number += 1
-
-
-def _spark_template(obj: Obj, pods: PodSet) -> Obj:
-    """The pod that Spark makes of a driver or executor: its memory is the heap and an overhead."""
-    part = pods.template
-    factor = at(obj, "spec.memoryOverheadFactor") or (0.4 if at(obj, "spec.type") in ("Python", "R") else 0.1)
-    heap = _mebibytes(part.get("memory", "1g"))
-    overhead = _mebibytes(part["memoryOverhead"]) if "memoryOverhead" in part else max(384, int(heap * float(factor)))
-    requests = {"cpu": part.get("coreRequest") or part.get("cores", 1), "memory": f"{heap + overhead}Mi"}
-    if gpu := mapping(part, "gpu"):
-        requests[text(gpu, "name")] = gpu.get("quantity", 1)
-    placement = ("schedulerName", "nodeSelector", "affinity", "tolerations", "priorityClassName")
-    spec = {"nodeSelector": mapping(obj, "spec.nodeSelector")} | mapping(part, "template.spec")
-    spec |= {name: part[name] for name in placement if name in part}
-    spec["containers"] = [{"name": pods.name, "resources": {"requests": requests}}]
-    return {"metadata": {name: mapping(part, name) for name in ("labels", "annotations")}, "spec": spec}
-
-
-def _mebibytes(size: Any) -> int:
-    if (found := re.fullmatch(r"(\d+)([kmgt]?)b?", str(size).lower())) is None:
-        raise ManifestError(f"memory is {size!r}; write it as Spark does, such as 512m or 4g")
-    return int(int(found[1]) * 1024.0 ** ("kmgt".index(found[2] or "m") - 1))
+            role, template = pods.role(), kinds.template_of(source, obj, pods)
+            for number in range(pods.count):
+                made = pod_of(source, obj["metadata"]["name"], str(gang), role, template, number)
+                marks = {LATE: "true"} if role.is_late(number) else {}
+                yield _pod({**obj, "spec": {"template": made}}, next(numbers), {}, marks)
 
 
 def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
@@ -180,7 +156,17 @@ def _versions_of(kind: str) -> list[tuple[str, str]]:
     return [known for known in kinds.BY_KIND if known[1] == kind]
 
 
-_OPERATED = ("JobSet", "PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "MPIJob", "RayCluster", "LeaderWorkerSet")
+_OPERATED = (
+    "JobSet",
+    "PyTorchJob",
+    "TFJob",
+    "XGBoostJob",
+    "JAXJob",
+    "PaddleJob",
+    "MPIJob",
+    "RayCluster",
+    "LeaderWorkerSet",
+)
 
 CONTROLLERS: Mapping[tuple[str, str], Callable[[Obj, Classes], Iterator[Obj]]] = {
     ("batch/v1", "Job"): _job,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.framework.topology.layout import Constraint, GangLayout, GangPart
 from vcsched.kube import keys
+from vcsched.kube.workloads.owners import RENDEZVOUS, WORKER
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.topology.requests import Levels, PodRequest, request_of
 
@@ -34,6 +35,8 @@ class LabelLayouts:
         """Return the layout that the annotations of the job's pods and group ask for."""
         group = job.obj.metadata.annotations if job.obj is not None else {}
         requests = {task: request_of(task.pod.metadata.annotations, group) for task in job.tasks.values()}
+        if job.derived is not None and job.derived.is_exclusive:
+            requests = {task: _in_own_domain(task, request) for task, request in requests.items()}
         try:
             return GangLayout(self._gang(requests))
         except _Unusable as flaw:
@@ -66,7 +69,7 @@ class LabelLayouts:
         gang = GangPart("", list(requests), self._constraint(levels, key))
         podsets: dict[Hashable, Requests] = {}
         for task, request in requests.items():
-            name = (request.podset_group or task.role, request.podset) if request.podset.is_set else None
+            name = (request.podset_group or _role(task), request.podset) if request.podset.is_set else None
             podsets.setdefault(name, {})[task] = request
         parts = [self._podset(members, key) for members in podsets.values()]
         if len(parts) > 1 or (parts and parts[0].constraint is not None and levels.is_set):
@@ -79,7 +82,7 @@ class LabelLayouts:
         """Return the part of the pods that share one of Kueue's requests, or that have none."""
         first, request = next(iter(requests.items()))
         key = key or self._tree_key(_inner(list(dict.fromkeys(requests.values()))))
-        name = request.podset_group or first.role
+        name = request.podset_group or _role(first)
         podset = GangPart(
             f"role {name}" if name else "a pod set", list(requests), self._constraint(request.podset, key)
         )
@@ -92,12 +95,12 @@ class LabelLayouts:
             rank = rank_of(task.pod.metadata)
             if rank is None:
                 raise _Unusable(f"pod {task.name} has no index, which {keys.SEGMENT_SIZE} needs; use an Indexed Job")
-            number = rank[1] // own.segment_size
-            if (task.role, rank[0], number) not in segments:
-                title = f"segment {number} of role {task.role}" if task.role else f"segment {number}"
-                segment = segments[task.role, rank[0], number] = GangPart(title, [], self._constraint(own.segment, key))
+            role, number = _role(task), rank[1] // own.segment_size
+            if (role, rank[0], number) not in segments:
+                title = f"segment {number} of role {role}" if role else f"segment {number}"
+                segment = segments[role, rank[0], number] = GangPart(title, [], self._constraint(own.segment, key))
                 segment.is_segment = True
-            segments[task.role, rank[0], number].tasks.append(task)
+            segments[role, rank[0], number].tasks.append(task)
         if segments:
             podset.parts = sorted(segments.values(), key=_first_rank) + ([others] if others.tasks else [])
         return podset
@@ -124,6 +127,22 @@ class LabelLayouts:
         return Constraint(key, tree, limit, first, label=levels.required, by_label=True)
 
 
+def _role(task: Task) -> str:
+    """Return the role whose topology a pod shares."""
+    return WORKER if task.role == RENDEZVOUS else task.role
+
+
+def _in_own_domain(task: Task, request: PodRequest) -> PodRequest:
+    """Add exclusive placement to a request: the operator sends all pods of a replica to the domain of the first."""
+    meta = task.pod.metadata
+    level = meta.annotations.get(keys.JOBSET_EXCLUSIVE) or meta.annotations.get(keys.LWS_EXCLUSIVE)
+    if not level:
+        return request
+    index = meta.labels.get(keys.JOBSET_JOB_INDEX)
+    group = "leader and worker" if index is None else f"{task.role}, Job {index}"
+    return request._replace(podset=Levels(level, request.podset.preferred), podset_group=group)
+
+
 def _inner(requests: list[PodRequest]) -> list[Levels]:
     return [request.podset for request in requests] + [request.segment for request in requests]
 
@@ -138,4 +157,4 @@ def _agreed(labels: list[str]) -> str:
 
 def _first_rank(segment: GangPart) -> tuple[str, tuple[int, int]]:
     task = segment.tasks[0]
-    return task.role, rank_of(task.pod.metadata) or (0, 0)
+    return _role(task), rank_of(task.pod.metadata) or (0, 0)

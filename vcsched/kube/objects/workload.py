@@ -1,7 +1,7 @@
 """The normal form of everything that a gang is derived from: owners of pods, and groups of other APIs (spec 10).
 
 No API serves this kind. `kube.workloads` makes it from the objects of many kinds, so that the session thread keeps a
-few numbers of each and none of its pod templates.
+few numbers of each and only the templates of pods that come late.
 """
 
 from __future__ import annotations
@@ -13,14 +13,31 @@ from vcsched.kube.objects.pod import PodCondition
 class Role(Wire, frozen=True, kw_only=True):
     """The pods of one template.
 
-    A deferred role gets its pods only when others run, so it counts for the gang from its first pod on. `later`
-    replaces the minimum once the role has started.
+    A deferred role gets its pods only when others run, or when the roles in `after` have completed. `later` replaces
+    the minimum once the role has started. A replica (a Job of a JobSet, the hosts of one Ray worker) has `replica_size`
+    pods. With `exclusive`, a node label, each replica has a domain to itself, and gets its other pods when the first
+    has a node. `finished` counts the pods of completed replicas. `template` is JSON, and is kept only for a role
+    with pods that come late.
     """
 
     name: str = ""
     minimum: int = 0
     is_deferred: bool = False
     later: int | None = None
+    after: tuple[str, ...] = ()
+    replica_size: int = 1
+    exclusive: str = ""
+    finished: int = 0
+    template: str = ""
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether the operator creates some of its pods only after others have a node."""
+        return self.is_late(1)
+
+    def is_late(self, number: int) -> bool:
+        """Return whether that is so for the pod of this number."""
+        return self.is_deferred or bool(self.exclusive and number % self.replica_size)
 
 
 class Workload(Object, frozen=True, kw_only=True):
@@ -29,7 +46,7 @@ class Workload(Object, frozen=True, kw_only=True):
     Of the annotations only those that a gang inherits are kept, and fields that mean the same are translated into them.
     `minimum` counts pods, or the child groups of a composite; `size` is all pods, 0 if unknown. `flaw` says why its
     pods cannot be scheduled, `note` what was not understood. `deadline` is the unix time at which its controller
-    stops it, or 0.
+    stops it, or 0. One that `is_stopped` is suspended, deleted or has ended, and gets no further pods.
     """
 
     source: str = ""
@@ -46,4 +63,5 @@ class Workload(Object, frozen=True, kw_only=True):
     note: str = ""
     succeeded: int = 0
     deadline: float = 0.0
+    is_stopped: bool = False
     conditions: tuple[PodCondition, ...] = ()

@@ -6,6 +6,7 @@ A new kind is a line in `SOURCES`, a rule in `owners`, and a rule in `deploy/rba
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 import msgspec
@@ -15,26 +16,14 @@ from vcsched.kube import keys
 from vcsched.kube.objects import Object, ObjectMeta, Resource, Workload
 from vcsched.kube.objects.workload import Role
 from vcsched.kube.workloads import groups, owners
-from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline
+from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, items, text
+from vcsched.kube.workloads.spark import spark_template
 
 GROUPS, OWNERS = "groups", "owners"
 """The values of `--gangs-from`."""
 
 MINIMUM_ANNOTATIONS = (keys.GROUP_MIN_MEMBER, keys.KAI_MIN_MEMBER, keys.KUEUE_MIN_PARALLELISM)
-INHERITED = frozenset(
-    (
-        *MINIMUM_ANNOTATIONS,
-        *keys.TOPOLOGY_ANNOTATIONS,
-        keys.QUEUE_NAME,
-        keys.RUNNING_ESTIMATE,
-        keys.PREEMPTABLE,
-        keys.MIN_RUNTIME,
-        keys.SLA_WAITING_TIME,
-        keys.JDB_MIN_AVAILABLE,
-        keys.JDB_MAX_UNAVAILABLE,
-    )
-)
-"""The annotations that a gang takes from its owners."""
+_INHERITED = frozenset((*MINIMUM_ANNOTATIONS, *keys.TOPOLOGY_ANNOTATIONS, keys.QUEUE_NAME, keys.MIN_RUNTIME))
 
 
 class Source(NamedTuple):
@@ -68,6 +57,7 @@ def _kubeflow(kind: str, versions: str = "v1", role_label: str = keys.KUBEFLOW_R
     return _owner(kind, "kubeflow.org", versions, rule, role_label=role_label, suspend="spec.runPolicy.suspend")
 
 
+RAY = "ray.io"
 _K8S, _SUSPEND = "scheduling.k8s.io", "spec.suspend"
 _VERSIONS = ("v1", "v1beta1", "v1alpha3", "v1alpha2")
 
@@ -78,6 +68,7 @@ PLUGINS_GROUP = Source(
     "spl", "PodGroup", "scheduling.x-k8s.io", ("v1alpha1",), "podgroups", groups.plugins_group, family=GROUPS
 )
 JOB = _owner("Job", "batch", "v1", owners.job, suspend=_SUSPEND)
+JOB_SET = _owner("JobSet", "jobset.x-k8s.io", "v1alpha2", owners.job_set, role_label=keys.JOBSET_ROLE, suspend=_SUSPEND)
 LEADER_WORKER_SET = _owner(
     "LeaderWorkerSet", "leaderworkerset.x-k8s.io", "v1", owners.leader_worker_set, label=keys.LWS_NAME
 )
@@ -104,13 +95,13 @@ SOURCES: tuple[Source, ...] = (
     PLUGINS_GROUP,
     JOB,
     _owner("CronJob", "batch", "v1", suspend=_SUSPEND),
-    _owner("JobSet", "jobset.x-k8s.io", "v1alpha2", owners.job_set, role_label=keys.JOBSET_ROLE, suspend=_SUSPEND),
-    *(_kubeflow(kind) for kind in ("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob")),
+    JOB_SET,
+    *(_kubeflow(kind) for kind in ("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "PaddleJob")),
     _kubeflow("MPIJob", "v2beta1 v1", keys.KUBEFLOW_JOB_ROLE),
     _owner("TrainJob", "trainer.kubeflow.org", "v1alpha1", suspend=_SUSPEND),
-    _owner("RayCluster", "ray.io", "v1 v1alpha1", owners.ray_cluster, role_label=keys.RAY_GROUP, suspend=_SUSPEND),
-    _owner("RayJob", "ray.io", "v1 v1alpha1", suspend=_SUSPEND),
-    _owner("RayService", "ray.io", "v1 v1alpha1"),
+    _owner("RayCluster", RAY, "v1 v1alpha1", owners.ray_cluster, role_label=keys.RAY_GROUP, suspend=_SUSPEND),
+    _owner("RayJob", RAY, "v1 v1alpha1", suspend=_SUSPEND),
+    _owner("RayService", RAY, "v1 v1alpha1"),
     # A PodGang may span LeaderWorkerSets, so its label is looked for first.
     _owner("PodGang", "scheduler.grove.io", "v1alpha1", owners.pod_gang, label=keys.GROVE_GANG,
            role_label=keys.GROVE_CLIQUE),
@@ -146,39 +137,67 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
     parts = _PARTS.decode(raw)
     meta = parts.metadata
-    obj = {"metadata": {"labels": meta.labels, "annotations": meta.annotations}, "spec": parts.spec}
+    obj: Obj = {"metadata": {"labels": meta.labels, "annotations": meta.annotations}, "spec": parts.spec}
+    obj["status"] = parts.status
     try:
-        outline = source.rule(obj | {"status": parts.status})
+        outline = source.rule(obj)
     except FieldError as error:
         outline = Outline(minimum=1, fields={"flaw": str(error)})
     pod_sets = outline.pod_sets
     minimum = sum(pods.least for pods in pod_sets) if outline.minimum is None else outline.minimum
     return Workload(
-        metadata=_trimmed(meta, outline.annotations),
+        metadata=_trimmed(source, meta, outline.annotations),
         source=source.name,
         api_version=api_version,
         minimum=min(MOST, minimum),
         size=min(MOST, sum(pods.count for pods in pod_sets)),
-        roles=tuple(
-            Role(name=pods.name, minimum=min(MOST, pods.least), is_deferred=pods.is_deferred, later=pods.later)
-            for pods in pod_sets
-            if pods.name
-        ),
+        roles=_roles(source, obj, pod_sets),
+        is_stopped=meta.deletion_timestamp is not None or _is_stopped(source, obj),
         priority_class=outline.priority_class,
         **outline.fields,
     )
 
 
+def template_of(source: Source, obj: Obj, pods: PodSet) -> Obj:
+    """Return the pod template of one of an object's pod sets. Raises `FieldError`."""
+    return spark_template(obj, pods) if source is SPARK else pods.template
+
+
+def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]:
+    """Return the roles, with the templates of those that come in stages. If no template names a scheduler, a webhook
+    does so for all of them. Otherwise one that names none is not ours."""
+    roles = [pods.role() for pods in pod_sets]
+    if any(role.is_staged for role in roles):
+        with suppress(TypeError, ValueError, OverflowError):  # the operator may understand what we cannot
+            templates = [template_of(source, obj, pods) for pods in pod_sets]
+            names = [text(template, "spec.schedulerName") for template in templates]
+            for number, role in enumerate(roles):
+                if role.is_staged and (names[number] or not any(names)):
+                    roles[number] = replace(role, template=msgspec.json.encode(templates[number]).decode())
+    return tuple(role for role in roles if role.name)
+
+
+def _is_stopped(source: Source, obj: Obj) -> bool:
+    states = {text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"}
+    return bool(at(obj, source.suspend)) or not states.isdisjoint(("Completed", "Succeeded", "Failed"))
+
+
+def is_inherited(annotation: str) -> bool:
+    """Return whether a gang takes an annotation from its owners."""
+    return annotation in _INHERITED or annotation.startswith(keys.VOLCANO_PREFIX)
+
+
 def from_metadata(source: Source, api_version: str, meta: ObjectMeta) -> Workload:
     """Return the normal form of an owner that forms no gang itself."""
-    return Workload(metadata=_trimmed(meta, {}), source=source.name, api_version=api_version)
+    return Workload(metadata=_trimmed(source, meta, {}), source=source.name, api_version=api_version)
 
 
-def _trimmed(meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
+def _trimmed(source: Source, meta: ObjectMeta, translated: dict[str, str]) -> ObjectMeta:
     """Return metadata with the annotations that are inherited. Written ones win over those translated from fields."""
-    found = {keys.QUEUE_NAME: meta.labels.get(keys.QUEUE_NAME, "")}
+    of_ray = meta.labels.get(keys.JOB_QUEUE_NAME) if source.group == RAY else None
+    found = {keys.QUEUE_NAME: of_ray or meta.labels.get(keys.QUEUE_NAME, "")}
     found |= {name: value for name, value in translated.items() if value}
-    found |= {name: value for name, value in meta.annotations.items() if name in INHERITED}
+    found |= {name: value for name, value in meta.annotations.items() if is_inherited(name)}
     controllers = tuple(owner for owner in meta.owner_references if owner.controller)
     return replace(
         meta,

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from vcsched.kube.objects.workload import Role
+
 Obj = dict[str, Any]
 
 MOST = 2**31 - 1
@@ -24,10 +26,27 @@ class PodSet:
     minimum: int | None = None
     is_deferred: bool = False
     later: int | None = None
+    after: tuple[str, ...] = ()
+    replica_size: int = 1
+    exclusive: str = ""
+    finished: int = 0
 
     @property
     def least(self) -> int:
         return self.count if self.minimum is None else min(self.minimum, self.count)
+
+    def role(self) -> Role:
+        """Return what the scheduler keeps of the pod set, without a template."""
+        return Role(
+            name=self.name,
+            minimum=min(MOST, self.least),
+            is_deferred=self.is_deferred,
+            later=self.later,
+            after=self.after,
+            replica_size=max(1, self.replica_size),
+            exclusive=self.exclusive,
+            finished=min(MOST, self.finished),
+        )
 
 
 @dataclass(slots=True)

@@ -1,6 +1,6 @@
 """The gang and the pods of each kind of owner (spec 10 §8).
 
-A gang must never wait for pods that its operator creates only after others run. Such roles are deferred.
+A role whose pods the operator creates only after others run is deferred. Placeholders stand for them until then.
 """
 
 from __future__ import annotations
@@ -22,7 +22,10 @@ from vcsched.kube.workloads.outline import (
 )
 
 LEADER, WORKER = "leader", "worker"
-_HEADS = ("master", "chief", "launcher")
+RAY_HEAD = "headgroup"
+RENDEZVOUS = "worker 0"
+"""The role of the worker that the others of an elastic PyTorchJob connect to."""
+_HEADS = ("master", "chief", "launcher", RENDEZVOUS)
 
 
 def plain(_: Obj) -> Outline:
@@ -59,33 +62,46 @@ def deadline_of(obj: Obj) -> float:
 
 
 def job_set(obj: Obj) -> Outline:
-    """All Jobs of a JobSet are one gang. With exclusive placement, a Job gets more pods once its first has a node."""
+    """All Jobs of a JobSet are one gang, with a role for each replicated job."""
     in_order = text(obj, "spec.startupPolicy.startupPolicyOrder") == "InOrder"
-    pod_sets = []
+    succeeded = {text(each, "name"): count(each, "succeeded", 0) for each in items(obj, "status.replicatedJobsStatus")}
+    pod_sets: list[PodSet] = []
     for number, part in enumerate(items(obj, "spec.replicatedJobs")):
-        jobs, template = count(part, "replicas", 1), mapping(part, "template")
-        is_exclusive = any(keys.JOBSET_EXCLUSIVE in mapping(each, "metadata.annotations") for each in (obj, template))
+        name, template = text(part, "name"), mapping(part, "template")
+        size = _at_once(mapping(template, "spec"))
+        given = mapping(obj, "metadata.annotations") | mapping(template, "metadata.annotations")
         pod_sets.append(
             PodSet(
-                text(part, "name"),
-                jobs * _at_once(mapping(template, "spec")),
+                name,
+                count(part, "replicas", 1) * size,
                 mapping(template, "spec.template"),
-                jobs if is_exclusive else None,
                 is_deferred=(in_order and number > 0) or bool(part.get("dependsOn")),
+                after=_completed_before(part, pod_sets),
+                replica_size=size,
+                exclusive="" if keys.JOBSET_NODE_SELECTOR in given else str(given.get(keys.JOBSET_EXCLUSIVE, "")),
+                finished=succeeded.get(name, 0) * size,
             )
         )
     return Outline(pod_sets)
+
+
+def _completed_before(part: Obj, earlier: list[PodSet]) -> tuple[str, ...]:
+    """Return the replicated jobs that have completed when this one is created. It can depend on earlier ones only."""
+    awaited = {text(each, "name"): text(each, "status") for each in items(part, "dependsOn")}
+    indirect = {name for pods in earlier if pods.name in awaited for name in pods.after}
+    return tuple(pods.name for pods in earlier if pods.name in indirect or awaited.get(pods.name) == "Complete")
 
 
 def leader_worker_set(obj: Obj) -> Outline:
     """Each replica of a LeaderWorkerSet is a gang."""
     group, annotations = mapping(obj, "spec.leaderWorkerTemplate"), mapping(obj, "metadata.annotations")
     size, workers = max(1, count(group, "size", 1)), mapping(group, "workerTemplate")
-    is_deferred = text(obj, "spec.startupPolicy") == "LeaderReady" or keys.LWS_EXCLUSIVE in annotations
+    level = annotations.get(keys.LWS_EXCLUSIVE, "")
+    is_deferred = text(obj, "spec.startupPolicy") == "LeaderReady" or bool(level)
     outline = Outline(
         [
-            PodSet(LEADER, 1, mapping(group, "leaderTemplate") or workers),
-            PodSet(WORKER, size - 1, workers, is_deferred=is_deferred),
+            PodSet(LEADER, 1, mapping(group, "leaderTemplate") or workers, exclusive=level),
+            PodSet(WORKER, size - 1, workers, is_deferred=is_deferred, exclusive=level),
         ],
         gangs=count(obj, "spec.replicas", 1),
     )
@@ -97,7 +113,7 @@ def leader_worker_set(obj: Obj) -> Outline:
 
 
 def kubeflow_job(obj: Obj) -> Outline:
-    """A PyTorchJob, TFJob, XGBoostJob, JAXJob or MPIJob is one gang with a role for each replica type."""
+    """A PyTorchJob, TFJob, XGBoostJob, JAXJob, PaddleJob or MPIJob is one gang with a role for each replica type."""
     spec = mapping(obj, "spec")
     replicas = next((mapping(spec, name) for name in spec if name.endswith("ReplicaSpecs")), {})
     is_late = spec.get("launcherCreationPolicy") == "WaitForWorkersReady"
@@ -112,7 +128,11 @@ def kubeflow_job(obj: Obj) -> Outline:
     ]
     policy = mapping(spec, "runPolicy.schedulingPolicy")
     least = count(policy, "minAvailable", 0) or count(spec, "elasticPolicy.minReplicas", 0)
-    is_elastic = 0 < least < sum(pods.count for pods in pod_sets)
+    # A launcher that waits for its workers waits for all of them.
+    is_elastic = 0 < least < sum(pods.count for pods in pod_sets) and not is_late
+    if is_elastic and _meets_at_first_worker(spec):
+        pod_sets[0].count -= 1
+        pod_sets.insert(0, PodSet(RENDEZVOUS, 1, pod_sets[0].template))
     for pods in pod_sets if is_elastic else ():
         pods.minimum = int(pods.name in _HEADS)
     return Outline(
@@ -123,26 +143,28 @@ def kubeflow_job(obj: Obj) -> Outline:
     )
 
 
+def _meets_at_first_worker(spec: Obj) -> bool:
+    policy = mapping(spec, "elasticPolicy")
+    return list(mapping(spec, "pytorchReplicaSpecs")) == ["Worker"] and bool(policy) and not policy.get("rdzvHost")
+
+
 def ray_cluster(obj: Obj) -> Outline:
     """A RayCluster is its head and the least workers of each group. What its autoscaler adds is surplus."""
-    pod_sets = [PodSet("headgroup", 1, mapping(obj, "spec.headGroupSpec.template"))]
+    pod_sets = [PodSet(RAY_HEAD, 1, mapping(obj, "spec.headGroupSpec.template"))]
     is_scaled = bool(at(obj, "spec.enableInTreeAutoscaling"))
     for group in items(obj, "spec.workerGroupSpecs"):
         least, hosts = count(group, "minReplicas", 0), count(group, "numOfHosts", 1)
         wanted = max(least, count(group, "replicas", 0))
         replicas = 0 if group.get("suspend") else min(wanted, count(group, "maxReplicas", wanted))
         minimum = least * hosts if least or is_scaled else None
-        pod_sets.append(PodSet(text(group, "groupName"), replicas * hosts, mapping(group, "template"), minimum))
-    labels = mapping(obj, "metadata.labels")
-    return Outline(
-        pod_sets,
-        priority_class=labels.get(keys.RAY_PRIORITY_CLASS, ""),
-        annotations={keys.QUEUE_NAME: labels.get(keys.JOB_QUEUE_NAME, "")},
-    )
+        name, template = text(group, "groupName"), mapping(group, "template")
+        pod_sets.append(PodSet(name, replicas * hosts, template, minimum, replica_size=hosts))
+    return Outline(pod_sets, priority_class=mapping(obj, "metadata.labels").get(keys.RAY_PRIORITY_CLASS, ""))
 
 
 def spark_application(obj: Obj) -> Outline:
-    """The driver of a SparkApplication starts alone, since it creates the executors. The first of these are a gang."""
+    """The driver of a SparkApplication creates the executors. With dynamic allocation it may withdraw all that exceed
+    `minExecutors`, also before they have started, so those are surplus."""
     spec = mapping(obj, "spec")
     conf = mapping(spec, "sparkConf")
 
@@ -154,10 +176,11 @@ def spark_application(obj: Obj) -> Outline:
         later = setting("dynamicAllocation.minExecutors", "dynamicAllocation.minExecutors")
         initial = setting("dynamicAllocation.initialExecutors", "dynamicAllocation.initialExecutors")
         executors = max(executors, initial, later)
+    least = None if later is None else max(1, later)
     return Outline(
         [
             PodSet("driver", 1, mapping(spec, "driver")),
-            PodSet("executor", max(1, executors), mapping(spec, "executor"), is_deferred=True, later=later),
+            PodSet("executor", max(1, executors), mapping(spec, "executor"), least, is_deferred=True, later=later),
         ],
         priority_class=text(spec, "batchSchedulerOptions.priorityClassName"),
         annotations={keys.QUEUE_NAME: text(spec, "batchSchedulerOptions.queue")},

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from vcsched.kube import keys
-from vcsched.kube.objects import ObjectMeta, Pod
-from vcsched.kube.workloads.kinds import BY_KIND, PLUGINS_GROUP, POD_GROUP, SOURCES, WORKLOAD
+from vcsched.kube.objects import ObjectMeta, OwnerReference, Pod, Workload
+from vcsched.kube.workloads.kinds import BY_KIND, BY_NAME, PLUGINS_GROUP, POD_GROUP, SOURCES, WORKLOAD
 
 _LABELS = {source.label: source.name for source in SOURCES if source.label}
 _ANY_LABEL = frozenset(_LABELS)
@@ -59,3 +59,9 @@ def labelled_owner(meta: ObjectMeta) -> Ref | None:
         return None
     label = next(label for label in _LABELS if label in meta.labels)
     return Ref((_LABELS[label], meta.namespace, meta.labels[label]))
+
+
+def reference_to(owner: Workload) -> OwnerReference:
+    """Return a controller reference to a workload."""
+    meta, kind = owner.metadata, BY_NAME[owner.source].kind
+    return OwnerReference(api_version=owner.api_version, kind=kind, name=meta.name, uid=meta.uid, controller=True)

@@ -1,0 +1,289 @@
+"""Gangs whose operators create the pods in stages."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+import yaml
+
+from tests.matrix.configuration import configuration
+from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.operators import everything, executor, indexed, job_set, operate, pod, samples, template
+from tests.workloads.test_owners import EVICTING, planned
+from vcsched.cache.derived.stages import NOT_HELD
+from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
+from vcsched.kube import keys
+
+IN_ORDER = {"startupPolicyOrder": "InOrder"}
+KINDS = pytest.mark.parametrize("kind", ["MPIJob", "LeaderWorkerSet", "JobSet", "SparkApplication"])
+
+
+def staged(kind, name="a"):
+    """Return a workload of three pods of one CPU, its first stage, and its second."""
+    obj = job_set("", ("a", 1, 1), ("b", 1, 2), startupPolicy=IN_ORDER) if kind == "JobSet" else samples()[kind][0]
+    obj["metadata"] |= {"name": name, "annotations": {}}
+    if kind == "MPIJob":
+        obj["spec"]["launcherCreationPolicy"] = "WaitForWorkersReady"
+    if kind == "LeaderWorkerSet":
+        obj["spec"]["startupPolicy"] = "LeaderReady"
+    return obj, *operate(obj)
+
+
+def pods_in(objects):
+    return [each for each in objects if each["kind"] == "Pod"]
+
+
+def placed(objects):
+    return sum("nodeName" in each["spec"] for each in pods_in(objects))
+
+
+def add_cpus(world, cpu, prefix="node"):
+    world.nodes(1, cpu=cpu, memory="64Gi", prefix=prefix)
+
+
+def end(world, objects):
+    for each in pods_in(objects):
+        each["status"]["phase"] = "Succeeded"
+    world.create(*objects)
+
+
+@KINDS
+def test_no_stage_starts_until_all_fit_and_plan_agrees(world, kind):
+    obj, first, second = staged(kind)
+    add_cpus(world, 2)
+    world.session()
+    assert not planned(world, yaml.safe_dump(obj))[0]["starts"]
+    assert world.create(obj, *first) == 0
+    assert "that its operator creates later" in world.reason()
+
+    add_cpus(world, 1, "more")
+    assert world.create() == len(pods_in(first))
+    assert world.create(*second) == 3
+    assert len(world.cache.cluster_state.tasks) == 3
+    assert not any("future" in getattr(getattr(each, "about", each), "name", "") for each in world.writes)
+
+
+@KINDS
+def test_of_two_that_compete_one_runs_whole(world, kind):
+    (a, a1, a2), (b, b1, _) = staged(kind), staged(kind, "b")
+    add_cpus(world, 5)
+    world.create(a, *a1)
+    world.create(b, *b1)
+
+    assert (world.create(*a2), placed(b1)) == (3, 0)
+
+
+@KINDS
+def test_later_pods_that_come_one_by_one_get_their_nodes_before_an_urgent_pod(world, kind):
+    obj, first, second = staged(kind)
+    world.priority_class("high", 100)
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    world.create(pod("urgent", template(priority=100, priorityClassName="high")))
+    assert "held for default/a, which waits for its operator to create more pods" in world.reason()
+
+    for each in second:
+        world.create(each)
+
+    assert placed(first + second) == 3
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_hold_ends_in_time_and_the_late_stage_still_starts_whole(world, restarts):
+    obj, first, second = staged("LeaderWorkerSet")
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    told = podgroup(world.cache, world.scheduler, {"key": world.gang_of().key})
+    assert told.why.sentence == "its operator has yet to create 2 pods; resources are held until 08:15 UTC"
+    assert (told.gang.needs, told.gang.created, told.gang.placed) == (3, 1, 1)
+
+    world.now += 14 * 60
+    if restarts:
+        world.restart()
+    other = pod("other", template())
+    assert world.create(other) == 1
+    world.now += 61
+    assert world.create() == 2
+    assert "2 of them have not come in 900 s" in world.events(NOT_HELD)[0].message
+
+    assert world.create(*second) == 2
+    world.delete(other)
+    assert world.create() == 3
+
+
+@KINDS
+def test_without_a_hold_each_stage_starts_on_its_own(kind):
+    world = WorkloadWorld(EVICTING.replace("name: gang", "name: gang\n    arguments: {stage-hold: 0s}"))
+    obj, first, second = staged(kind)
+    add_cpus(world, 2)
+
+    assert world.create(obj, *first) == len(pods_in(first))
+    assert world.create(*second) == len(pods_in(first))
+    add_cpus(world, 1, "more")
+    assert world.create() == 3
+
+
+@pytest.mark.parametrize("how", ["deleted", "failed", "succeeded", "bind refused"])
+def test_nothing_stays_held_for_a_driver_that_does_not_run(world, how):
+    obj, (driver,), _ = staged("SparkApplication")
+    add_cpus(world, 3)
+    if how == "bind refused":
+        world.upsert([obj, driver])
+        for _ in range(2):  # the second refusal starts a back-off
+            world.session()
+            world.reply(ok=False, status=500)
+    else:
+        world.create(obj, driver)
+        driver["status"]["phase"] = "Failed" if how == "failed" else "Succeeded"
+        world.delete(driver) if how == "deleted" else world.upsert([driver])
+    world.upsert([pod("other", template(3))])
+    world.session()
+
+    assert "default/other" in world.binds()
+
+
+@pytest.mark.parametrize("action", ["preempt", "gangpreempt"])
+@pytest.mark.parametrize("is_complete", [False, True])
+@KINDS
+def test_a_staged_gang_is_evicted_whole_and_does_not_come_back_in_part(kind, is_complete, action):
+    world = WorkloadWorld(configuration(evicts=action))
+    world.priority_class("high", 100)
+    obj, first, second = staged(kind)
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    running = world.create(*second if is_complete else ())
+    victims = list(world.made.values())
+    world.create(urgent := pod("urgent", template(priority=100, priorityClassName="high")))
+    world.cache.finish()
+    world.session()
+    assert len(world.evicted()) == running
+
+    for each in victims:
+        world.delete(each)
+    assert world.create(*next(operate(obj))) == placed([urgent]) == 1
+
+
+def test_a_lost_pod_of_a_later_stage_finds_its_node_free(world):
+    obj, first, second = staged("LeaderWorkerSet")
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    world.create(*second)
+    world.now += 3600
+    world.delete(second[-1])
+    world.create(pod("other", template()))
+    world.create(again := everything(obj)[-1])
+
+    assert placed([again]) == 1
+
+
+def test_an_ended_application_does_not_wait_for_its_executors(world):
+    obj, first, second = staged("SparkApplication")
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    world.create(*second)
+    for each in second:
+        world.delete(each)
+    end(world, first)
+
+    assert not world.cache.cluster_state.pending_jobs()
+
+
+def test_spark_may_withdraw_pending_executors(world):
+    obj, (driver,), _ = staged("SparkApplication")
+    obj["spec"]["dynamicAllocation"] = {"enabled": True, "initialExecutors": 5, "minExecutors": 0}
+    add_cpus(world, 3)
+    assert world.create(obj, driver) == 1
+    executors = [executor(obj, driver, number) for number in range(1, 6)]
+    world.create(*executors)
+    for each in executors[2:]:
+        world.delete(each)
+
+    assert world.create() == 3
+
+
+def in_sequence(*stages):
+    """A JobSet whose stages, each a number of pods and their CPUs, wait for the one before to complete."""
+    obj = job_set("set", *((f"s{number}", 1, 1) for number in range(len(stages))))
+    for number, (part, (pods, cpu)) in enumerate(zip(obj["spec"]["replicatedJobs"], stages, strict=True)):
+        part["template"]["spec"] = indexed(pods, template(cpu))
+        part["dependsOn"] = [{"name": f"s{number - 1}", "status": "Complete"}] if number else []
+    return obj
+
+
+@pytest.mark.parametrize(
+    "stages", [[(1, 8), (4, 8)], [(1, 1), (4, 8)], [(4, 7), (8, 3)], [(1, 2), (1, 6), (4, 8), (2, 1)]], ids=str
+)
+def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
+    obj = in_sequence(*stages)
+    first, *others = operate(obj)
+    world.nodes(3, cpu=8)
+    assert world.create(obj, *first) == 0
+
+    world.nodes(1, cpu=8, prefix="more")
+    for stage in (first, *others):
+        world.create(*stage)
+        assert placed(stage) == len(pods_in(stage))
+        end(world, stage)
+    assert not world.cache.derived.stages.held()
+
+
+def test_a_suspended_workload_holds_nothing(world):
+    obj = in_sequence((1, 1), (1, 8))
+    first, _ = operate(obj)
+    add_cpus(world, 8)
+    world.create(obj, *first)
+    end(world, first)
+    assert world.create(pod("other", template())) == 1
+
+    obj["spec"]["suspend"] = True
+    assert world.create(obj) == 2
+
+
+@pytest.mark.parametrize(
+    ("change", "warning"),
+    [
+        ({"template": template(9, schedulerName="other")}, ""),
+        ({"template": template(9, schedulerName="")}, ""),
+        ({"template": template(volumes=[{"name": "a", "ephemeral": {}}])}, ""),
+        ({"template": template(volumes=[{"name": "a", "persistentVolumeClaim": {"claimName": "new"}}])}, ""),
+        ({"template": template(schedulingGates=[{"name": "gate"}])}, ""),
+        ({"template": template("many")}, "the template of role b cannot be read"),
+        ({"template": template(containers=7)}, "the template of role b cannot be read"),
+        (indexed(2**31 - 1), "more than 10,000"),
+    ],
+)
+def test_a_first_stage_is_not_kept_waiting_for_what_cannot_be_foreseen(world, change, warning):
+    obj, first, _ = staged("JobSet")
+    obj["spec"]["replicatedJobs"][1]["template"]["spec"] |= change
+    add_cpus(world, 3)
+
+    assert world.create(obj, *first) == 1
+    assert [warning in each.message for each in world.events(NOT_HELD)] == [True] * bool(warning)
+
+
+def test_a_later_pod_is_expected_to_tolerate_the_taint_of_its_gpus(world):
+    obj, first, _ = staged("JobSet")
+    (container,) = obj["spec"]["replicatedJobs"][1]["template"]["spec"]["template"]["spec"]["containers"]
+    container["resources"]["limits"] = {keys.NVIDIA_GPU: 1}
+    add_cpus(world, 3)
+    assert world.create(obj, *first) == 0
+
+    node = world.node("gpus", cpu=2, resources={keys.NVIDIA_GPU: 2})
+    node["spec"] = {"taints": [{"key": keys.NVIDIA_GPU, "effect": "NoSchedule"}]}
+    assert world.create() == 1
+
+
+def test_an_expected_start_counts_on_the_later_pods_of_others(world):
+    obj, first, _ = staged("LeaderWorkerSet")
+    obj["metadata"]["annotations"] = {keys.RUNNING_ESTIMATE: "2h"}
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    world.create(pod("other", template()))
+
+    waiting, running = Branch(partial(listing, world.cache, world.scheduler, {"start": True})).answer(60.0)["jobs"]
+
+    assert waiting["startsInSeconds"] == pytest.approx(7200, abs=5)
+    assert (running["placed"], running["pods"], running["why"]["stage"]) == (1, 3, "later stage")

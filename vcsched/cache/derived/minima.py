@@ -1,0 +1,54 @@
+"""The minimum of each role of an owner's gang, at its present stage."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from vcsched.kube import keys
+from vcsched.kube.workloads import kinds, owners
+from vcsched.kube.workloads.outline import number_in
+from vcsched.model import readiness
+from vcsched.model.status import PENDING, STATUSES, SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import Workload
+    from vcsched.kube.objects.workload import Role
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+_NO_PODS = [0] * (STATUSES + 1)
+
+
+def roles_of(origin: Workload, tasks: list[Task]) -> list[Role]:
+    """Return an owner's roles, corrected by what the existing pods of one gang show."""
+    roles = list(origin.roles)
+    if origin.source == kinds.LEADER_WORKER_SET.name:  # during a rolling update, old replicas keep their size
+        size = number_in(max(tasks, key=lambda task: task.created).pod.metadata.annotations.get(keys.LWS_SIZE))
+        roles = [replace(each, minimum=size - 1) if size and each.name == owners.WORKER else each for each in roles]
+    if any(each.after for each in roles):  # the owner's status may lag behind its pods
+        begun = {task.role for task in tasks if task.pod.metadata.deletion_timestamp is None}
+        over = {name for each in roles if each.name in begun for name in each.after}
+        roles = [replace(each, finished=each.minimum) if each.name in over else each for each in roles]
+    return roles
+
+
+def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]:
+    """Return the minimum of each role. Placeholders count as pods. Where there are none, the gang never waits for a pod
+    that its operator creates only after others have a node."""
+    assert job.derived is not None
+    is_over = job.derived.is_staged and (origin.is_stopped or not (job.pending or readiness.holding(job.counts)))
+    minima = {}
+    for role in roles:
+        counts = job.role_counts.get(role.name, _NO_PODS)
+        has_started = role.name in job.derived.started
+        least = role.later if has_started and role.later is not None else role.minimum
+        least = max(0, least - max(0, role.finished - counts[SUCCEEDED]))  # their pods may have been deleted
+        is_awaited = role.is_staged and not has_started
+        if (is_awaited or is_over) and not counts[PENDING]:
+            least = min(least, readiness.valid(counts))
+        elif is_awaited and role.exclusive:
+            least = min(least, max(least // role.replica_size, readiness.valid(counts)))
+        minima[role.name] = least
+    return minima

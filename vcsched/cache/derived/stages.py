@@ -1,0 +1,213 @@
+"""Gangs whose operator creates the pods in stages (docs/concepts/workloads.md#stages).
+
+A placeholder stands for each pod that is still to come. It is a task like any other, so the gang is ordered, limited,
+placed, reserved for and evicted as a whole. Only nothing is written about it: its bind just holds its resources, until
+the real pod inherits its node as a nomination or the time is up.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict, deque
+from dataclasses import dataclass, field
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.cache.derived.placeholders import Forecast, Slot, Unforeseeable, number_of
+from vcsched.cache.handlers import pods
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.cache.writes.status_writer import reference_of
+from vcsched.kube.link import Event
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads.kinds import JOB_SET
+from vcsched.model.status import BINDING, BOUND, FAILED, PENDING, RELEASING, SUCCEEDED
+from vcsched.model.topology.ranks import rank_of
+from vcsched.model.waiting.notes import Mark
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import Workload
+    from vcsched.kube.objects.workload import Role
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+MOST_IN_ALL = 200_000
+NOT_HELD = "LaterPodsNotHeld"
+
+
+@dataclass(slots=True)
+class StagedGang:
+    """`placed_at` is when its last pending pod got a node, and `until` when its hold ends; both are unix times."""
+
+    placeholders: dict[Slot, Task] = field(default_factory=dict)
+    placed_at: float = inf
+    until: float = inf
+    warning: str = ""
+
+
+class Stages:
+    """Keeps the placeholders of all staged gangs. `outdate` has a gang derived again, which calls `update`."""
+
+    def __init__(self, cache: SchedulerCache, outdate: Callable[[Job], None]) -> None:
+        self._cache = cache
+        self._outdate = outdate
+        self._hold_s = 0.0
+        self._gangs: dict[Job, StagedGang] = {}
+        self._holding: dict[Job, StagedGang] = {}  # those that have placeholders, and a pod on a node
+        self._count = 0
+
+    def configure(self, hold_s: float) -> None:
+        """Set how long resources are held after the latest start of a gang's pod. With 0 there are no placeholders."""
+        if hold_s != self._hold_s:
+            self._hold_s = hold_s
+            for job in self._gangs:
+                self._outdate(job)
+
+    # ---------------------------------------------------------------- sessions
+
+    def expire(self) -> None:
+        """Outdate the gangs whose time is up, or that have lost the node of a placeholder."""
+        now = self._cache.clock()
+        for job, gang in self._holding.items():
+            if gang.until <= now or any(task.node_name and task.node is None for task in gang.placeholders.values()):
+                self._outdate(job)
+
+    def bind(self, task: Task) -> None:
+        """Keep an allocated placeholder on its node. It is Binding for as long as a pod of its gang is."""
+        assert task.node is not None
+        assert task.job is not None
+        self._cache.accounting.place(task, BINDING, task.node)
+        task.node_name, task.assumed = task.node.name, True
+        self._outdate(task.job)
+
+    def evict(self, task: Task) -> None:
+        """Have an evicted placeholder removed after the session."""
+        assert task.job is not None
+        self._outdate(task.job)
+
+    def held(self) -> list[Task]:
+        """Return the placeholders that have a node."""
+        return [task for gang in self._holding.values() for task in gang.placeholders.values() if task.node is not None]
+
+    def awaited(self, job: Job) -> tuple[int, float]:
+        """Return the number of a gang's placeholders, and when they expire."""
+        gang = self._gangs.get(job)
+        return (0, inf) if gang is None else (len(gang.placeholders), gang.until)
+
+    def come_true(self) -> list[Task]:
+        """Turn the placeholders that have a node into pods, and return them. This is for trials."""
+        tasks = self.held()
+        for task in tasks:
+            task.is_placeholder = False
+        return tasks
+
+    # ---------------------------------------------------------------- between sessions
+
+    def drop(self, job: Job) -> None:
+        """Remove the placeholders of a gang, and forget it."""
+        if (gang := self._gangs.pop(job, None)) is not None:
+            self._holding.pop(job, None)
+            self._remove(gang, list(gang.placeholders))
+
+    def update(self, job: Job, origin: Workload, roles: list[Role], tasks: list[Task]) -> None:
+        """Bring a gang's placeholders in line with its existing pods, `tasks`."""
+        assert job.derived is not None
+        gang = self._gangs.setdefault(job, StagedGang())
+        live = [task for task in tasks if task.status not in (FAILED, RELEASING)]
+        job.derived.started = started = _started(roles, live, job.derived.started)
+        awaited = [role for role in roles if role.template and role.name not in started]
+        self._set_time_limit(gang, live)
+        # Only a JobSet goes on from pods that have ended.
+        goes_on = any(task.status != SUCCEEDED or origin.source == JOB_SET.name for task in live)
+        if not (awaited and goes_on and self._hold_s) or origin.is_stopped:
+            self._remove(gang, list(gang.placeholders))
+        elif gang.until > self._cache.clock():
+            try:
+                self._replace(job, gang, Forecast(self._cache, origin, live), awaited, live)
+            except Unforeseeable as cause:
+                self._give_up(job, gang, str(cause))
+        elif gang.placeholders:
+            self._give_up(job, gang, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
+        if gang.placeholders and any(task.node_name for task in live):
+            self._holding[job] = gang
+        else:
+            self._holding.pop(job, None)
+
+    def _set_time_limit(self, gang: StagedGang, live: list[Task]) -> None:
+        """Count from the start times of the pods, so that a restart of the scheduler does not renew the hold."""
+        is_waiting = any(task.status == PENDING and not task.is_held for task in live)
+        placed = [task.pod.status.start_time for task in live if task.node_name]
+        if is_waiting or not placed:
+            gang.placed_at = gang.until = inf
+            return
+        gang.placed_at = min(gang.placed_at, self._cache.clock())
+        gang.until = max(gang.placed_at if start is None else start.timestamp() for start in placed) + self._hold_s
+
+    def _replace(self, job: Job, gang: StagedGang, forecast: Forecast, roles: list[Role], live: list[Task]) -> None:
+        cache, slots = self._cache, dict.fromkeys(forecast.slots(roles))
+        if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
+            raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
+        has_node = any(task.node_name for task in live)
+        self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, has_node)])
+        replaced = {slot: task for slot, task in gang.placeholders.items() if slot not in slots}
+        self._remove(gang, list(replaced))
+        for slot in [slot for slot in slots if slot not in gang.placeholders]:
+            task = pods.build(cache, forecast.pod(slot), ours=True)
+            if task.flaw or task.job_key != job.key:
+                raise Unforeseeable(task.flaw or f"the pods of role {slot.role.name} belong to another gang")
+            task.is_placeholder = True
+            gang.placeholders[slot] = task
+            self._count += 1
+            pods.insert(cache, task, PENDING)
+        _hand_over(replaced, job)
+        if not any(task.status == BINDING for task in live):
+            for task in [task for task in gang.placeholders.values() if task.status == BINDING]:
+                cache.accounting.place(task, BOUND, task.node)
+                cache.accounting.touch(job)
+
+    def _stands(self, task: Task, gang_has_node: bool) -> bool:
+        """Return whether a placeholder can stay as it is. None holds resources for a gang whose own binds failed."""
+        if task.status == RELEASING or not task.is_placeholder or task.uid not in self._cache.cluster_state.tasks:
+            return False
+        return task.status == PENDING or (gang_has_node and task.node is not None)
+
+    def _remove(self, gang: StagedGang, slots: list[Slot]) -> None:
+        state = self._cache.cluster_state
+        for slot in slots:
+            task = gang.placeholders.pop(slot)
+            self._count -= 1
+            if task.is_placeholder and task.uid in state.tasks:  # a trial may have started or deleted it
+                pods.remove(self._cache, task)
+                state.changes += 1
+
+    def _give_up(self, job: Job, gang: StagedGang, cause: str) -> None:
+        self._remove(gang, list(gang.placeholders))
+        if cause != gang.warning:
+            gang.warning = cause
+            text = f"no resources are held for the pods that its operator creates later: {cause}"
+            self._cache.outbox.send(Event(reference_of(job), "Warning", NOT_HELD, printable(text)))
+
+
+def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
+    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
+    by_name = {role.name: role for role in roles}
+    for task in live:
+        role = by_name[task.role]
+        if task.status == PENDING and (not role.is_deferred or role.replica_size > 1):
+            is_leader = bool(role.exclusive) and not (number_of(role, task) or 0) % role.replica_size
+            if is_leader or not role.is_staged:
+                before = frozenset()
+    placed = Counter(task.role for task in live if task.node_name)
+    return before | {role.name for role in roles if placed[role.name] >= role.minimum}
+
+
+def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
+    """Nominate the new pods of a gang to the nodes of the placeholders that they replace, in rank order."""
+    nodes: dict[str, deque[str]] = defaultdict(deque)
+    for slot in sorted(replaced, key=lambda slot: slot.number):
+        if name := replaced[slot].node_name or nominated_node_name(replaced[slot]):
+            nodes[slot.role.name].append(name)
+    for task in sorted(job.pending.values(), key=lambda task: rank_of(task.pod.metadata) or (0, 0)) if nodes else ():
+        if nodes[task.role] and not (task.is_held or nominated_node_name(task)):
+            task.marked = Mark("", "", None, nodes[task.role].popleft())

@@ -41,6 +41,7 @@ custom:
   scheduler_schedule_period: 1s
   # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]
+  scheduler_workload_kinds: [] # further kinds of owners (docs/concepts/workloads.md#other-kinds)
   scheduler_kube_api_qps: 2000
   scheduler_kube_api_burst: 2000
   scheduler_feature_gates: ~

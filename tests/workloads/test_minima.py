@@ -159,3 +159,13 @@ def test_a_derived_gang_has_every_field_of_a_generated_podgroup(world):
 
     assert fields(world.gang_of().obj) == fields(msgspec.convert(pod_group(pods[0], owner), PodGroup))
     assert world.gang_of().topology.highest_tier_allowed == 1
+
+
+@pytest.mark.parametrize(("cpu", "is_scaled", "has_note"), [(3, False, True), (3, True, False), (5, False, False)])
+def test_plan_says_when_kuberays_volcano_mode_would_need_more(world, cpu, is_scaled, has_note):
+    world.nodes(1, cpu=cpu)
+    world.session()
+
+    (answer,) = planned(world, yaml.safe_dump(sample("RayCluster", enableInTreeAutoscaling=is_scaled)))
+
+    assert (answer["starts"], "--batch-scheduler" in answer["note"]) == (True, has_note)

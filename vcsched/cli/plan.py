@@ -102,6 +102,8 @@ def job_lines(jobs: list[dict[str, Any]], wide: bool) -> Iterator[str]:
         which = "" if placed == job["pods"] else f" with {placed:,} of its {job['pods']:,} pods"
         where = f" in {job['domain']}" if job.get("domain") else ""
         yield f"{name}  would start now{which}{where} on {counted(job['nodes'], most)}"
+        if job.get("note"):
+            yield f"       note: {job['note']}"
         if job["evicts"]:
             yield f"       would evict: {counted(job['evicts'], most)}"
         if lost := hours_text(job.get("gpuHoursLost", 0.0), job.get("cpuHoursLost", 0.0)):

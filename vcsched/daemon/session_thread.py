@@ -38,6 +38,7 @@ from vcsched.kube.keys import REASON_CONFIGURATION_REFUSED
 from vcsched.kube.link import Event, Link
 from vcsched.kube.objects import KINDS, Object, Workload
 from vcsched.kube.process.parent import IOProcess
+from vcsched.kube.workloads import described
 from vcsched.metrics.metrics import Metrics
 
 if TYPE_CHECKING:
@@ -102,6 +103,7 @@ class SchedulingThread:
         self._elects = settings.lease is not None
         self.io = IOProcess(settings, self._lost_the_io_side, module=IO_PROCESS)
         self.link: Link = self.io.link
+        described.register(options.workload_kinds)
         self.cache = SchedulerCache(self.link, cache_options_of(options, member))
         self._loads = LoadPoller(self.link, self.io.read)
 

@@ -96,6 +96,7 @@ class IOSettings:
     patience: Patience | None = None
     log_level: int = logging.INFO
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": which kinds of `kube.workloads` are watched
+    workload_kinds: str = ""  # further ones, for `kube.workloads.described`
 
 
 @dataclass(frozen=True)

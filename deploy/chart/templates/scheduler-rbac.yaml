@@ -34,6 +34,9 @@
   "^batch/.* watch|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" (contains "owners" $gangsFrom)
 }}
 {{- $rules := .Values.custom.scheduler_extra_rules }}
+{{- range .Values.custom.scheduler_workload_kinds }}
+{{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" (list "list" "watch")) }}
+{{- end }}
 {{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
 {{- $object := fromYaml . }}
 {{- if eq $object.kind "ClusterRole" }}

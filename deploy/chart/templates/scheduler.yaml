@@ -53,6 +53,9 @@ data:
             {{- with $custom.scheduler_gangs_from }}
             - --gangs-from={{ join "," . }}
             {{- end }}
+            {{- with $custom.scheduler_workload_kinds }}
+            - {{ print "--workload-kinds=" (toJson .) | quote }}
+            {{- end }}
             {{- range $flag, $key := dict "plugins-dir" "scheduler_plugins_dir" "ignored-provisioners" "ignored_provisioners" }}
             {{- with index $custom $key }}
             - {{ printf "--%s=%s" $flag . | quote }}

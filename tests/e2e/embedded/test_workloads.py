@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from tests.e2e.installation import WITH_AND_WITHOUT_CONTROLLERS
@@ -17,6 +19,7 @@ from tests.workloads.operators import (
     samples,
     template,
 )
+from tests.workloads.test_described import DOCUMENTED_KINDS, simulation
 from vcsched.cli.asking import ask
 from vcsched.kube import keys
 
@@ -133,3 +136,20 @@ def test_absent_kinds_are_not_asked_for_and_later_ones_are_picked_up(server, clu
 
     cluster.wait(lambda: bound(server) == 6 and conditions() == {("Foreign", "True"), (keys.GROUP_SCHEDULED, "True")})
     assert scheduler.log.count("no right to list and watch cronjobs.batch") == 1
+
+
+@WITH_AND_WITHOUT_CONTROLLERS
+def test_a_described_kind_starts_whole(server, cluster, daemon):
+    obj, coordinator, workers = simulation()
+    install(server, [obj])
+    cluster.nodes(1, cpu=2)
+    cluster.submit()
+    daemon(f"--workload-kinds={json.dumps(DOCUMENTED_KINDS)}")
+    load(server, [obj, coordinator])
+    cluster.wait(lambda: told(server, "with 2 pods that its operator creates later"))
+
+    cluster.nodes(1, cpu=1, prefix="more")
+    cluster.submit()
+    cluster.wait(lambda: bound(server) == 1)
+    load(server, workers)
+    cluster.wait(lambda: bound(server) == 3)

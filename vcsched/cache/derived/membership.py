@@ -14,8 +14,8 @@ from vcsched.model.generated_group import network_topology
 
 TOPOLOGY = frozenset(keys.TOPOLOGY_ANNOTATIONS)
 _DEEPEST = 8  # owners and parents may form a cycle
+_NOT_ADOPTING = (owners.plain, owners.ray_cluster)  # the Job of a RayCluster only cleans up after it
 _STEPS = frozenset(source.name for source in kinds.STEPS)
-_FORMING = frozenset(source.name for source in kinds.SOURCES if source.rule is not owners.plain)
 
 
 @dataclass(slots=True)
@@ -125,8 +125,7 @@ class Workloads:
         chain = chain or self._chain(controller_of(meta))
         origin = None
         for each in chain[:1] if is_annotated or is_labelled else chain:
-            # A Job of a RayCluster cleans up after it.
-            if origin is None or (each.source in _FORMING and each.source != "raycluster"):
+            if origin is None or kinds.BY_NAME[each.source].rule not in _NOT_ADOPTING:
                 origin = each
         if origin is None:
             return None if is_annotated else _of_labels(pod)

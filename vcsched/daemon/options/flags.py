@@ -30,6 +30,7 @@ from vcsched.daemon.options.pflag import (
     FlagError,
     HelpWanted,
 )
+from vcsched.kube.workloads import described
 
 log = logging.getLogger(__name__)
 _V2 = logging.INFO - 2
@@ -52,6 +53,7 @@ class Options:
     schedule_period: float
     schedule_at_once: bool
     gangs_from: tuple[str, ...] = ()
+    workload_kinds: str = ""
     resync_period: float
     default_queue: str
     version: bool
@@ -126,6 +128,7 @@ FLAGS: tuple[Flag, ...] = (
     Flag("schedule-period", DURATION, 1.0, "pause between two sessions"),
     Flag("schedule-at-once", BOOL, False, "start a session early when a job arrives that could start"),
     Flag("gangs-from", SLICE, (), "also form gangs from: groups (of other APIs), owners (Jobs, JobSets and others)"),
+    Flag("workload-kinds", STRING, "", "further kinds of owners and their roles, as a YAML list"),
     Flag("resync-period", DURATION, 0.0, "accepted, watches need no resync"),
     Flag("default-queue", STRING, "default", "queue of PodGroups that name none; created at startup"),
     Flag("version", BOOL, False, "print the version and exit"),
@@ -217,6 +220,12 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
     if unknown := [name for name in options.gangs_from if name not in ("groups", "owners")]:
         sys.stderr.write(f'--gangs-from has "{unknown[0]}"; write groups, owners, or groups,owners\n')
         raise SystemExit(2)
+    try:
+        if described.sources_in(options.workload_kinds) and "owners" not in options.gangs_from:
+            raise ValueError("it needs --gangs-from=owners")
+    except ValueError as error:
+        sys.stderr.write(f"--workload-kinds: {error}\n")
+        raise SystemExit(2) from None
     problem = election_problem(options)
     if problem:
         _fail(problem)

@@ -123,6 +123,7 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
         lease=lease_of(options, member),
         member=member,
         gangs_from=gangs_from(options, member),
+        workload_kinds=options.workload_kinds,
         log_level=logging.getLogger().level,
     )
 

@@ -292,6 +292,7 @@ class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
 
     job: str
     queue: str
+    note: str = ""
 
 
 class Compared(Versioned):

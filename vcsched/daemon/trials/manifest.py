@@ -14,7 +14,7 @@ import yaml
 
 from vcsched.conf import go_yaml
 from vcsched.daemon.trials.defaults import ManifestError, Obj, default_priority, default_spec
-from vcsched.daemon.trials.workloads import CONTROLLERS, made_of, why_no_pods
+from vcsched.daemon.trials.workloads import CONTROLLERS, is_predictable, made_of, why_no_pods
 from vcsched.kube import keys, yaml_text
 from vcsched.kube.objects import (
     KINDS,
@@ -88,7 +88,7 @@ class Entry:
     @property
     def is_workload(self) -> bool:
         """Whether a controller creates pods for it."""
-        return _kind(self.given) in CONTROLLERS
+        return is_predictable(_kind(self.given))
 
 
 def read_manifest(
@@ -148,7 +148,7 @@ def _matters(obj: Obj) -> bool:
     version, kind = _kind(obj)
     if (version, kind) in _GROUPS:
         return True
-    if (version, kind) in _KIND_OF or (version, kind) in CONTROLLERS or kind in ("LimitRange", "PersistentVolumeClaim"):
+    if (version, kind) in _KIND_OF or is_predictable(_kind(obj)) or kind in ("LimitRange", "PersistentVolumeClaim"):
         return True
     where = f"{kind} {obj.get('metadata', {}).get('name', '')}".strip()
     if kind == "ResourceQuota":

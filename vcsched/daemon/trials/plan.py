@@ -21,6 +21,7 @@ from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.outcome import TRIAL_S, outcome, unfinished
+from vcsched.daemon.trials.workloads import caveat
 from vcsched.framework import reasons
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
@@ -66,11 +67,14 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     except ManifestError as error:
         raise UnusableError(str(error)) from None
     keys = list(names)
+    caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
     planned: list[Planned] = []
 
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
-        return Planned(**structs.asdict(found), job=names[key] or called(job), queue=job.queue_name)
+        name = names[key] or called(job)
+        note = caveats.get(name, "") if found.starts and job.pending else ""
+        return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note)
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]] + idle)
     for key in keys:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.trials.defaults import ManifestError, Obj
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds, owners
+from vcsched.kube.workloads.described import KindDescription
 from vcsched.kube.workloads.outline import FieldError, at, mapping
 from vcsched.kube.workloads.pods import pod_of
 
@@ -137,13 +138,29 @@ def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
     return created
 
 
+def is_predictable(kind: tuple[str, str]) -> bool:
+    """Return whether the pods of a kind follow from its object."""
+    rule = kinds.BY_KIND[kind].rule if kind in kinds.BY_KIND else None
+    return kind in CONTROLLERS or (isinstance(rule, KindDescription) and all(role.template for role in rule.roles))
+
+
+def caveat(obj: Obj) -> str:
+    """Return how a setting of its operator, which is not in the file, would change a workload's minimum, or ""."""
+    if not obj["apiVersion"].startswith(f"{kinds.RAY}/"):
+        return ""
+    spec = mapping(obj, "spec.rayClusterSpec") or mapping(obj, "spec.rayClusterConfig") or obj["spec"]
+    if spec.get("enableInTreeAutoscaling"):
+        return ""
+    return "if KubeRay runs with --batch-scheduler=volcano, it starts only with all its pods"
+
+
 def made_of(obj: Obj, classes: Classes) -> Iterator[Obj]:
     """Yield what exists once the controller has seen a workload, beginning with the workload itself if gangs are
     derived from its kind. Raises `ManifestError`."""
     if (kind := (obj["apiVersion"], obj["kind"])) in kinds.BY_KIND:
         yield obj
     try:
-        yield from CONTROLLERS[kind](obj, classes)
+        yield from CONTROLLERS.get(kind, _operated)(obj, classes)
     except FieldError as error:
         raise ManifestError(str(error)) from None
 

@@ -21,6 +21,7 @@ from vcsched.kube.objects import KINDS, Workload
 from vcsched.kube.settings import IOSettings, Pace
 from vcsched.kube.watch.owner_gate import OwnerGate
 from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.workloads import described
 from vcsched.kube.workloads.discovery import served
 from vcsched.kube.workloads.kinds import SOURCES, Source, read
 
@@ -74,7 +75,8 @@ class WorkloadWatches:
         self._link = link
         self._reflect = reflect
         self._pace = settings.pace or Pace()
-        self._sources = {source.name: source for source in SOURCES if source.family in settings.gangs_from}
+        known = (*SOURCES, *described.register(settings.workload_kinds))
+        self._sources = {source.name: source for source in known if source.family in settings.gangs_from}
         self._watches: dict[str, _Watch] = {}
         self._wanted: set[str] = set()  # sources that were named or lost, and are not served
         self._asked_at: dict[str, float] = {}  # when each last caused a discovery

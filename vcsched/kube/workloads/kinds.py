@@ -116,9 +116,23 @@ SOURCES: tuple[Source, ...] = (
 REPLICATED = (_owner("ReplicaSet", "apps", "v1"), _owner("StatefulSet", "apps", "v1"))
 """Owners that the scheduler watches anyway, for their selectors."""
 
-BY_NAME = {source.name: source for source in (*SOURCES, *REPLICATED)}
-BY_KIND = {(f"{each.group}/{version}", each.kind): each for each in BY_NAME.values() for version in each.versions}
+BY_NAME: dict[str, Source] = {}
+BY_KIND: dict[tuple[str, str], Source] = {}
 """By API version and kind, as an owner reference has them."""
+BY_LABEL: dict[str, Source] = {}
+"""By the pod label that names the object, in order of precedence."""
+
+
+def add(source: Source) -> None:
+    """Make a kind known."""
+    BY_NAME[source.name] = source
+    BY_KIND.update({(f"{source.group}/{version}", source.kind): source for version in source.versions})
+    if source.label:
+        BY_LABEL[source.label] = source
+
+
+for _source in (*SOURCES, *REPLICATED):
+    add(_source)
 
 
 class _Parts(msgspec.Struct):

@@ -6,10 +6,7 @@ from typing import NamedTuple
 
 from vcsched.kube import keys
 from vcsched.kube.objects import ObjectMeta, OwnerReference, Pod, Workload
-from vcsched.kube.workloads.kinds import BY_KIND, BY_NAME, PLUGINS_GROUP, POD_GROUP, SOURCES, WORKLOAD
-
-_LABELS = {source.label: source.name for source in SOURCES if source.label}
-_ANY_LABEL = frozenset(_LABELS)
+from vcsched.kube.workloads.kinds import BY_KIND, BY_LABEL, BY_NAME, PLUGINS_GROUP, POD_GROUP, WORKLOAD
 
 Name = tuple[str, str, str]
 """Of an object: the name of its source, its namespace and its name."""
@@ -55,10 +52,10 @@ def controller_of(meta: ObjectMeta) -> Ref | None:
 
 def labelled_owner(meta: ObjectMeta) -> Ref | None:
     """Return the owner that a pod's labels name."""
-    if _ANY_LABEL.isdisjoint(meta.labels):
+    if BY_LABEL.keys().isdisjoint(meta.labels):
         return None
-    label = next(label for label in _LABELS if label in meta.labels)
-    return Ref((_LABELS[label], meta.namespace, meta.labels[label]))
+    label = next(label for label in BY_LABEL if label in meta.labels)
+    return Ref((BY_LABEL[label].name, meta.namespace, meta.labels[label]))
 
 
 def reference_to(owner: Workload) -> OwnerReference:

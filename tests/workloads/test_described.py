@@ -83,6 +83,6 @@ def test_a_path_that_leads_nowhere_does_not_dissolve_the_gang(world):
 )
 def test_a_bad_description_is_refused_at_the_start(capsys, given, said):
     with pytest.raises(SystemExit, match="2"):
-        read_options([f"--workload-kinds={given}"])
+        read_options("vc-scheduler", [f"--workload-kinds={given}"])
 
     assert said in capsys.readouterr().err

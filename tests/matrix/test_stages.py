@@ -55,6 +55,7 @@ class StagedCluster(Cluster, WorkloadWorld):
         assert len(self.nodes_of("big")) == 1, self.why("big")
         for obj in self._later:
             self.add(obj)
+            self.step(times=2)  # a claim comes some time after its pod
         self.step(times=4)
 
     def pods_of(self, gang):

@@ -18,7 +18,8 @@ from vcsched.daemon.trials.listing import listing
 from vcsched.kube import keys
 
 IN_ORDER = {"startupPolicyOrder": "InOrder"}
-KINDS = pytest.mark.parametrize("kind", ["MPIJob", "LeaderWorkerSet", "JobSet", "SparkApplication"])
+STAGED_KINDS = ["MPIJob", "LeaderWorkerSet", "JobSet", "SparkApplication"]
+KINDS = pytest.mark.parametrize("kind", STAGED_KINDS)
 
 
 def staged(kind, name="a"):
@@ -287,3 +288,31 @@ def test_an_expected_start_counts_on_the_later_pods_of_others(world):
 
     assert waiting["startsInSeconds"] == pytest.approx(7200, abs=5)
     assert (running["placed"], running["pods"], running["why"]["stage"]) == (1, 3, "later stage")
+
+
+@pytest.mark.parametrize(("minutes", "workers"), [(1, 2), (16, 0)])
+def test_a_gated_pod_keeps_its_hold_until_the_time_is_up(world, minutes, workers):
+    obj, first, second = staged("LeaderWorkerSet")
+    add_cpus(world, 3)
+    world.create(obj, *first)
+    for each in second:
+        each["spec"]["schedulingGates"] = [{"name": "example.com/gate"}]
+    world.create(*second, pod("other", template()))
+    world.now += 60 * minutes
+    world.create()
+    for each in second:
+        del each["spec"]["schedulingGates"]
+    world.create(*second)
+
+    assert placed(second) == workers
+
+
+def test_a_hold_moves_when_its_node_is_deleted(world):
+    obj, first, second = staged("LeaderWorkerSet")
+    nodes = {name: world.node(name, cpu=1) for name in "abcd"}
+    world.create(obj, *first)
+    world.delete(nodes[world.cache.derived.stages.held()[0].node_name])
+    world.create(pod("other", template()))
+    world.create(*second)
+
+    assert placed(second) == 2

@@ -66,7 +66,7 @@ class Allocate:
         its queue's share is."""
         left = dict.fromkeys(jobs)
         for gang in partially_bound:
-            ahead = [job for job in left if job.priority > gang.priority]
+            ahead = [job for job in left if job.priority > gang.precedence()]
             if ahead and not self._could_be_whole(ssn, gang, work):
                 continue  # a gang that cannot be completed does not change the order
             self._take_turns(ssn, Turns(ssn, ahead), work)
@@ -174,11 +174,12 @@ def _hold_what_fits(ssn: Session, gang: Job) -> None:
 
 
 def _to_complete(ssn: Session, work: dict[Job, Work]) -> list[Job]:
-    """Return the partially bound gangs in `work`, by priority and then job order. The resources they hold are wasted
+    """Return the partially bound gangs in `work`, by precedence and then job order. The resources they hold are wasted
     until they are complete."""
     partially_bound = [job for job in work if job.partially_bound and not ssn.compat.loss_starts_anew]
 
     def compare(a: Job, b: Job) -> int:
-        return b.priority - a.priority or (-1 if ssn.job_less(a, b) else 1)
+        is_first = ssn.job_less(a, b) if a.precedence() == b.precedence() else a.precedence() > b.precedence()
+        return -1 if is_first else 1
 
     return sorted(partially_bound, key=cmp_to_key(compare))

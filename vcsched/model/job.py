@@ -8,6 +8,7 @@ changed by `cache.accounting` only.
 from __future__ import annotations
 
 from dataclasses import dataclass
+from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
@@ -220,6 +221,12 @@ class Job:
     def is_in_pieces(self) -> bool:
         """Alias of `is_partial_gang`."""
         return self.is_partial_gang()
+
+    def precedence(self) -> float:
+        """Return the priority up to which other jobs wait for a partially bound gang. All do for a later stage, which
+        only takes what was held for it."""
+        is_held = self.partially_bound and self.derived is not None and self.derived.is_holding
+        return inf if is_held else float(self.priority)
 
     def missing_pods(self) -> int:
         """Return how many more pods have to be placed or pipelined for `min_available`."""

@@ -66,7 +66,8 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, deque[Task]], partial
     for gang in reversed(partially_bound):
         if gang in order:
             order.remove(gang)
-            order.insert(next((i for i, job in enumerate(order) if job.priority <= gang.priority), len(order)), gang)
+            place = next((i for i, job in enumerate(order) if job.priority <= gang.precedence()), len(order))
+            order.insert(place, gang)
     waiting: list[tuple[Job, Statement]] = []
     for job in order:
         if ssn.overused(job.queue):

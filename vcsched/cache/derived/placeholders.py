@@ -20,7 +20,7 @@ from vcsched.kube.workloads.pods import pod_of
 from vcsched.kube.workloads.references import reference_to
 from vcsched.model.amounts.requests import pod_request
 from vcsched.model.amounts.resources import Amounts, quantities
-from vcsched.model.status import SUCCEEDED
+from vcsched.model.status import PENDING, SUCCEEDED
 from vcsched.model.topology.ranks import rank_of
 
 if TYPE_CHECKING:
@@ -55,45 +55,40 @@ def number_of(role: Role, task: Task) -> int | None:
     return rank[0] * role.replica_size + rank[1] - first
 
 
+def is_unprepared(task: Task) -> bool:
+    """Return whether a pending pod waits for somebody else: to remove its gate, or to create its claims."""
+    return task.status == PENDING and (task.is_held or any(kind.awaits_objects(task) for kind in task.held))
+
+
 class Forecast:
-    """The later pods of one gang. `live` are its pods that count for the minimum; there is at least one."""
+    """The later pods of one gang. `sibling` is one of its existing pods."""
 
-    def __init__(self, cache: SchedulerCache, origin: Workload, live: list[Task]) -> None:
-        self._cache, self._origin, self._sibling = cache, origin, live[0]
-        self._live: dict[str, list[Task]] = defaultdict(list)
-        for task in live:
-            self._live[task.role].append(task)
+    def __init__(self, cache: SchedulerCache, origin: Workload, sibling: Task) -> None:
+        self._cache, self._origin, self._sibling = cache, origin, sibling
 
-    def slots(self, roles: list[Role]) -> list[Slot]:
-        """Return the missing pods of these roles. Raises `Unforeseeable`."""
+    def slots(self, roles: list[Role], present: list[Task]) -> list[Slot]:
+        """Return the pods that these roles need besides the present ones. Raises `Unforeseeable`."""
         if sum(role.minimum for role in roles) > MOST_IN_GANG:
             raise Unforeseeable(f"they are more than {MOST_IN_GANG:,}")
         found: list[Slot] = []
-        needs = {
-            name: [task.request.by_name for task in tasks if task.status != SUCCEEDED]
-            for name, tasks in self._live.items()
-        }
+        by_role: dict[str, list[Task]] = defaultdict(list)
+        needs: dict[str, list[Amounts]] = defaultdict(list)
+        for task in present:
+            by_role[task.role].append(task)
+            if task.status != SUCCEEDED:
+                needs[task.role].append(task.request.by_name)
         for role in roles:
-            if not (numbers := self._missing(role)):
+            if not (numbers := _missing(role, by_role[role.name])):
                 continue
             sample = self.pod(Slot(role, numbers[0]))
             if sample.spec.scheduler_name not in self._cache.options.scheduler_names:
                 continue
-            earlier = [amounts for name in role.after for amounts in needs.get(name, ())]
+            earlier = [amounts for name in role.after for amounts in needs[name]]
             own = _beyond(pod_request(sample), len(numbers), earlier)
-            needs.setdefault(role.name, []).extend(own)
+            needs[role.name] += own
             for number, amounts in zip(numbers, own, strict=True):
                 found.append(Slot(role, number, tuple(amounts.items()) if earlier else None))
         return found
-
-    def _missing(self, role: Role) -> list[int]:
-        """Return the numbers of a role's late pods that do not exist, or that somebody's gate still holds back."""
-        tasks = [task for task in self._live[role.name] if not task.is_held]
-        taken = {number_of(role, task) for task in tasks}
-        free = [number for number in range(role.minimum) if number not in taken]
-        succeeded = sum(task.status == SUCCEEDED for task in tasks)
-        lacking = role.minimum - len(tasks) - max(0, role.finished - succeeded)
-        return [number for number in free[-lacking:] if role.is_late(number)] if lacking > 0 else []
 
     def pod(self, slot: Slot) -> Pod:
         """Return the placeholder for a slot. Raises `Unforeseeable`."""
@@ -147,6 +142,15 @@ class Forecast:
             node_name="",
         )
         return replace(pod, spec=admitted)
+
+
+def _missing(role: Role, tasks: list[Task]) -> list[int]:
+    """Return the numbers of the late pods that a role needs besides these."""
+    taken = {number_of(role, task) for task in tasks}
+    free = [number for number in range(role.minimum) if number not in taken]
+    succeeded = sum(task.status == SUCCEEDED for task in tasks)
+    lacking = role.minimum - len(tasks) - max(0, role.finished - succeeded)
+    return [number for number in free[-lacking:] if role.is_late(number)] if lacking > 0 else []
 
 
 def _beyond(request: Amounts, count: int, earlier: list[Amounts]) -> list[Amounts]:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import TYPE_CHECKING
 
-from vcsched.cache.derived.placeholders import Forecast, Slot, Unforeseeable, number_of
+from vcsched.cache.derived.placeholders import Forecast, Slot, Unforeseeable, is_unprepared, number_of
 from vcsched.cache.handlers import pods
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.status_writer import reference_of
@@ -38,10 +38,10 @@ NOT_HELD = "LaterPodsNotHeld"
 
 @dataclass(slots=True)
 class StagedGang:
-    """`placed_at` is when its last pending pod got a node, and `until` when its hold ends; both are unix times."""
+    """`bound_at` is when a pod was last being bound, and `until` when its hold ends; both are unix times."""
 
     placeholders: dict[Slot, Task] = field(default_factory=dict)
-    placed_at: float = inf
+    bound_at: float = 0.0
     until: float = inf
     warning: str = ""
 
@@ -54,7 +54,7 @@ class Stages:
         self._outdate = outdate
         self._hold_s = 0.0
         self._gangs: dict[Job, StagedGang] = {}
-        self._holding: dict[Job, StagedGang] = {}  # those that have placeholders, and a pod on a node
+        self._holding: dict[Job, StagedGang] = {}  # those with `Derived.is_holding`
         self._count = 0
 
     def configure(self, hold_s: float) -> None:
@@ -67,10 +67,11 @@ class Stages:
     # ---------------------------------------------------------------- sessions
 
     def expire(self) -> None:
-        """Outdate the gangs whose time is up, or that have lost the node of a placeholder."""
+        """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node."""
         now = self._cache.clock()
         for job, gang in self._holding.items():
-            if gang.until <= now or any(task.node_name and task.node is None for task in gang.placeholders.values()):
+            has_lost = any(task.node_name and task.node is None for task in gang.placeholders.values())
+            if gang.until <= now or has_lost or (job.pending and gang.placeholders):
                 self._outdate(job)
 
     def bind(self, task: Task) -> None:
@@ -107,6 +108,8 @@ class Stages:
     def drop(self, job: Job) -> None:
         """Remove the placeholders of a gang, and forget it."""
         if (gang := self._gangs.pop(job, None)) is not None:
+            assert job.derived is not None
+            job.derived.is_holding = False
             self._holding.pop(job, None)
             self._remove(gang, list(gang.placeholders))
 
@@ -116,40 +119,44 @@ class Stages:
         gang = self._gangs.setdefault(job, StagedGang())
         live = [task for task in tasks if task.status not in (FAILED, RELEASING)]
         job.derived.started = started = _started(roles, live, job.derived.started)
-        awaited = [role for role in roles if role.template and role.name not in started]
-        self._set_time_limit(gang, live)
         # Only a JobSet goes on from pods that have ended.
         goes_on = any(task.status != SUCCEEDED or origin.source == JOB_SET.name for task in live)
-        if not (awaited and goes_on and self._hold_s) or origin.is_stopped:
+        is_active = goes_on and self._hold_s and not origin.is_stopped
+        awaited = [role for role in roles if role.template and role.name not in started and is_active]
+        is_waiting = any(task.status == PENDING and task.role not in started for task in live)
+        gang.until = self._time_limit(gang, live)
+        job.derived.is_holding = bool(awaited) and self._cache.clock() < gang.until < inf
+        if not awaited:
             self._remove(gang, list(gang.placeholders))
-        elif gang.until > self._cache.clock():
+        elif is_waiting or job.derived.is_holding:
             try:
-                self._replace(job, gang, Forecast(self._cache, origin, live), awaited, live)
+                self._replace(job, gang, Forecast(self._cache, origin, live[0]), awaited, live)
             except Unforeseeable as cause:
+                job.derived.is_holding = False
                 self._give_up(job, gang, str(cause))
         elif gang.placeholders:
             self._give_up(job, gang, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
-        if gang.placeholders and any(task.node_name for task in live):
+        if job.derived.is_holding:
             self._holding[job] = gang
         else:
             self._holding.pop(job, None)
 
-    def _set_time_limit(self, gang: StagedGang, live: list[Task]) -> None:
-        """Count from the start times of the pods, so that a restart of the scheduler does not renew the hold."""
-        is_waiting = any(task.status == PENDING and not task.is_held for task in live)
-        placed = [task.pod.status.start_time for task in live if task.node_name]
-        if is_waiting or not placed:
-            gang.placed_at = gang.until = inf
-            return
-        gang.placed_at = min(gang.placed_at, self._cache.clock())
-        gang.until = max(gang.placed_at if start is None else start.timestamp() for start in placed) + self._hold_s
+    def _time_limit(self, gang: StagedGang, live: list[Task]) -> float:
+        """Return when a hold ends; infinity if no pod has a node. It counts from the start times of the pods, so a
+        restart of the scheduler does not renew it."""
+        if not gang.bound_at or any(task.status == BINDING for task in live):
+            gang.bound_at = self._cache.clock()
+        starts = [task.pod.status.start_time for task in live if task.node_name]
+        return max((start.timestamp() if start else gang.bound_at for start in starts), default=inf) + self._hold_s
 
     def _replace(self, job: Job, gang: StagedGang, forecast: Forecast, roles: list[Role], live: list[Task]) -> None:
-        cache, slots = self._cache, dict.fromkeys(forecast.slots(roles))
+        cache, is_holding = self._cache, job.derived is not None and job.derived.is_holding
+        # An unprepared pod keeps its placeholder for as long as that holds something.
+        present = [task for task in live if not (is_holding and is_unprepared(task))]
+        slots = dict.fromkeys(forecast.slots(roles, present))
         if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
             raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
-        has_node = any(task.node_name for task in live)
-        self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, has_node)])
+        self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, is_holding)])
         replaced = {slot: task for slot, task in gang.placeholders.items() if slot not in slots}
         self._remove(gang, list(replaced))
         for slot in [slot for slot in slots if slot not in gang.placeholders]:
@@ -166,11 +173,11 @@ class Stages:
                 cache.accounting.place(task, BOUND, task.node)
                 cache.accounting.touch(job)
 
-    def _stands(self, task: Task, gang_has_node: bool) -> bool:
-        """Return whether a placeholder can stay as it is. None holds resources for a gang whose own binds failed."""
+    def _stands(self, task: Task, is_holding: bool) -> bool:
+        """Return whether a placeholder can stay as it is. It loses its node when the gang's hold has ended."""
         if task.status == RELEASING or not task.is_placeholder or task.uid not in self._cache.cluster_state.tasks:
             return False
-        return task.status == PENDING or (gang_has_node and task.node is not None)
+        return task.status == PENDING or (is_holding and task.node is not None)
 
     def _remove(self, gang: StagedGang, slots: list[Slot]) -> None:
         state = self._cache.cluster_state
@@ -209,5 +216,5 @@ def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
         if name := replaced[slot].node_name or nominated_node_name(replaced[slot]):
             nodes[slot.role.name].append(name)
     for task in sorted(job.pending.values(), key=lambda task: rank_of(task.pod.metadata) or (0, 0)) if nodes else ():
-        if nodes[task.role] and not (task.is_held or nominated_node_name(task)):
+        if nodes[task.role] and not (is_unprepared(task) or nominated_node_name(task)):
             task.marked = Mark("", "", None, nodes[task.role].popleft())

@@ -67,6 +67,12 @@ class HeldDevices(HeldResource):
     def need(self, task: Task) -> Hashable | None:
         return self.state.devices.needs.of(task)
 
+    def awaits_objects(self, task: Task) -> bool:
+        own = task.devices
+        if own is None or self.state.devices.is_simulated:
+            return False
+        return bool(own.unresolved) or not all(claim.exists or claim.is_extended for claim in own.claims)
+
     def ties(self, task: Task) -> bool:
         return task.devices is not None and task.devices.is_shared
 

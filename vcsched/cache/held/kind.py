@@ -65,6 +65,10 @@ class HeldResource:
         """Return what the task's own objects require of a node now. It becomes a part of the task's shape."""
         return None
 
+    def awaits_objects(self, task: Task) -> bool:
+        """Return whether a new pod cannot be placed until a controller has created or bound one of its objects."""
+        return False
+
     def is_selective(self, task: Task) -> bool:
         """Return whether the task may not fit a node that has the amounts of its request."""
         return True

@@ -72,6 +72,9 @@ class HeldVolumes(HeldResource):
     def need(self, task: Task) -> Hashable | None:
         return self.state.storage.need(task) if task.volume_claims or task.disks else None
 
+    def awaits_objects(self, task: Task) -> bool:
+        return any(not claim.is_bound and claim.wish is None for claim in task.volume_claims)
+
     def ties(self, task: Task) -> bool:
         return bool(task.volume_claims)
 

@@ -77,7 +77,7 @@ class Rules:
             return Standing(-inf, length_s, "", False)
         is_harmless = task.best_effort and not conflict_kinds(task) and not self._table.has_sensitive()
         goes_first = job.partially_bound or nominated_node(self._ssn, task) is not None
-        priority = inf if is_harmless else job.priority + goes_first
+        priority = inf if is_harmless else job.precedence() + 1 if goes_first else job.priority
         demand = owners.demand_of(job, task) if self._has_owners else None
         if job.key in self._table.all:
             return Standing(priority, length_s, job.key, False, demand)

@@ -14,6 +14,7 @@ from tests.matrix.configuration import configuration
 from tests.topology import racks
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
+from tests.workloads.test_stages import staged
 from vcsched import formats
 from vcsched.cache.dumper.dump import dump_json
 from vcsched.cli import asking
@@ -85,6 +86,20 @@ def test_derived_gangs_hypernodes_and_devices_are_replayed(tmp_path):
 @pytest.mark.parametrize("path", [RECORDING, DUMP], ids=lambda path: path.name)
 def test_the_samples_open_whole(path):
     check(path)
+
+
+def test_a_gang_that_is_recorded_or_dumped_between_its_stages_is_replayed_whole(tmp_path):
+    world, recorder = WorkloadWorld(CONF), Recorder(str(tmp_path))
+    world.node("n", cpu=3)
+    obj, first, second = staged("LeaderWorkerSet")
+    world.create(obj, *first)
+    paths = Path(recorder.begin(world.cache, world.scheduler, {"seconds": "60"})), dump_json(world.cache, tmp_path)
+    world.create(*second)
+    world.now += 60
+    world.cache.drain()
+
+    for path in paths:
+        assert sum(len(moved.pods) for moved in Course(read(path, None), parse(CONF)).run() if moved.sign > 0) == 3
 
 
 def write_format_3(folder):

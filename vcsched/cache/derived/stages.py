@@ -199,14 +199,17 @@ class Stages:
 def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
     """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
     by_name = {role.name: role for role in roles}
-    for task in live:
-        role = by_name[task.role]
-        if task.status == PENDING and (not role.is_deferred or role.replica_size > 1):
-            is_leader = bool(role.exclusive) and not (number_of(role, task) or 0) % role.replica_size
-            if is_leader or not role.is_staged:
-                before = frozenset()
+    if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
+        before = frozenset()
     placed = Counter(task.role for task in live if task.node_name)
     return before | {role.name for role in roles if placed[role.name] >= role.minimum}
+
+
+def _comes_first(role: Role, task: Task) -> bool:
+    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
+    if role.exclusive and role.replica_size > 1:
+        return not (number_of(role, task) or 0) % role.replica_size
+    return not role.is_deferred
 
 
 def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:

@@ -10,6 +10,7 @@ from vcsched.cli.replay.workload import Workload
 from vcsched.kube.keys import GROUP_NAME, TASK_SPEC
 from vcsched.kube.link import Upsert
 from vcsched.kube.objects import HyperNode, Object, Pod, PodGroup, PodGroupStatus, ResourceClaim, ResourceClaimTemplate
+from vcsched.kube.workloads.kinds import PLUGINS_GROUP
 
 
 def as_podgroup(group: PodGroup, members: list[Pod], roles: Mapping[str, str]) -> Iterator[Object]:
@@ -19,6 +20,8 @@ def as_podgroup(group: PodGroup, members: list[Pod], roles: Mapping[str, str]) -
     """
     name = f"{group.metadata.name.replace(':', '-')}-{group.metadata.uid}"
     spec = replace(group.spec, min_member=min(group.spec.min_member, len(members)))
+    if not group.metadata.name.startswith(f"{PLUGINS_GROUP.name}:"):  # only this kind waits for admission
+        spec = replace(spec, min_resources=None)
     yield PodGroup(metadata=replace(group.metadata, name=name), spec=spec, status=PodGroupStatus())
     for pod in members:
         marks = pod.metadata.annotations | {GROUP_NAME: name}

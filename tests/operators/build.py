@@ -75,7 +75,7 @@ UNOPTIMIZED = ("-trimpath", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false"
 
 
 def program(name: str) -> Path:
-    """Return the program of an operator. The first call builds all of them, in about 12 CPU minutes."""
+    """Return the program of an operator. The first call builds all of them, which takes some minutes."""
     return built() / name
 
 

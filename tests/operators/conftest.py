@@ -22,13 +22,14 @@ _namespaces = itertools.count(1)
 @pytest.fixture(scope="session")
 def all_operators(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Environment]:
     with environment(tmp_path_factory.mktemp("operators"), SETTINGS, STRICT_OWNERS) as running:
-        running.start_scheduler()
         yield running
 
 
 @pytest.fixture
 def user(all_operators: Environment) -> Iterator[User]:
     """A user of the empty cluster, whose scheduler has the chart's configuration and must log no traceback."""
+    if all_operators.scheduler is None or all_operators.scheduler.exit_code is not None:
+        all_operators.start_scheduler()
     all_operators.configure(CONFIGURATION)
     scheduler, offset = all_operators.scheduler, len(all_operators.scheduler.log)
     with closing(User(all_operators, f"test-{next(_namespaces)}")) as user:

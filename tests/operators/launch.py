@@ -39,7 +39,6 @@ FLAGS = {
 }
 VOLCANO_FLAGS = {
     "kuberay": "--batch-scheduler=volcano",
-    "training-operator": "--gang-scheduler-name=volcano",
     "mpi-operator": "--gang-scheduling=volcano",
 }
 POD_LABELS = {"jobset": "jobset.sigs.k8s.io/jobset-name", "lws": "leaderworkerset.sigs.k8s.io/name"}

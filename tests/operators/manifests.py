@@ -28,7 +28,10 @@ def plain_pod(name: str, cpu: int = 8, **spec: object) -> Obj:
 
 
 def replicated_job(name: str, size: int, pod: Obj, **fields: object) -> Obj:
-    return {"name": name, "template": {"spec": {"parallelism": size, "completions": size, "template": pod}}, **fields}
+    """Return a part of a JobSet. It spells out the defaults, which JobSet's webhook does not add to an update."""
+    pod = {"spec": {"restartPolicy": "OnFailure"} | pod["spec"]}
+    job = {"completionMode": "Indexed", "parallelism": size, "completions": size, "template": pod}
+    return {"name": name, "template": {"spec": job}, **fields}
 
 
 def job_set_of(name: str, *jobs: Obj, **spec: object) -> Obj:

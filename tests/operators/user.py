@@ -29,7 +29,7 @@ class User:
     def __init__(self, environment: Environment, namespace: str) -> None:
         self.environment, self.namespace = environment, namespace
         self._api = environment.api
-        self._applied: list[Obj] = []
+        self.applied: list[Obj] = []
         self._undo = ExitStack()
         self._api.create([m.manifest("v1", "Namespace", namespace)])
 
@@ -38,11 +38,11 @@ class User:
     def apply(self, *objects: Obj) -> None:
         """Create the objects in order, and Kueue's queues before the first that needs them."""
         for obj in objects:
-            has_queues = any(each["kind"] == "LocalQueue" for each in self._applied)
+            has_queues = any(each["kind"] == "LocalQueue" for each in self.applied)
             if obj["metadata"].get("labels") == m.KUEUE_LABEL and not has_queues:
                 self.apply(*m.kueue_queues(self.namespace))
             self.wait(lambda obj=obj: self._create(obj))
-            self._applied.append(obj)
+            self.applied.append(obj)
 
     def occupy(self, **cpus: int) -> None:
         """Take CPUs of nodes with pods of another scheduler: `occupy(n0=8)`."""
@@ -83,7 +83,7 @@ class User:
 
     def close(self) -> None:
         with self._undo:
-            for obj in reversed(self._applied):
+            for obj in reversed(self.applied):
                 self.delete(obj)
             self.wait(lambda: not self.pods() and not self._api.list("PodGroup", self.namespace))
 
@@ -136,8 +136,8 @@ class User:
         return sum(pod["status"]["phase"] == "Running" and "deletionTimestamp" not in pod["metadata"] for pod in pods)
 
     def is_refused(self, prefix: str) -> bool:
-        """Return whether the scheduler has marked one of the pods as unschedulable."""
-        return any(_scheduled(pod).get("reason") == "Unschedulable" for pod in self.pods(prefix))
+        """Return whether the scheduler has written on one of the pods why it waits."""
+        return any(_scheduled(pod).get("reason") not in (None, "SchedulingGated") for pod in self.pods(prefix))
 
     def wait(self, condition: Callable[[], object]) -> None:
         """Wait until a condition holds; fail with the state of all pods if it does not."""

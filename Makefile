@@ -68,10 +68,10 @@ e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once wit
 e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise idle machine
 	$(BIN)/pytest tests/e2e -m scale --timeout 900
 
-operators-test: $(READY) ## Run real operators on that API server, built once with Go (ARGS="-k jobset")
+operators-test: $(READY) ## Run real operators on that API server, built once with Go (ARGS="-k jobset", CAPTURE=1)
 	$(BIN)/python -m tests.controlplane.build
 	$(BIN)/python -m tests.operators.build
-	$(BIN)/pytest tests/operators -m operators --timeout 600 $(ARGS)
+	$(if $(CAPTURE),$(BIN)/python -m tests.operators.capture,$(BIN)/pytest tests/operators -m operators --timeout 600) $(ARGS)
 
 cluster-test: $(READY) ## Install the image on real nodes and run pods; CLUSTER=kubeconfig for yours (tests/cluster)
 	tests/cluster/run.sh $(ARGS)

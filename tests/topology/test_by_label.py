@@ -368,6 +368,12 @@ def test_a_gang_that_waits_for_its_victims_starts_in_a_rack_that_becomes_free():
     assert racks_of(world, "train") == "CCCC"
 
 
+def test_a_gang_that_kueue_has_admitted_by_quota_alone_still_needs_one_rack(world):
+    train(world, 6, {keys.TOPOLOGY_REQUIRED: RACK, keys.KUEUE_WORKLOAD: "job-train-1a2b3"}, node_selector={BLOCK: "1"})
+    world.session()
+    assert not world.binds()
+
+
 def test_a_pod_that_kueue_has_admitted_follows_its_node_selector(world):
     asked = {keys.KUEUE_TOPOLOGY_REQUIRED: RACK, keys.KUEUE_WORKLOAD: "job-train-1a2b3"}
     train(world, 6, asked, node_selector={BLOCK: "1"})

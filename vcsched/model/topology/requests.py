@@ -11,6 +11,14 @@ from vcsched.model.gotext import parse_int
 
 ANNOTATIONS: Final = frozenset(keys.TOPOLOGY_ANNOTATIONS)
 
+_PLACED_BY_KUEUE = (
+    keys.KUEUE_TOPOLOGY_REQUIRED,
+    keys.KUEUE_TOPOLOGY_PREFERRED,
+    keys.KUEUE_SLICE_TOPOLOGY_REQUIRED,
+    keys.KUEUE_UNCONSTRAINED,
+)
+"""Kueue has admitted a pod without any of these by quota alone, and has chosen no domain for it."""
+
 
 class Levels(NamedTuple):
     """The node label of which some pods must share one value, and the one of which they should. "" for none."""
@@ -39,8 +47,8 @@ class PodRequest(NamedTuple):
 
 def request_of(pod: Mapping[str, str], group: Mapping[str, str]) -> PodRequest:
     """Return the request in the annotations of a pod. Those of its group apply where the pod has none. A pod that
-    Kueue manages requests nothing, because its node selector names its domain."""
-    if keys.KUEUE_WORKLOAD in pod:
+    Kueue has placed requests nothing, because its node selector names its domain."""
+    if keys.KUEUE_WORKLOAD in pod and any(key in pod for key in _PLACED_BY_KUEUE):
         pod = group = {}
     return _read(tuple([pod.get(key, group.get(key)) for key in keys.TOPOLOGY_ANNOTATIONS]))
 

@@ -33,6 +33,7 @@ from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.queue_access import QueueAccess
+from vcsched.cache.rollouts import Rollouts
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
@@ -104,6 +105,7 @@ class SchedulerCache:
         self.successors = Successors(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
         self.derived = DerivedGangs(self)
+        self.rollouts = Rollouts(self)
         self.outbox = Outbox(self.link)
         self.status_writer = StatusWriter(self.outbox, self.cluster_state, self.accounting)
         self.binder = Binder(self.outbox, self.cluster_state, self.accounting, self.status_writer, self.revert, steady)
@@ -272,6 +274,7 @@ class SchedulerCache:
         """Bring what queues reserve for their jobs up to date for the jobs that changed; drop the rows of deleted
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
+        self.rollouts.refresh()
         self.derived.stages.expire()
         self.derived.settle()
         if self.namespace_queues.objects:

@@ -80,8 +80,8 @@ class Groups:
         job.bare = False
         job.uid = meta.uid
         job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
-        minimum_changed = job.min_available != spec.min_member
-        job.min_available = max(0, spec.min_member)
+        minimum_changed = job.stated_minimum != spec.min_member
+        _state_minimum(job, max(0, spec.min_member))
         job.role_minimum = {role: max(0, minimum) for role, minimum in spec.min_task_member.items()}
         job.topology = spec.network_topology
         job.policies = spec.sub_group_policy
@@ -111,7 +111,8 @@ class Groups:
         job.partially_bound, job.whole_with = False, 0
         job.uid, job.phase, job.priority_class, job.denial = "", "", "", ""
         self._cluster_state.priorities.set(job, 0)
-        job.min_available, job.min_resources, job.waiting_time, job.preemptable = 0, None, None, False
+        _state_minimum(job, 0)
+        job.min_resources, job.waiting_time, job.preemptable = None, None, False
         job.role_minimum, job.policies, job.topology = {}, (), None
         self._cluster_state.job_table.minimum[:, job.row] = 0.0
         self.rebuild_subjobs(job)
@@ -128,18 +129,30 @@ class Groups:
         minimum, priority_class = podflags.bare_group_minimum(task.pod), task.pod.spec.priority_class_name
         if not job.bare:
             job.bare = True
-            job.min_available = minimum
+            _state_minimum(job, minimum)
             job.created = task.created
             job.priority_class = priority_class
             self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
             self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self.default_queue(job.namespace))
-        elif (minimum, priority_class) != (job.min_available, job.priority_class) and all(
+        elif (minimum, priority_class) != (job.stated_minimum, job.priority_class) and all(
             task.created >= other.created for other in job.tasks.values()
         ):
-            job.min_available = minimum
+            _state_minimum(job, minimum)
             job.priority_class = priority_class
             self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
+            self.rebuild_subjobs(job)
+            self._accounting.index(job)
+            self._accounting.touch(job)
+
+    def lower_minimum(self, job: Job, most: int, *, is_superseded: bool) -> None:
+        """Limit the minimum of a job, and its `minResources` in proportion; 0 removes the limit."""
+        if (most, is_superseded) != (job.lowered_minimum, job.is_superseded):
+            job.lowered_minimum, job.is_superseded = most, is_superseded
+            _state_minimum(job, job.stated_minimum)
+            job.whole_with = min(job.whole_with, job.min_available)
+            if job.obj is not None:
+                self._set_minimum(job)
             self.rebuild_subjobs(job)
             self._accounting.index(job)
             self._accounting.touch(job)
@@ -234,13 +247,20 @@ class Groups:
     def _set_minimum(self, job: Job) -> None:
         """Read spec.minResources into the job's column; an unreadable list counts as nothing asked."""
         assert job.obj is not None
-        minimum = minimum_of(job.obj, self._cluster_state.space)[0]
+        minimum = {} if job.is_superseded else minimum_of(job.obj, self._cluster_state.space)[0]
+        if job.min_available < job.stated_minimum:
+            minimum = {name: amount * job.min_available // job.stated_minimum for name, amount in minimum.items()}
         table, index = self._cluster_state.job_table, self._cluster_state.space.index
         if job.min_resources:
             table.minimum[:, job.row] = 0.0
         for name, amount in minimum.items():
             table.cells.minimum[index[name]][job.row] = amount
         job.min_resources = minimum if job.obj.spec.min_resources is not None else None
+
+
+def _state_minimum(job: Job, minimum: int) -> None:
+    job.stated_minimum = minimum
+    job.min_available = min(minimum, job.lowered_minimum or minimum)
 
 
 def minimum_of(obj: PodGroup, space: Space) -> tuple[resources.Amounts, str]:

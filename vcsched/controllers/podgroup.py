@@ -118,11 +118,17 @@ def _has_scaled_owner(obj: Obj) -> bool:
 
 
 def _followed(owner: Obj | None) -> tuple[object, ...]:
-    return at(owner, "spec"), min_member(owner), min_runtime.inherited(owner)
+    return at(owner, "spec"), _replicas(owner), min_member(owner), min_runtime.inherited(owner)
 
 
 def _clamped(least: int, owner: Obj | None) -> int:
-    return min(least, at(owner, "spec", "replicas") or least)
+    return min(least, _replicas(owner) or least)
+
+
+def _replicas(owner: Obj | None) -> int:
+    """Return the size of an owner's whole gang. In a rolling update, a ReplicaSet has only a part of its Deployment."""
+    desired = parse_int(annotations_of(owner).get(keys.DESIRED_REPLICAS, ""), 32)
+    return desired if desired is not None and desired > 0 else at(owner, "spec", "replicas") or 0
 
 
 def _topology(annotations: dict[str, str]) -> Obj:

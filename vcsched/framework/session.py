@@ -178,7 +178,7 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        unbound = cache.binder.volume_binds.tasks() + cache.derived.stages.held()
+        unbound = cache.binder.volume_binds.tasks() + cache.derived.stages.held() + cache.rollouts.held()
         cache.holds.record(self.journal, cache.successors.expected, unbound)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):

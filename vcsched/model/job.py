@@ -12,7 +12,7 @@ from math import inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
-from vcsched.model.status import PIPELINED, STATUSES
+from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
@@ -71,7 +71,9 @@ class Job:
         "fit_errors",
         "gated_count",
         "invalid",
+        "is_superseded",
         "key",
+        "lowered_minimum",
         "min_available",
         "min_resources",
         "name",
@@ -95,6 +97,7 @@ class Job:
         "role_counts",
         "role_minimum",
         "row",
+        "stated_minimum",
         "status_sent",
         "status_write",
         "subjobs",
@@ -123,6 +126,9 @@ class Job:
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds
         self.min_available = 0
+        self.stated_minimum = 0  # what its PodGroup or its pods ask for
+        self.lowered_minimum = 0  # an upper bound of `min_available`, see `cache.rollouts`; 0: none
+        self.is_superseded = False  # an old revision without running pods, whose `minResources` do not count
         self.min_resources: dict[str, float] | None = None  # spec.minResources in columns' units; None: unset
         self.role_minimum: dict[str, int] = {}
         self.policies: tuple[SubGroupPolicy, ...] = ()
@@ -189,7 +195,7 @@ class Job:
     def counts_of_existing(self) -> Counts:
         """Return `counts` without the placeholders for pods that an operator creates later."""
         counts = list(self.counts)
-        for task in self.tasks.values() if self.derived is not None and self.derived.is_staged else ():
+        for task in self.tasks.values() if counts[PENDING] or counts[BINDING] or counts[BOUND] else ():
             counts[task.status] -= task.is_placeholder
         return counts
 

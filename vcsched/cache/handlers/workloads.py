@@ -19,9 +19,10 @@ def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
         key = f"{obj.metadata.namespace}/{obj.metadata.name}"
         old = known.get(key)
         known[key] = obj
+        cache.rollouts.changed(old, obj)
         if cache.options.gangs_from:
             cache.derived.upsert_replicated(obj)
-        if old is None or old.spec != obj.spec:
+        if old is None or old.spec.selector != obj.spec.selector:
             cache.cluster_state.counters.workload_changed(obj.metadata.namespace)
 
     return upsert
@@ -32,7 +33,8 @@ def delete_for(kind: type) -> Callable[[SchedulerCache, str, str], None]:
 
     def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         cache.derived.delete(uid)
-        if cache.cluster_state.workloads.get(kind, {}).pop(key, None) is not None:
+        if (old := cache.cluster_state.workloads.get(kind, {}).pop(key, None)) is not None:
+            cache.rollouts.changed(old, None)
             cache.cluster_state.counters.workload_changed(key.partition("/")[0])
 
     return delete

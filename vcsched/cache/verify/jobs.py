@@ -116,7 +116,8 @@ def _verify_rules(cluster_state: ClusterState, job: Job) -> None:
         return
     same(who, "bare, with a PodGroup", job.bare, False)
     same(who, "uid", job.uid, obj.metadata.uid)
-    same(who, "min_available", job.min_available, max(0, obj.spec.min_member))
+    same(who, "stated_minimum", job.stated_minimum, max(0, obj.spec.min_member))
+    same(who, "min_available", job.min_available, min(job.stated_minimum, job.lowered_minimum or job.stated_minimum))
     same(who, "policies", job.policies, obj.spec.sub_group_policy)
     same(who, "priority_class", job.priority_class, obj.spec.priority_class_name)
     if obj.spec.queue:

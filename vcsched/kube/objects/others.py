@@ -74,6 +74,7 @@ class ReplicationController(Object, frozen=True, kw_only=True):
 
 class WorkloadSpec(Wire, frozen=True, kw_only=True):
     selector: LabelSelector | None = None
+    replicas: int = 1
 
 
 class ReplicaSet(Object, frozen=True, kw_only=True):

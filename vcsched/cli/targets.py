@@ -43,6 +43,7 @@ class Target(NamedTuple):
 
     kind: str
     key: str
+    owner: str = ""  # of a job: the kind that was written
 
 
 def _complete(ctx: click.Context, _: click.Parameter, begun: str) -> list[str]:
@@ -83,4 +84,4 @@ def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: boo
     key = name if "/" in name else f"{namespace_or_default(namespace, daemon)}/{name}"
     if key.count("/") != 1 or not all(key.split("/")):
         raise click.BadParameter(f"{name!r} is not NAMESPACE/NAME, for example research/llama", param_hint="NAME")
-    return Target(kind if kind in ("", *_OWN) else "job", key)
+    return Target(kind, key) if kind in ("", *_OWN) else Target("job", key, kind)

@@ -38,7 +38,7 @@ def when(
         if (group := ask(daemon, token, "/explain", {"kind": "pod", "key": key}).get("group")) is None:
             raise click.ClickException(f"pod {key} is in no job of this scheduler; see its spec.schedulerName")
         key = group["podGroup"]
-    answer = ask(daemon, token, "/when", {"key": key})
+    answer = ask(daemon, token, "/when", {"key": key, "owner": about.owner})
     show(answer, output, _lines)
     if not (answer["started"] or (answer["reliable"] and answer["seconds"] is not None)):
         raise SystemExit(1)

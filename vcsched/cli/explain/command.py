@@ -39,7 +39,7 @@ def explain(
 
 def _about(about: Target, daemon: str, token: str) -> Any:
     """A name without a kind is that of a PodGroup, or else of a job, as for `when`."""
-    query = {"key": about.key, "helps": "yes"}
+    query = {"key": about.key, "owner": about.owner, "helps": "yes"}
     try:
         return ask(daemon, token, "/explain", {"kind": about.kind or "podgroup", **query})
     except NotFoundError:

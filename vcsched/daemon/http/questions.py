@@ -98,7 +98,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             hint = ", or it has no pods of this scheduler: it may be suspended, or have another spec.schedulerName"
         if kind == "waiting":
             return await told(ask, kind, {"key": key, "hidden": sight.hidden})
-        args = {"kind": kind, "key": key, "hidden": sight.hidden}
+        args = {"kind": kind, "key": key, "owner": asked.query.get("owner", ""), "hidden": sight.hidden}
         answer = await told(ask, "explain", args, f"there is no {kind} {key}{hint}")
         if isinstance(answer, AboutPodGroup):
             answer = await _tried_out(ask, answer, sight, "helps" in asked.query)
@@ -124,6 +124,10 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         if namespace is None:
             raise Refused("give key=NAMESPACE/NAME of a PodGroup or job", 400)
         await sight_of(asked, namespace, see)
+        if owner := asked.query.get("owner"):
+            with suppress(Refused):
+                group = await told(ask, "explain", {"kind": "job", "key": key, "owner": owner})
+                key = group.pod_group if group is not None else key
         answer = await told(ask, "when", {"key": key}, f"there is no podgroup or job {key}")
         await told(ask, "estimated", answer)
         return answer

@@ -15,6 +15,6 @@ if TYPE_CHECKING:
 
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
-    """The group of the owner `args["key"]` ("namespace/name"); None if there is none."""
-    found = owned_by(cache.cluster_state, args["key"])
+    """The group of the owner `args["key"]` ("namespace/name"), if possible of the kind `args["owner"]`, or None."""
+    found = owned_by(cache.cluster_state, args["key"], args.get("owner", ""))
     return podgroup(cache, scheduler, {"key": found.key}) if found is not None else None

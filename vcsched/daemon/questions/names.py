@@ -3,7 +3,7 @@ given: it is known by what owns them."""
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Iterator
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -29,30 +29,31 @@ def called(job: Job) -> str:
     return f"{job.namespace}/{job.owner or next(iter(job.tasks.values())).name}"
 
 
-def owned_by(cluster_state: ClusterState, key: str) -> Job | None:
-    """The group of the owner "namespace/name", whichever kind it is, or of the pod of that name that nobody owns; None
-    if the scheduler knows none."""
+def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | None:
+    """Return the group of the owner "namespace/name", or of the pod of that name that nobody owns, or None.
+
+    Owners may share a name, as a RayJob and its submitter Job do. That of `kind` (in lower case) comes first, then a
+    group that waits, then the largest.
+    """
     namespace, _, name = key.partition("/")
-    derived = [
-        job
+    found = [
+        ((each.lower() != kind, not job.is_waiting(), -job.min_available, job.key), job)
         for job in cluster_state.jobs.values()
-        if job.derived is not None and job.namespace == namespace and name in job.derived.names
+        if job.namespace == namespace
+        for each in _kinds_of_owners(job, name)
     ]
-    if derived:  # of the replicas of one object, one that waits is what the question is about
-        return min(derived, key=lambda job: (not job.is_waiting(), job.key))
-    # groups are named after their owner, or after its uid: so few have to be looked at
-    starts = key, f"{namespace}/podgroup-"
-    likely = (group for known, group in cluster_state.jobs.items() if known.startswith(starts))
-    return next((group for group in likely if _owns(name, group)), None)
+    return min(found, key=lambda pair: pair[0])[1] if found else None
 
 
-def _owns(name: str, group: Job) -> bool:
-    task = next(iter(group.tasks.values()), None)
-    if group.bare and task is not None and not task.pod.metadata.owner_references:
-        return task.pod.metadata.name == name
-    owned = [each.metadata for each in (group.obj, task.pod if task is not None else None) if each is not None]
-    return any(
-        name in (owner.name, owner.name.rpartition("-")[0] if owner.kind == "ReplicaSet" else "")  # of a Deployment
-        for meta in owned
-        for owner in meta.owner_references
-    )
+def _kinds_of_owners(job: Job, name: str) -> Iterator[str]:
+    """Yield the kind of each owner of a job that has this name; "" if the kind is not known."""
+    if job.derived is not None and name in job.derived.names:
+        yield job.derived.kind if name == job.derived.name else ""
+    pod = next((task.pod for task in job.tasks.values()), None)
+    if job.bare and pod is not None and not pod.metadata.owner_references and pod.metadata.name == name:
+        yield "Pod"
+    for owner in [owner for each in (job.obj, pod) if each is not None for owner in each.metadata.owner_references]:
+        if owner.name == name:
+            yield "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind
+        elif owner.kind == "ReplicaSet" and owner.name.rpartition("-")[0] == name:
+            yield "Deployment"

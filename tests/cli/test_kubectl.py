@@ -63,6 +63,13 @@ class Stage:
             time.sleep(0.05)
         return done
 
+    def add(self, *objects):
+        """Create objects of operators, and their kinds if those are new."""
+        for obj in objects:
+            crd = definition(obj["apiVersion"], obj["kind"])
+            is_served = crd["metadata"]["name"] in self.names(crd["kind"], crd["apiVersion"])
+            self.server.load([obj] if is_served else [crd, obj])
+
     def names(self, kind, api_version):
         return sorted(each["metadata"]["name"] for each in self.server.objects(kind, api_version))
 
@@ -189,7 +196,7 @@ def test_when_calls_a_job_by_its_own_name(stage, has_controllers, request):
     ],
 )
 def test_explain_and_when_take_names_as_kubectl_writes_them(words, kind):
-    assert target(words.split(), "team", "", is_listing=False) == (kind, "team/a")
+    assert target(words.split(), "team", "", is_listing=False)[:2] == (kind, "team/a")
 
 
 def test_submit_gives_torchrun_its_variables(stage):
@@ -229,6 +236,57 @@ def test_the_kinds_of_operators_are_suspended_by_their_own_fields(stage):
     assert "cannot be suspended" in stage.run("suspend lws/same").stderr
     assert stage.run("suspend pytorchjob/same").exit_code == 0
     assert stage.server.objects("PyTorchJob", "kubeflow.org/v1")[0]["spec"]["runPolicy"] == {"suspend": True}
+
+
+@pytest.mark.parametrize(
+    ("spec", "field"),
+    [
+        ({}, "shutdownAfterJobFinishes"),
+        ({"shutdownAfterJobFinishes": True, "clusterSelector": {"a": "b"}}, "clusterSelector"),
+    ],
+)
+def test_a_rayjob_that_kuberay_would_reject_is_not_suspended(stage, spec, field):
+    stage.add(made("ray.io/v1", "RayJob", field.lower(), spec))
+
+    done = stage.run(f"suspend rayjob/{field.lower()}")
+
+    assert (done.exit_code, field in done.stderr) == (1, True)
+    assert not any("suspend" in each["spec"] for each in stage.server.objects("RayJob", "ray.io/v1"))
+
+
+def test_a_job_that_its_owner_would_resume_is_not_suspended(stage):
+    owner = made("trainer.kubeflow.org/v1alpha1", "TrainJob", "whole", {})
+    stage.add(owner, made("jobset.x-k8s.io/v1alpha2", "JobSet", "part", {}, owner))
+
+    assert "controlled by trainjob/whole; suspend that" in stage.run("suspend jobset/part").stderr
+
+
+def test_a_job_of_kueue_is_suspended_and_resumed_through_its_workload(stage):
+    api, job = "kueue.x-k8s.io/v1beta2", made("kubeflow.org/v1", "TFJob", "managed", {})
+    stage.add(
+        job, made(api, "Workload", "w", {"active": True}, job, labels={keys.KUEUE_JOB_UID: job["metadata"]["uid"]})
+    )
+
+    def after(command):
+        done = stage.run(f"{command} tfjob/managed")
+        return done.exit_code, stage.server.objects("Workload", api)[0]["spec"]["active"]
+
+    assert [after(each) for each in ("suspend --dry-run", "suspend", "resume")] == [(0, True), (0, False), (0, True)]
+    stage.server.fault(verb="patch", resource="workloads.*", code=403)
+    assert "list and patch workloads.kueue.x-k8s.io" in stage.run("suspend tfjob/managed").stderr
+    assert stage.server.objects("TFJob", "kubeflow.org/v1")[0]["spec"] == {}
+
+
+def test_owners_of_one_name_are_told_apart_by_their_kind_whatever_their_podgroups_are_called(stage):
+    for kind, minimum in (("RayJob", 3), ("RayCluster", 2)):
+        owner = made("ray.io/v1", kind, "twin", {})
+        stage.add(owner)
+        stage.server.load([made(keys.SCHEDULING_API, "PodGroup", f"ray-{minimum}-pg", {"minMember": minimum}, owner)])
+
+    for command in ("explain", "when"):
+        stage.until(f"{command} rayjob/twin", "ray-3-pg")
+        stage.until(f"{command} raycluster/twin", "ray-2-pg")
+    stage.run("cancel rayjob/twin raycluster/twin")
 
 
 @pytest.fixture

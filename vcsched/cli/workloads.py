@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import click
 
+from vcsched.cli import kueue_workloads
 from vcsched.cli.asking import OUTPUT, show
 from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
@@ -151,9 +152,26 @@ def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, valu
         return
     if not found.source.suspend:
         raise click.ClickException(f"a {found.source.kind} cannot be suspended; scale it down or cancel it")
+    if value and (refusal := _why_not_suspended(found)):
+        raise click.ClickException(refusal)
+    if kueue_workloads.set_active(cluster, found.obj, query, value=not value):
+        return
     patch: Any = value
     for name in reversed(found.source.suspend.split(".")):
         patch = {name: patch}
     patched = cluster.request("PATCH", found.path, patch, query)
     if bool(at(patched, found.source.suspend)) != value:
         raise click.ClickException(f"its operator does not know {found.source.suspend}; upgrade that")
+
+
+def _why_not_suspended(found: Found) -> str:
+    """Return why an operator would reject or undo the suspension of a workload, or ""."""
+    for owner in items(found.obj, "metadata.ownerReferences"):
+        if owner.get("controller") and owner["kind"] in ("JobSet", "TrainJob", "MPIJob"):
+            return f"it is controlled by {owner['kind'].lower()}/{owner['name']}; suspend that"
+    if found.source.kind == "RayJob":
+        if at(found.obj, "spec.clusterSelector"):
+            return "KubeRay cannot suspend a RayJob with spec.clusterSelector; cancel it"
+        if not at(found.obj, "spec.shutdownAfterJobFinishes"):
+            return "KubeRay suspends a RayJob only with spec.shutdownAfterJobFinishes: true; set that, or cancel it"
+    return ""

@@ -34,6 +34,7 @@ nav:
       - Upgrade and uninstall: docs/tasks/upgrade.md
       - Run beside kube-scheduler and an autoscaler: docs/tasks/coexist.md
       - Share a cluster between teams: docs/tasks/share-a-cluster.md
+      - Several clusters: docs/tasks/several-clusters.md
       - Scheduling gates: docs/tasks/scheduling-gates.md
       - Namespace queues: docs/tasks/namespace-queues.md
       - Node groups: docs/tasks/node-groups.md

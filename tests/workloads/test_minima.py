@@ -169,3 +169,20 @@ def test_plan_says_when_kuberays_volcano_mode_would_need_more(world, cpu, is_sca
     (answer,) = planned(world, yaml.safe_dump(sample("RayCluster", enableInTreeAutoscaling=is_scaled)))
 
     assert (answer["starts"], "--batch-scheduler" in answer["note"]) == (True, has_note)
+
+
+@ACTIONS
+def test_a_head_that_comes_last_costs_no_further_victim(action):
+    world = WorkloadWorld(configuration(evicts=action))
+    world.priority_class("high", 100)
+    world.nodes(5, cpu=1)
+    world.create(*(pod(f"low{number}", template()) for number in range(5)))
+    obj = sample("RayCluster")
+    obj["spec"]["workerGroupSpecs"][0] |= {"numOfHosts": 1, "replicas": 4}
+    obj, head, *workers = everything(obj)
+    head["metadata"]["name"] = "ray-head-9"
+    for each in (head, *workers):
+        each["spec"] |= {"priority": 100, "priorityClassName": "high"}
+    world.create(obj, *workers, head)
+
+    assert len(world.evicted()) == 2

@@ -17,6 +17,7 @@ class Deployment:
     def __init__(self, world: WorkloadWorld, group: str) -> None:
         self._world, self._group = world, group
         self._obj = made("apps/v1", "Deployment", "a", {})
+        self.of_pods: dict[str, str] = {}
         self._sets: dict[int, Obj] = {}
         self._groups: dict[int, Obj] = {}
 
@@ -32,7 +33,7 @@ class Deployment:
     def _scale(self, revision: int, count: int) -> None:
         world, notes = self._world, {keys.REVISION: str(revision), keys.DESIRED_REPLICAS: "4"}
         new = made("apps/v1", "ReplicaSet", f"a-{revision}", {}, self._obj, annotations=notes)
-        owner, of_pods = self._sets.setdefault(revision, new), {}
+        owner, of_pods = self._sets.setdefault(revision, new), dict(self.of_pods)
         (notes if self._group == "derived" else of_pods)[keys.GROUP_MIN_MEMBER] = "4"
         before, owner["spec"]["replicas"] = owner["spec"].get("replicas", 0), count
         world.upsert([owner])
@@ -97,3 +98,27 @@ def test_a_deployment_that_is_scaled_to_zero_holds_nothing(world, deployment):
     deployment.scale(0, 0)
 
     assert world.bound("other") == 4
+
+
+def test_the_hold_for_new_pods_that_never_get_ready_ends(world, deployment):
+    world.node("fourth", cpu=1)
+    deployment.scale(3, 2)
+    world.priority_class("high", 100)
+    world.gang("other", pods=2, cpu=1, priority_class="high")
+    world.session()
+    assert "held for" in world.why("other")
+
+    world.now += 16 * 60
+    world.session(2)
+
+    assert world.bound("other") == 2
+
+
+def test_new_pods_stay_in_the_rack_of_the_running_ones(world, deployment):
+    deployment.of_pods = {keys.TOPOLOGY_REQUIRED: "rack"}
+    for rack, cpu in (("small", 2), ("large", 4)):
+        world.node(rack, cpu=cpu, labels={"rack": rack})
+
+    steps = [deployment.scale(*replicas) for replicas in [(4,), (3, 2), (2, 3), (1, 4), (0, 4)]]
+
+    assert (steps[-1], set(world.binds().values())) == ([0, 4], {"large"})

@@ -11,7 +11,7 @@ from tests.matrix.configuration import configuration
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, executor, indexed, job_set, operate, pod, samples, template
 from tests.workloads.test_owners import EVICTING, planned
-from vcsched.cache.derived.stages import NOT_HELD
+from vcsched.cache.stages.placeholders import NOT_HELD
 from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
@@ -228,7 +228,7 @@ def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
         world.create(*stage)
         assert placed(stage) == len(pods_in(stage))
         end(world, stage)
-    assert not world.cache.derived.stages.held()
+    assert not world.cache.placeholders.held()
 
 
 def test_a_suspended_workload_holds_nothing(world):
@@ -311,7 +311,7 @@ def test_a_hold_moves_when_its_node_is_deleted(world):
     obj, first, second = staged("LeaderWorkerSet")
     nodes = {name: world.node(name, cpu=1) for name in "abcd"}
     world.create(obj, *first)
-    world.delete(nodes[world.cache.derived.stages.held()[0].node_name])
+    world.delete(nodes[world.cache.placeholders.held()[0].node_name])
     world.create(pod("other", template()))
     world.create(*second)
 

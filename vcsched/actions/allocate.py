@@ -151,7 +151,7 @@ class Allocate:
     def _tasks(self, ssn: Session, job: Job) -> Work:
         """Return the job's pending tasks that request resources and have no gate, in task order."""
         waiting = [task for task in job.pending.values() if not (task.best_effort or task.is_held)]
-        return deque(orders.tasks_in_order(ssn, waiting))
+        return deque(orders.placement_order(ssn, job, waiting))
 
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:
         """Block `job` and the remaining jobs of an overused queue, and record the reason."""

@@ -33,10 +33,11 @@ from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.queue_access import QueueAccess
-from vcsched.cache.rollouts import Rollouts
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
+from vcsched.cache.stages.placeholders import Placeholders
+from vcsched.cache.stages.rollouts import Rollouts
 from vcsched.cache.successors import Successors
 from vcsched.cache.volumes.storage import Storage
 from vcsched.cache.writes.binder import Binder
@@ -105,6 +106,7 @@ class SchedulerCache:
         self.successors = Successors(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
         self.derived = DerivedGangs(self)
+        self.placeholders = Placeholders(self, self.derived.left)  # rollouts are updated for every session
         self.rollouts = Rollouts(self)
         self.outbox = Outbox(self.link)
         self.status_writer = StatusWriter(self.outbox, self.cluster_state, self.accounting)
@@ -275,7 +277,7 @@ class SchedulerCache:
         nodes, old entries of the change logs, and pod counters that are no longer read."""
         cluster_state = self.cluster_state
         self.rollouts.refresh()
-        self.derived.stages.expire()
+        self.placeholders.expire()
         self.derived.settle()
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()

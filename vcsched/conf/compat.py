@@ -220,7 +220,8 @@ class Compatibility:
         True,
         "When only part of a gang can be placed, it is tried with its most constrained pods first, in other domains, "
         "and by a bounded exhaustive search, also for evictions and reservations. A nominated gang starts on other "
-        "nodes if they become free first. With `true`, a pod's first node is never reconsidered.",
+        "nodes if they become free first. Pods that a role's minimum needs come before spare ones. "
+        "With `true`, the task order stands and a pod's first node is never reconsidered.",
     )
     awaits_terminating_pods: bool = _switch(
         "awaitsTerminatingPods",

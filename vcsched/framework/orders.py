@@ -342,7 +342,17 @@ def age(task: Task) -> tuple[Any, ...]:
     return (task.created, task.uid)
 
 
-def waiting_tasks(points: Points, job: Job) -> list[Task]:
-    """Return the job's pending tasks without gates, best-effort ones included, in task order."""
+def placement_order(ssn: Session, job: Job, tasks: list[Task]) -> list[Task]:
+    """Return pending tasks of a job in task order, but first those that the minimum of a role needs. Spare pods of
+    other roles would take their nodes."""
+    ordered = tasks_in_order(ssn, tasks)
+    if not job.role_minimum or ssn.compat.first_choice_stands:
+        return ordered
+    needed, spare = job.needed_by_roles(ordered)
+    return needed + spare
+
+
+def waiting_tasks(ssn: Session, job: Job) -> list[Task]:
+    """Return the job's pending tasks without gates, best-effort ones included, in `placement_order`."""
     tasks = [task for task in job.pending.values() if not task.gated]
-    return tasks_in_order(points, tasks) if len(tasks) > 1 else tasks
+    return placement_order(ssn, job, tasks) if len(tasks) > 1 else tasks

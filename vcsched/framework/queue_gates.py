@@ -198,7 +198,9 @@ class QueueGates(Plugin):
     def _admit_job(self, job: Job, queue: Queue, starting: dict[str, float]) -> None:
         """Remove the gates of the pods that the gang lacks, and then of its other pods one by one."""
         ssn, removals = self._ssn, self._ssn.cache.gate_removals
-        tasks = orders.tasks_in_order(ssn, [task for task in self._gated[job] if task.uid not in removals.requested])
+        tasks = orders.placement_order(
+            ssn, job, [task for task in self._gated[job] if task.uid not in removals.requested]
+        )
         for task in tasks:
             retry_at, error = removals.failed.get(task.uid, (0.0, ""))
             if retry_at > ssn.steady:

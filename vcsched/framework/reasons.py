@@ -101,7 +101,7 @@ def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why |
     """Add to a reason about a lack of resources that it counts pods which do not exist yet."""
     if found is None or job.derived is None or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, TOPOLOGY):
         return found
-    count, _ = cache.derived.stages.awaited(job)
+    count, _ = cache.placeholders.awaited(job)
     if not count:
         return found
     later = f"with {_pods(count)} that its operator creates later"
@@ -110,7 +110,7 @@ def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why |
 
 def waits_for_later_pods(cache: SchedulerCache, job: Job) -> Why | None:
     """Return the reason of a gang that has its nodes, and holds some for pods that do not exist yet, or None."""
-    count, until = cache.derived.stages.awaited(job)
+    count, until = cache.placeholders.awaited(job)
     if not count or until == inf:
         return None
     sentence = f"its operator has yet to create {_pods(count)}; resources are held until {_time_text(cache, until)}"

@@ -130,7 +130,7 @@ class Scheduler:
         self.cache.groups.history.is_kept = not configuration.compatibility.forgets_succeeded
         self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
-        self.cache.derived.stages.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
+        self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key

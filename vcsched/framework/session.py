@@ -178,7 +178,7 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        unbound = cache.binder.volume_binds.tasks() + cache.derived.stages.held() + cache.rollouts.held()
+        unbound = cache.binder.volume_binds.tasks() + cache.placeholders.held()
         cache.holds.record(self.journal, cache.successors.expected, unbound)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
@@ -325,7 +325,7 @@ class Session(SessionAliases):
         bound whole."""
         assert task.node is not None
         if task.is_placeholder:
-            self.cache.derived.stages.bind(task)
+            self.cache.placeholders.bind(task)
             return
         self.cache.binder.bind(task, task.node, self._annotations(task) if self.binding.registered else None)
 

@@ -37,7 +37,7 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
         return job
     if (layout := ssn.topology.request(job)) is not None:
         constraint = layout.gang.constraint
-        if constraint is None or layout.gang.parts or layout.flaw:
+        if constraint is None or layout.gang.parts or layout.gang.beside or layout.flaw:
             return job
         rights = rights, constraint.signature
     return rights, job.min_available, tuple([task_signature(ssn, task) for task in tasks])

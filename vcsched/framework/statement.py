@@ -201,7 +201,7 @@ class Statement:
             elif op.kind == EVICT:
                 lost = self._work_lost() if lost is None else lost
                 if task.is_placeholder:
-                    ssn.cache.derived.stages.evict(task)
+                    ssn.cache.placeholders.evict(task)
                 else:
                     ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
                 if op.node is not None:

@@ -13,7 +13,7 @@ class Derived:
     """The origin of a job whose PodGroup exists in the cache only."""
 
     __slots__ = (
-        "about", "groups", "is_evicted_whole", "is_exclusive", "is_holding", "is_missing", "is_staged", "kind",
+        "about", "groups", "is_evicted_whole", "is_exclusive", "is_missing", "is_staged", "kind",
         "labels", "name", "names", "needs_admission", "never_preempts", "note", "obstacle", "sent", "started",
     )  # fmt: skip
 
@@ -28,7 +28,6 @@ class Derived:
         self.note = ""
         self.is_staged = False  # its minimum depends on the pods that exist
         self.started: frozenset[str] = frozenset()  # the roles of a staged gang that have had their minimum on nodes
-        self.is_holding = False  # a stage has nodes, and resources are held for a later one
         self.is_exclusive = False  # its operator gives each replica a domain of its own
         self.needs_admission = False  # its user has stated `minResources`
         self.is_evicted_whole = False

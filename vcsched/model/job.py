@@ -71,6 +71,7 @@ class Job:
         "fit_errors",
         "gated_count",
         "invalid",
+        "is_holding",
         "is_superseded",
         "key",
         "lowered_minimum",
@@ -79,6 +80,7 @@ class Job:
         "name",
         "namespace",
         "obj",
+        "other_revisions",
         "partially_bound",
         "pending",
         "phase",
@@ -127,7 +129,9 @@ class Job:
         self.waiting_time: float | None = None  # seconds
         self.min_available = 0
         self.stated_minimum = 0  # what its PodGroup or its pods ask for
-        self.lowered_minimum = 0  # an upper bound of `min_available`, see `cache.rollouts`; 0: none
+        self.lowered_minimum = 0  # an upper bound of `min_available`, see `cache.stages.rollouts`; 0: none
+        self.other_revisions: tuple[Job, ...] = ()  # of its Deployment, whose running pods count for its gang
+        self.is_holding = False  # a stage has nodes, and resources are held for a later one
         self.is_superseded = False  # an old revision without running pods, whose `minResources` do not count
         self.min_resources: dict[str, float] | None = None  # spec.minResources in columns' units; None: unset
         self.role_minimum: dict[str, int] = {}
@@ -231,8 +235,7 @@ class Job:
     def precedence(self) -> float:
         """Return the priority up to which other jobs wait for a partially bound gang. All do for a later stage, which
         only takes what was held for it."""
-        is_held = self.partially_bound and self.derived is not None and self.derived.is_holding
-        return inf if is_held else float(self.priority)
+        return inf if self.partially_bound and self.is_holding else float(self.priority)
 
     def missing_pods(self) -> int:
         """Return how many more pods have to be placed or pipelined for `min_available`."""
@@ -287,6 +290,19 @@ class Job:
         """Tasks of a role that hold room, have succeeded, or are pending without requests."""
         counts = self.role_counts.get(role)
         return readiness.counted(counts) if counts else 0
+
+    def needed_by_roles(self, tasks: list[Task]) -> tuple[list[Task], list[Task]]:
+        """Divide pending tasks into the first ones that the minima of roles need, and the others."""
+        missing = {role: least - self.role_ready_count(role) for role, least in self.enforced_roles.items()}
+        needed: list[Task] = []
+        others: list[Task] = []
+        for task in tasks:
+            if missing.get(task.role, 0) > 0 and not task.best_effort:
+                missing[task.role] -= 1
+                needed.append(task)
+            else:
+                others.append(task)
+        return needed, others
 
     def _roles_reach(self, *, pipelined: bool) -> bool:
         if not self.role_minimum or not self.roles_enforced:

@@ -138,7 +138,7 @@ class Task:
         self.status = PENDING
         self.node: Node | None = None
         self.node_name: str = pod.spec.node_name  # also when that node is not known yet
-        self.is_placeholder = False  # for a pod that an operator creates later; see `cache.derived.stages`
+        self.is_placeholder = False  # for a pod that an operator creates later; see `cache.stages`
         self.lingers = False  # terminating for too long: it counts as occupying its node
         self.hidden = False  # evicted in this session: out of the view of ports, affinity, spread, pod count
         self.after_eviction = False  # pipelined onto room that evictions make

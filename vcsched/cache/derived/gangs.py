@@ -15,8 +15,8 @@ from vcsched.cache.derived import ray
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
 from vcsched.cache.derived.minima import roles_of
 from vcsched.cache.derived.podgroup import Obstacle, derive, follows_roles, leaves
-from vcsched.cache.derived.stages import Stages
 from vcsched.cache.handlers import podgroups, pods
+from vcsched.cache.stages import templates
 from vcsched.kube import keys
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
@@ -40,7 +40,6 @@ class DerivedGangs:
     def __init__(self, cache: SchedulerCache) -> None:
         self.workloads = Workloads(cache.options.gangs_from)
         self.unused: dict[str, PodGroup | None] = {}
-        self.stages = Stages(cache, self.left)
         self._cache = cache
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
         self._read: dict[Job, list[Name]] = {}  # the same by job
@@ -98,7 +97,7 @@ class DerivedGangs:
     def _dropped(self, job: Job) -> None:
         self._stale.pop(job, None)
         self._of_kuberay.pop(job, None)
-        self.stages.drop(job)
+        self._cache.placeholders.drop(job)
         for name in self._read.pop(job, ()):
             self._readers[name].remove(job)
             if not self._readers[name]:
@@ -222,11 +221,11 @@ class DerivedGangs:
             return
         tasks = _existing(job)
         if derived is None or not tasks:
-            self.stages.drop(job)
+            cache.placeholders.drop(job)
             return
         member = self.member(tasks[-1].pod)
         if member is None or member.key != job.key:  # its owner was replaced
-            self.stages.drop(job)
+            cache.placeholders.drop(job)
             if job.obj is None:
                 self._regroup(job)
             return
@@ -239,9 +238,9 @@ class DerivedGangs:
             groups = leaves(self.workloads, origin) if origin is not None and is_kubernetes else []
             derived.groups = tuple(groups)
             if origin is not None and derived.is_staged and follows_roles(origin, member.chain, tasks):
-                self.stages.update(job, origin, roles_of(origin, tasks), tasks)
-            else:
-                self.stages.drop(job)
+                templates.follow(cache, job, origin, roles_of(origin, tasks))
+            elif not cache.rollouts.is_starting(job):
+                cache.placeholders.drop(job)
             self._stale.pop(job, None)  # by its own placeholders
             group = derive(job, tasks, member, groups, cache.groups.default_queue(job.namespace))
         except Obstacle as obstacle:

@@ -86,7 +86,7 @@ class Life:
         cannot be evicted, and their jobs count as admitted too."""
         tasks, now = self.cache.cluster_state.tasks, datetime.fromtimestamp(self.cache.clock(), UTC)
         binds, self._binds = [bind for bind in self._binds if bind.uid in tasks], []
-        later = self.cache.derived.stages.come_true()
+        later = self.cache.placeholders.come_true()
         binds += [Bind(no=0, namespace=t.namespace, name=t.name, uid=t.uid, node=t.node_name) for t in later]
         if binds:
             self.happen(upserts([_running(tasks[bind.uid].pod, bind, now) for bind in binds]))

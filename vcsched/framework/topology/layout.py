@@ -88,7 +88,7 @@ class GangPart:
     """Some pods of a job, of any status, and their constraint. `title` names them in messages; it is "" for the gang.
 
     `parts` divide the pods further. `sub` is set for a sub-group, which has a minimum of its own. The pending pods of
-    a part that `is_segment` start together.
+    a part that `is_segment` start together. The part shares its domain with the pods in `beside`, of other jobs.
     """
 
     def __init__(self, title: str, tasks: list[Task], constraint: Constraint | None) -> None:
@@ -98,6 +98,7 @@ class GangPart:
         self.parts: list[GangPart] = []
         self.sub: SubJob | None = None
         self.is_segment = False
+        self.beside: list[Task] = []
 
     def walk(self) -> Iterator[GangPart]:
         """Yield this part and all parts inside it."""
@@ -111,7 +112,8 @@ class GangPart:
 
     def rows(self) -> list[int]:
         """Return the node rows of the pods that are placed."""
-        return [task.node.row for task in self.tasks if task.node is not None and task.status in _PLACED]
+        tasks = self.tasks + self.beside if self.beside else self.tasks
+        return [task.node.row for task in tasks if task.node is not None and task.status in _PLACED]
 
     def home(self) -> Domain | None:
         """Return the lowest domain that contains the placed pods, or None without such pods or a constraint.

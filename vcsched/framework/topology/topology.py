@@ -84,6 +84,10 @@ class Topology:
         if job in self._layouts:
             return self._layouts[job]
         layout = self._layouts[job] = self._build(job)
+        if layout is not None and job.other_revisions:
+            layout.gang.beside = [task for other in job.other_revisions for task in other.tasks.values()]
+            if not layout.gang.holds():  # the update has added or changed the topology
+                layout.gang.beside = []
         return layout
 
     def _build(self, job: Job) -> GangLayout | None:

@@ -135,14 +135,7 @@ class _Timeline:
 def needed_by(job: Job) -> list[Task]:
     """Return the pending tasks that a gang needs to start: first those that a role lacks, then any others."""
     waiting = [task for task in job.pending.values() if not task.best_effort and not task.gated]
-    missing = {role: least - job.role_ready_count(role) for role, least in job.role_minimum.items()}
-    needed, others = [], []
-    for task in waiting:
-        if job.roles_enforced and missing.get(task.role, 0) > 0:
-            missing[task.role] -= 1
-            needed.append(task)
-        else:
-            others.append(task)
+    needed, others = job.needed_by_roles(waiting)
     more = job.min_available - readiness.counted(job.counts) - len(needed)
     return needed + others[: max(0, more)]
 

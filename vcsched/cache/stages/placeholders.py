@@ -1,4 +1,4 @@
-"""Gangs whose operator creates the pods in stages (docs/concepts/workloads.md#stages).
+"""The placeholders of gangs whose pods come in stages (docs/concepts/workloads.md#stages).
 
 A placeholder stands for each pod that is still to come. It is a task like any other, so the gang is ordered, limited,
 placed, reserved for and evicted as a whole. Only nothing is written about it: its bind just holds its resources, until
@@ -7,19 +7,17 @@ the real pod inherits its node as a nomination or the time is up.
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import defaultdict, deque
 from dataclasses import dataclass, field
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from vcsched.cache.derived.placeholders import Forecast, Slot, Unforeseeable, is_unprepared, number_of
 from vcsched.cache.handlers import pods
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.kube.link import Event
 from vcsched.kube.printable import printable
-from vcsched.kube.workloads.kinds import JOB_SET
-from vcsched.model.status import BINDING, BOUND, FAILED, PENDING, RELEASING, SUCCEEDED
+from vcsched.model.status import BINDING, BOUND, FAILED, PENDING, RELEASING
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.waiting.notes import Mark
 
@@ -27,13 +25,48 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects import Workload
+    from vcsched.kube.objects import Pod
     from vcsched.kube.objects.workload import Role
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
+MOST_IN_GANG = 10_000
 MOST_IN_ALL = 200_000
 NOT_HELD = "LaterPodsNotHeld"
+
+
+class Unforeseeable(Exception):
+    """The later pods of a gang can get no placeholders; the text says why."""
+
+
+class Slot(NamedTuple):
+    """One pod to come. If it follows pods that have not ended, `beyond` is what it needs besides their resources."""
+
+    role: Role
+    number: int
+    beyond: tuple[tuple[str, float], ...] | None = None
+
+
+class Forecast(Protocol):
+    """Says which pods one gang still gets; `most` is an upper bound. Both methods may raise `Unforeseeable`."""
+
+    most: int
+
+    def slots(self, present: list[Task]) -> list[Slot]:
+        """Return the pods that the gang needs besides these."""
+
+    def pod(self, slot: Slot) -> Pod:
+        """Return the placeholder for one of them."""
+
+
+def live_pods(job: Job) -> list[Task]:
+    """Return the existing pods of a gang that count for its minimum, or will."""
+    return [task for task in job.tasks.values() if not task.is_placeholder and task.status not in (FAILED, RELEASING)]
+
+
+def _is_unprepared(task: Task) -> bool:
+    """Return whether a pending pod waits for somebody else: to remove its gate, or to create its claims."""
+    return task.status == PENDING and (task.is_held or any(kind.awaits_objects(task) for kind in task.held))
 
 
 @dataclass(slots=True)
@@ -46,15 +79,15 @@ class StagedGang:
     warning: str = ""
 
 
-class Stages:
-    """Keeps the placeholders of all staged gangs. `outdate` has a gang derived again, which calls `update`."""
+class Placeholders:
+    """Keeps the placeholders of all staged gangs. `outdate` asks for an `update` before the next session."""
 
     def __init__(self, cache: SchedulerCache, outdate: Callable[[Job], None]) -> None:
         self._cache = cache
         self._outdate = outdate
         self._hold_s = 0.0
         self._gangs: dict[Job, StagedGang] = {}
-        self._holding: dict[Job, StagedGang] = {}  # those with `Derived.is_holding`
+        self._holding: dict[Job, StagedGang] = {}  # those with `Job.is_holding`
         self._count = 0
 
     def configure(self, hold_s: float) -> None:
@@ -108,35 +141,28 @@ class Stages:
     def drop(self, job: Job) -> None:
         """Remove the placeholders of a gang, and forget it."""
         if (gang := self._gangs.pop(job, None)) is not None:
-            assert job.derived is not None
-            job.derived.is_holding = False
+            job.is_holding = False
             self._holding.pop(job, None)
             self._remove(gang, list(gang.placeholders))
 
-    def update(self, job: Job, origin: Workload, roles: list[Role], tasks: list[Task]) -> None:
-        """Bring a gang's placeholders in line with its existing pods, `tasks`."""
-        assert job.derived is not None
-        gang = self._gangs.setdefault(job, StagedGang())
-        live = [task for task in tasks if task.status not in (FAILED, RELEASING)]
-        job.derived.started = started = _started(roles, live, job.derived.started)
-        # Only a JobSet goes on from pods that have ended.
-        goes_on = any(task.status != SUCCEEDED or origin.source == JOB_SET.name for task in live)
-        is_active = goes_on and self._hold_s and not origin.is_stopped
-        awaited = [role for role in roles if role.template and role.name not in started and is_active]
-        is_waiting = any(task.status == PENDING and task.role not in started for task in live)
+    def update(self, job: Job, forecast: Forecast | None, *, is_waiting: bool) -> None:
+        """Bring a gang's placeholders in line with its pods; without a forecast it awaits none. A gang that
+        `is_waiting` has pending pods which must not start without them, also after its hold has ended."""
+        gang, live = self._gangs.setdefault(job, StagedGang()), live_pods(job)
+        forecast = forecast if self._hold_s else None
         gang.until = self._time_limit(gang, live)
-        job.derived.is_holding = bool(awaited) and self._cache.clock() < gang.until < inf
-        if not awaited:
+        job.is_holding = forecast is not None and self._cache.clock() < gang.until < inf
+        if forecast is None:
             self._remove(gang, list(gang.placeholders))
-        elif is_waiting or job.derived.is_holding:
+        elif is_waiting or job.is_holding:
             try:
-                self._replace(job, gang, Forecast(self._cache, origin, live[0]), awaited, live)
+                self._replace(job, gang, forecast, live)
             except Unforeseeable as cause:
-                job.derived.is_holding = False
+                job.is_holding = False
                 self._give_up(job, gang, str(cause))
         elif gang.placeholders:
             self._give_up(job, gang, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
-        if job.derived.is_holding:
+        if job.is_holding:
             self._holding[job] = gang
         else:
             self._holding.pop(job, None)
@@ -149,11 +175,13 @@ class Stages:
         starts = [task.pod.status.start_time for task in live if task.node_name]
         return max((start.timestamp() if start else gang.bound_at for start in starts), default=inf) + self._hold_s
 
-    def _replace(self, job: Job, gang: StagedGang, forecast: Forecast, roles: list[Role], live: list[Task]) -> None:
-        cache, is_holding = self._cache, job.derived is not None and job.derived.is_holding
+    def _replace(self, job: Job, gang: StagedGang, forecast: Forecast, live: list[Task]) -> None:
+        cache, is_holding = self._cache, job.is_holding
+        if forecast.most > MOST_IN_GANG:
+            raise Unforeseeable(f"they are more than {MOST_IN_GANG:,}")
         # An unprepared pod keeps its placeholder for as long as that holds something.
-        present = [task for task in live if not (is_holding and is_unprepared(task))]
-        slots = dict.fromkeys(forecast.slots(roles, present))
+        present = [task for task in live if not (is_holding and _is_unprepared(task))]
+        slots = dict.fromkeys(forecast.slots(present))
         if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
             raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
         self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, is_holding)])
@@ -196,22 +224,6 @@ class Stages:
             self._cache.outbox.send(Event(reference_of(job), "Warning", NOT_HELD, printable(text)))
 
 
-def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
-    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
-    by_name = {role.name: role for role in roles}
-    if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
-        before = frozenset()
-    placed = Counter(task.role for task in live if task.node_name)
-    return before | {role.name for role in roles if placed[role.name] >= role.minimum}
-
-
-def _comes_first(role: Role, task: Task) -> bool:
-    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
-    if role.exclusive and role.replica_size > 1:
-        return not (number_of(role, task) or 0) % role.replica_size
-    return not role.is_deferred
-
-
 def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
     """Nominate the new pods of a gang to the nodes of the placeholders that they replace, in rank order."""
     nodes: dict[str, deque[str]] = defaultdict(deque)
@@ -219,5 +231,5 @@ def _hand_over(replaced: dict[Slot, Task], job: Job) -> None:
         if name := replaced[slot].node_name or nominated_node_name(replaced[slot]):
             nodes[slot.role.name].append(name)
     for task in sorted(job.pending.values(), key=lambda task: rank_of(task.pod.metadata) or (0, 0)) if nodes else ():
-        if nodes[task.role] and not (is_unprepared(task) or nominated_node_name(task)):
+        if nodes[task.role] and not (_is_unprepared(task) or nominated_node_name(task)):
             task.marked = Mark("", "", None, nodes[task.role].popleft())

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from itertools import islice
 from math import ceil
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
+from vcsched.cache.stages.placeholders import Slot, Unforeseeable, live_pods
 from vcsched.kube import keys
 from vcsched.kube.keys import PODS
 from vcsched.kube.objects import Pod, Toleration, decode
@@ -28,25 +29,14 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Workload
     from vcsched.kube.objects.base import Quantities
     from vcsched.kube.objects.workload import Role
+    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
-MOST_IN_GANG = 10_000
+_OF_KUEUE = (keys.KUEUE_WORKLOAD, keys.KUEUE_UNCONSTRAINED)
 _OF_GANG = (keys.SPARK_SELECTOR, keys.LWS_GROUP_KEY, keys.JOBSET_PRIORITY)  # labels copied from an existing pod
 
 
-class Unforeseeable(Exception):
-    """The later pods of a gang can get no placeholders; the text says why."""
-
-
-class Slot(NamedTuple):
-    """One pod to come. If it follows pods that have not ended, `beyond` is what it needs besides their resources."""
-
-    role: Role
-    number: int
-    beyond: tuple[tuple[str, float], ...] | None = None
-
-
-def number_of(role: Role, task: Task) -> int | None:
+def _number_of(role: Role, task: Task) -> int | None:
     """Return the number of a pod in its role, or None if the pod has no index."""
     meta = task.pod.metadata
     if (rank := rank_of(meta)) is None:
@@ -55,21 +45,43 @@ def number_of(role: Role, task: Task) -> int | None:
     return rank[0] * role.replica_size + rank[1] - first
 
 
-def is_unprepared(task: Task) -> bool:
-    """Return whether a pending pod waits for somebody else: to remove its gate, or to create its claims."""
-    return task.status == PENDING and (task.is_held or any(kind.awaits_objects(task) for kind in task.held))
+def follow(cache: SchedulerCache, job: Job, origin: Workload, roles: list[Role]) -> None:
+    """Note which roles of an owner's gang have started, and keep placeholders for the others."""
+    assert job.derived is not None
+    live = live_pods(job)
+    job.derived.started = started = _started(roles, live, job.derived.started)
+    awaited = [role for role in roles if role.template and role.name not in started and not origin.is_stopped]
+    # Only a JobSet goes on from pods that have ended.
+    goes_on = any(task.status != SUCCEEDED or origin.source == kinds.JOB_SET.name for task in live)
+    forecast = FromTemplates(cache, origin, awaited, live[0]) if awaited and goes_on else None
+    is_waiting = any(task.status == PENDING and task.role not in started for task in live)
+    cache.placeholders.update(job, forecast, is_waiting=is_waiting)
 
 
-class Forecast:
-    """The later pods of one gang. `sibling` is one of its existing pods."""
+def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
+    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
+    by_name = {role.name: role for role in roles}
+    if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
+        before = frozenset()
+    placed = Counter(task.role for task in live if task.node_name)
+    return before | {role.name for role in roles if placed[role.name] >= role.minimum}
 
-    def __init__(self, cache: SchedulerCache, origin: Workload, sibling: Task) -> None:
-        self._cache, self._origin, self._sibling = cache, origin, sibling
 
-    def slots(self, roles: list[Role], present: list[Task]) -> list[Slot]:
-        """Return the pods that these roles need besides the present ones. Raises `Unforeseeable`."""
-        if sum(role.minimum for role in roles) > MOST_IN_GANG:
-            raise Unforeseeable(f"they are more than {MOST_IN_GANG:,}")
+def _comes_first(role: Role, task: Task) -> bool:
+    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
+    if role.exclusive and role.replica_size > 1:
+        return not (_number_of(role, task) or 0) % role.replica_size
+    return not role.is_deferred
+
+
+class FromTemplates:
+    """The `Forecast` of some roles of one gang. `sibling` is one of its existing pods."""
+
+    def __init__(self, cache: SchedulerCache, origin: Workload, roles: list[Role], sibling: Task) -> None:
+        self._cache, self._origin, self._roles, self._sibling = cache, origin, roles, sibling
+        self.most = sum(role.minimum for role in roles)
+
+    def slots(self, present: list[Task]) -> list[Slot]:
         found: list[Slot] = []
         by_role: dict[str, list[Task]] = defaultdict(list)
         needs: dict[str, list[Amounts]] = defaultdict(list)
@@ -77,7 +89,7 @@ class Forecast:
             by_role[task.role].append(task)
             if task.status != SUCCEEDED:
                 needs[task.role].append(task.request.by_name)
-        for role in roles:
+        for role in self._roles:
             if not (numbers := _missing(role, by_role[role.name])):
                 continue
             sample = self.pod(Slot(role, numbers[0]))
@@ -91,7 +103,6 @@ class Forecast:
         return found
 
     def pod(self, slot: Slot) -> Pod:
-        """Return the placeholder for a slot. Raises `Unforeseeable`."""
         origin, sibling = self._origin, self._sibling.pod
         source, gang = kinds.BY_NAME[origin.source], sibling.metadata.labels.get(keys.LWS_GROUP_INDEX, "")
         try:
@@ -103,7 +114,7 @@ class Forecast:
         except (AttributeError, KeyError, TypeError, ValueError, msgspec.DecodeError) as error:
             raise Unforeseeable(f"the template of role {slot.role.name} cannot be read: {error}") from None
         name = "-".join(filter(None, (f"(future) {origin.metadata.name}", gang, slot.role.name, str(slot.number))))
-        of_kueue = {key: text for key, text in sibling.metadata.annotations.items() if key == keys.KUEUE_WORKLOAD}
+        of_kueue = {key: text for key, text in sibling.metadata.annotations.items() if key in _OF_KUEUE}
         meta = replace(
             pod.metadata,
             name=name,
@@ -146,7 +157,7 @@ class Forecast:
 
 def _missing(role: Role, tasks: list[Task]) -> list[int]:
     """Return the numbers of the late pods that a role needs besides these."""
-    taken = {number_of(role, task) for task in tasks}
+    taken = {_number_of(role, task) for task in tasks}
     free = [number for number in range(role.minimum) if number not in taken]
     succeeded = sum(task.status == SUCCEEDED for task in tasks)
     lacking = role.minimum - len(tasks) - max(0, role.finished - succeeded)

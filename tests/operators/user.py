@@ -85,7 +85,8 @@ class User:
         with self._undo:
             for obj in reversed(self.applied):
                 self.delete(obj)
-            self.wait(lambda: not self.pods() and not self._api.list("PodGroup", self.namespace))
+            self.wait(lambda: not self.pods())
+            self._api.delete_all("PodGroup", self.namespace)  # the garbage collector is slow with a new kind of owner
 
     # ---------------------------------------------------------------- commands
 

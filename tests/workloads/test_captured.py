@@ -1,0 +1,220 @@
+"""Faults that real operators have shown, replayed with the objects that they made.
+
+`tests/operators/cases.py` has the workloads, and `capture.py` beside it records their stages in `captured/`. The
+cluster has four nodes of 8 CPUs; n0 and n1 are one rack, n2 and n3 another.
+"""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.e2e.daemon import CONFIGURATION
+from tests.e2e.evicting import PREEMPT
+from tests.operators.environment import add_nodes
+from tests.workloads.conftest import WorkloadWorld
+from vcsched.kube.link import Bind
+from vcsched.simulator.fragments import Obj
+from vcsched.simulator.storage.registry import stamp_of
+
+CAPTURED = Path(__file__).with_name("captured")
+
+
+class Replay:
+    """One recording and a scheduler. `occupied` gives the CPUs that other pods use on nodes."""
+
+    def __init__(self, name: str, configuration: str = CONFIGURATION, **occupied: int) -> None:
+        recorded = yaml.load((CAPTURED / f"{name}.yaml").read_text(), yaml.CSafeLoader)
+        self.stages: dict[str, list[Obj]] = json.loads(json.dumps(recorded))  # YAML's aliases share objects
+        self.world = WorkloadWorld(configuration)
+        self._objects: dict[str, Obj] = {}  # by uid
+        add_nodes(self.world)
+        for node, cpu in occupied.items():
+            self.world.pod(f"other-{node}", cpu=cpu, node=node)
+
+    def play(self, stage: str, prefix: str = "") -> int:
+        """Create or update the objects of a stage whose names begin with `prefix`; return how many pods have a node."""
+        objects = [obj for obj in self.stages[stage] if obj["metadata"]["name"].startswith(prefix)]
+        self.world.now += 1
+        for obj in objects:
+            earlier = self._objects.get(obj["metadata"]["uid"], obj)["metadata"]
+            obj["metadata"]["creationTimestamp"] = earlier.get("creationTimestamp", stamp_of(self.world.now))
+            self._objects[obj["metadata"]["uid"]] = obj
+        self.world.create(*objects)
+        return len(self.bound())
+
+    def pods(self, prefix: str = "") -> list[Obj]:
+        pods = [obj for obj in self._objects.values() if obj["kind"] == "Pod"]
+        return [pod for pod in pods if pod["metadata"]["name"].startswith(prefix)]
+
+    def bound(self, prefix: str = "") -> dict[str, str]:
+        """Return the node of each running pod, by name."""
+        running = [pod for pod in self.pods(prefix) if pod["status"]["phase"] == "Running"]
+        return {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in running}
+
+    def queues(self) -> set[str]:
+        return {self.world.gang_of(pod["metadata"]["name"]).queue_name for pod in self.pods()}
+
+    def finish(self, prefix: str) -> None:
+        for pod in self.pods(prefix):
+            pod["status"]["phase"] = "Succeeded"
+        self.world.create(*self.pods(prefix))
+
+    def delete(self, prefix: str) -> None:
+        """Delete pods, and run sessions before the operator replaces them."""
+        for pod in self.pods(prefix):
+            self.world.delete(self._objects.pop(pod["metadata"]["uid"]))
+        # A replacement may have the same name, and must not inherit the bind.
+        self.world.writes = [each for each in self.world.writes if not isinstance(each, Bind)]
+        self.world.create()
+
+    def restart(self) -> None:
+        self.world.restart()
+        self.world.create(*self._objects.values())
+
+    def preempt_one_node(self) -> int:
+        """Add a pod of 8 CPUs and a higher priority; return how many pods are evicted."""
+        self.world.priority_class("high", 1000)
+        self.world.gang("urgent", cpu=8, priority_class="high")
+        self.world.session(2)
+        return len(self.world.evicted())
+
+
+def test_a_stateful_set_under_kueue_starts_pod_by_pod() -> None:
+    replay = Replay("kueue-stateful-set")
+
+    assert replay.play("applied") == 1
+    assert replay.play("started") == 2
+
+
+@pytest.mark.parametrize("name", ["jobset-in-one-rack", "lws-in-one-rack"])
+def test_an_exclusive_leader_takes_the_rack_that_holds_its_group(name: str) -> None:
+    replay = Replay(name, n0=8, n1=2)
+
+    assert replay.play("applied") == 1
+    replay.play("started")
+
+    assert sorted(replay.bound().values()) == ["n2", "n2", "n3", "n3"]
+
+
+@pytest.mark.parametrize("name", ["jobset-larger-than-racks", "mpi-with-too-many-workers"])
+def test_a_first_stage_waits_if_the_rest_does_not_fit(name: str) -> None:
+    assert Replay(name).play("applied") == 0
+
+
+def test_an_mpijob_whose_launcher_waits_for_all_workers_needs_them_all() -> None:
+    assert Replay("mpi-with-minimum", n0=7, n1=7).play("applied") == 0
+
+
+def test_an_exclusive_jobset_is_evicted_whole() -> None:
+    replay = Replay("jobset-in-both-racks", PREEMPT)
+    assert replay.play("applied") == 2
+    for follower in (obj for obj in replay.stages["started"] if obj["kind"] == "Pod"):
+        (node,) = replay.bound(follower["metadata"]["labels"]["job-name"]).values()  # its leader may take either rack
+        follower["spec"]["nodeSelector"]["rack"] = "r0" if node in ("n0", "n1") else "r1"
+    assert replay.play("started") == 4
+
+    assert replay.preempt_one_node() == 4
+
+
+def test_the_workers_of_an_evicted_mpijob_do_not_return_without_their_launcher() -> None:
+    replay = Replay("mpi-on-all-nodes", PREEMPT)
+    assert [replay.play(stage) for stage in ("applied", "started", "launched")] == [3, 4, 4]
+    assert replay.preempt_one_node() == 4
+
+    replay.delete("a")
+
+    assert replay.play("replaced") == 0
+    assert replay.world.bound("urgent") == 1
+
+
+def test_lws_leaders_start_only_for_replicas_that_fit() -> None:
+    replay = Replay("lws-of-three-replicas")
+
+    assert replay.play("applied") == 1
+    (leader,) = replay.bound()
+    assert replay.play("started", leader) == 3
+
+
+def test_the_drivers_of_two_jobsets_do_not_block_each_other() -> None:
+    replay = Replay("jobsets-in-order")
+
+    assert replay.play("applied") == 1
+    assert replay.play("started", "a" if replay.bound("a") else "b") == 4
+
+
+def test_jobset_stages_in_sequence_count_by_the_largest() -> None:
+    replay = Replay("jobset-in-sequence")
+    assert replay.play("applied") == replay.play("started") == 1
+
+    replay.finish("a-init")
+
+    assert replay.play("finished") == 4
+
+
+def test_a_finished_job_of_a_jobset_is_not_awaited_after_a_restart() -> None:
+    replay = Replay("jobset-with-short-job")
+    assert replay.play("applied") == replay.play("started") == 3
+    replay.finish("a-driver")
+    replay.play("finished")
+    replay.delete("a-driver")
+
+    replay.restart()
+    replay.delete("a-worker-0-0")
+
+    assert replay.play("replaced") == 2
+
+
+def test_the_rendezvous_host_of_an_elastic_pytorchjob_gets_its_node_back() -> None:
+    replay = Replay("elastic-pytorch")
+    assert replay.play("applied") == 4
+
+    replay.delete("a-worker-0")
+    replay.play("replaced")
+
+    assert replay.bound("a-worker-0")
+
+
+def test_a_paddlejob_that_exceeds_its_queue_waits_whole() -> None:
+    replay = Replay("paddle-of-team")
+    replay.world.queue("team", capability={"cpu": 10})
+
+    assert replay.play("applied") == 0
+    assert replay.queues() == {"team"}
+
+
+def test_the_redis_cleanup_of_a_deleted_raycluster_runs_alone() -> None:
+    replay = Replay("ray-with-redis")
+    assert replay.play("applied") == 3
+
+    replay.delete("a")
+
+    assert replay.play("deleted") == 1
+
+
+def test_the_head_of_a_raycluster_is_in_the_minimum_of_kuberays_podgroup() -> None:
+    replay = Replay("ray-autoscaling", n0=8, n1=8)
+    head = next(obj for obj in replay.stages["applied"] if obj["metadata"]["name"].startswith("a-head"))
+    head["metadata"]["creationTimestamp"] = stamp_of(replay.world.now + 2)  # so that it is not first by chance
+
+    assert replay.play("applied") == 2
+    assert replay.bound("a-head")
+
+
+def test_a_multi_host_replica_of_a_raycluster_starts_whole() -> None:
+    replay = Replay("ray-multi-host")
+
+    assert replay.play("applied") == 3
+    workers = [pod for pod in replay.pods("a-w") if "nodeName" in pod["spec"]]
+    assert len({pod["metadata"]["labels"]["ray.io/worker-group-replica-name"] for pod in workers}) == 1
+
+
+def test_the_submitter_of_a_rayjob_is_in_the_queue_of_its_cluster() -> None:
+    replay = Replay("ray-job-of-team")
+    replay.world.queue("team")
+
+    assert [replay.play("applied"), replay.play("started")] == [3, 4]
+    assert replay.queues() == {"team"}

@@ -86,3 +86,18 @@ def test_a_bad_description_is_refused_at_the_start(capsys, given, said):
         read_options("vc-scheduler", [f"--workload-kinds={given}"])
 
     assert said in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "said"),
+    [
+        ("spec.pools", "spec.pool", "it has no spec.pool"),
+        (': "template"', ': "tmpl"', "tmpl of role a is no pod template"),
+        ("example.com/role", "role", "the label role of a pod names none of its roles"),
+    ],
+)
+def test_a_typing_error_is_reported_on_the_job(world, right, wrong, said):
+    described.register(description().replace(right, wrong))
+    world.create(*simulation()[:2])
+
+    assert said in str(world.events())

@@ -109,6 +109,7 @@ def test_a_hold_ends_in_time_and_the_late_stage_still_starts_whole(world, restar
     world.now += 61
     assert world.create() == 2
     assert "2 of them have not come in 900 s" in world.events(NOT_HELD)[0].message
+    assert "have not come" in podgroup(world.cache, world.scheduler, {"key": told.pod_group}).why.sentence
 
     assert world.create(*second) == 2
     world.delete(other)
@@ -215,7 +216,9 @@ def in_sequence(*stages):
 
 
 @pytest.mark.parametrize(
-    "stages", [[(1, 8), (4, 8)], [(1, 1), (4, 8)], [(4, 7), (8, 3)], [(1, 2), (1, 6), (4, 8), (2, 1)]], ids=str
+    "stages",
+    [[(1, 8), (4, 8)], [(1, 1), (4, 8)], [(4, 7), (8, 3)], [(1, 4), (4, 8), (1, 8)], [(1, 2), (1, 6), (4, 8), (2, 1)]],
+    ids=str,
 )
 def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
     obj = in_sequence(*stages)
@@ -316,3 +319,22 @@ def test_a_hold_moves_when_its_node_is_deleted(world):
     world.create(*second)
 
     assert placed(second) == 2
+
+
+def test_a_stage_on_other_nodes_does_not_lower_the_hold_for_the_next(world):
+    obj = in_sequence((1, 8), (1, 8))
+    for pool, part in zip("ab", obj["spec"]["replicatedJobs"], strict=True):
+        world.node(pool, cpu=8, labels={"pool": pool})
+        part["template"]["spec"]["template"]["spec"]["nodeSelector"] = {"pool": pool}
+    world.create(obj, *next(operate(obj)))
+
+    assert world.create(pod("other", template())) == 1
+
+
+def test_plan_tries_the_replicas_that_a_leader_worker_set_gains(world):
+    obj, first, second = staged("LeaderWorkerSet")
+    add_cpus(world, 8)
+    world.create(obj, *first, *second)
+    obj["spec"]["replicas"] = 3
+
+    assert [each["starts"] for each in planned(world, yaml.safe_dump(obj))] == [True, True, False]

@@ -50,7 +50,7 @@ def why(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """Return the first obstacle of a job that is not ready, or None. Between sessions it is that of the last
     session."""
     found = with_devices(cache, job, _with_cards(cache, job, _obstacle(cache, compat, job)))
-    held = _with_hold(cache, job, found)
+    held = with_hold(cache, job, found)
     context = " (held)" if held is not found else " (not admitted)" if job.pending_phase else ""
     found = _with_pause(cache, compat, job, in_shard(cache, held))
     found = with_later_pods(cache, job, with_deferral(cache, job, found))
@@ -109,7 +109,9 @@ def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why |
 
 
 def waits_for_later_pods(cache: SchedulerCache, job: Job) -> Why | None:
-    """Return the reason of a gang that has its nodes, and holds some for pods that do not exist yet, or None."""
+    """Return the reason of a gang that has its nodes, and awaits pods that do not exist yet, or None."""
+    if warning := cache.placeholders.warning(job):
+        return Why("later stage", warning)
     count, until = cache.placeholders.awaited(job)
     if not count or until == inf:
         return None
@@ -127,7 +129,7 @@ def _time_text(cache: SchedulerCache, at: float) -> str:
     return when.strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
 
 
-def _with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
+def with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
     """Add to a reason about nodes or shares that idle resources are held for another job. Jobs of other namespaces are
     not named."""
     if found is None or found.stage not in (UNFIT, NO_ROOM, SHARE):

@@ -153,3 +153,10 @@ def test_a_described_kind_starts_whole(server, cluster, daemon):
     cluster.wait(lambda: bound(server) == 1)
     load(server, workers)
     cluster.wait(lambda: bound(server) == 3)
+
+
+def test_a_described_kind_that_is_not_served_is_reported(server, cluster, daemon):
+    install(server, simulation()[:1])
+    scheduler = daemon(f"--workload-kinds={json.dumps([DOCUMENTED_KINDS[0] | {'kind': 'simulation'}])}")
+
+    cluster.wait(lambda: "the cluster does not serve simulation as simulations in example.com/v1" in scheduler.log)

@@ -239,6 +239,8 @@ class DerivedGangs:
             derived.groups = tuple(groups)
             if origin is not None and derived.is_staged and follows_roles(origin, member.chain, tasks):
                 templates.follow(cache, job, origin, roles_of(origin, tasks))
+            elif origin is not None and derived.is_staged and (cause := _without_role(origin, tasks)):
+                cache.placeholders.give_up(job, cause)
             elif not cache.rollouts.is_starting(job):
                 cache.placeholders.drop(job)
             self._stale.pop(job, None)  # by its own placeholders
@@ -272,6 +274,13 @@ def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
 
 
+def _without_role(origin: Workload, tasks: list[Task]) -> str:
+    """Return that the pods of a gang lack the labels of their roles, or ""."""
+    if {task.role for task in tasks} <= {role.name for role in origin.roles}:
+        return ""
+    return f"the label {kinds.BY_NAME[origin.source].role_label} of a pod names none of its roles"
+
+
 def _describe(derived: Derived, member: Member) -> None:
     """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
     origin = member.origin
@@ -283,6 +292,9 @@ def _describe(derived: Derived, member: Member) -> None:
     shown = next((each for each in member.chain if each.source in ("rayjob", "rayservice", "trainjob")), origin)
     shown = origin if origin.source == kinds.JOB.name else shown
     derived.kind, derived.name = kinds.BY_NAME[shown.source].kind, shown.metadata.name
+    if origin.gangs > 1:
+        derived.name += f"-{member.key.rpartition(':')[2]}"
+        derived.names += (derived.name,)
     derived.about, derived.note, derived.labels = _about(shown), origin.note, member.chain[-1].metadata.labels
     derived.is_staged = any(role.is_staged or role.finished for role in origin.roles)
     derived.is_exclusive = any(role.exclusive for role in origin.roles)

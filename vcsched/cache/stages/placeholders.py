@@ -129,6 +129,11 @@ class Placeholders:
         gang = self._gangs.get(job)
         return (0, inf) if gang is None else (len(gang.placeholders), gang.until)
 
+    def warning(self, job: Job) -> str:
+        """Return why a gang that awaits pods has no placeholders, or ""."""
+        gang = self._gangs.get(job)
+        return "" if gang is None else gang.warning
+
     def come_true(self) -> list[Task]:
         """Turn the placeholders that have a node into pods, and return them. This is for trials."""
         tasks = self.held()
@@ -153,15 +158,16 @@ class Placeholders:
         gang.until = self._time_limit(gang, live)
         job.is_holding = forecast is not None and self._cache.clock() < gang.until < inf
         if forecast is None:
+            gang.warning = ""
             self._remove(gang, list(gang.placeholders))
         elif is_waiting or job.is_holding:
             try:
                 self._replace(job, gang, forecast, live)
+                gang.warning = ""
             except Unforeseeable as cause:
-                job.is_holding = False
-                self._give_up(job, gang, str(cause))
+                self.give_up(job, str(cause))
         elif gang.placeholders:
-            self._give_up(job, gang, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
+            self.give_up(job, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
         if job.is_holding:
             self._holding[job] = gang
         else:
@@ -216,11 +222,15 @@ class Placeholders:
                 pods.remove(self._cache, task)
                 state.changes += 1
 
-    def _give_up(self, job: Job, gang: StagedGang, cause: str) -> None:
+    def give_up(self, job: Job, cause: str) -> None:
+        """Remove a gang's placeholders, and warn once of the cause."""
+        gang = self._gangs.setdefault(job, StagedGang())
+        job.is_holding = False
+        self._holding.pop(job, None)
         self._remove(gang, list(gang.placeholders))
-        if cause != gang.warning:
-            gang.warning = cause
-            text = f"no resources are held for the pods that its operator creates later: {cause}"
+        text = f"no resources are held for the pods that its operator creates later: {cause}"
+        if text != gang.warning:
+            gang.warning = text
             self._cache.outbox.send(Event(reference_of(job), "Warning", NOT_HELD, printable(text)))
 
 

@@ -3,31 +3,26 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from itertools import islice
-from math import ceil
 from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
+from vcsched.cache.stages import sequences
 from vcsched.cache.stages.placeholders import Slot, Unforeseeable, live_pods
 from vcsched.kube import keys
-from vcsched.kube.keys import PODS
 from vcsched.kube.objects import Pod, Toleration, decode
-from vcsched.kube.objects.pod import Container, Resources
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.defaults import default_pod
 from vcsched.kube.workloads.pods import pod_of
 from vcsched.kube.workloads.references import reference_to
 from vcsched.model.amounts.requests import pod_request
-from vcsched.model.amounts.resources import Amounts, quantities
 from vcsched.model.status import PENDING, SUCCEEDED
 from vcsched.model.topology.ranks import rank_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Workload
-    from vcsched.kube.objects.base import Quantities
     from vcsched.kube.objects.workload import Role
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -78,28 +73,28 @@ class FromTemplates:
     """The `Forecast` of some roles of one gang. `sibling` is one of its existing pods."""
 
     def __init__(self, cache: SchedulerCache, origin: Workload, roles: list[Role], sibling: Task) -> None:
-        self._cache, self._origin, self._roles, self._sibling = cache, origin, roles, sibling
+        self._cache, self._origin, self._sibling = cache, origin, sibling
+        self._roles = {role.name: role for role in roles}
         self.most = sum(role.minimum for role in roles)
 
     def slots(self, present: list[Task]) -> list[Slot]:
         found: list[Slot] = []
         by_role: dict[str, list[Task]] = defaultdict(list)
-        needs: dict[str, list[Amounts]] = defaultdict(list)
         for task in present:
             by_role[task.role].append(task)
-            if task.status != SUCCEEDED:
-                needs[task.role].append(task.request.by_name)
-        for role in self._roles:
-            if not (numbers := _missing(role, by_role[role.name])):
-                continue
-            sample = self.pod(Slot(role, numbers[0]))
-            if sample.spec.scheduler_name not in self._cache.options.scheduler_names:
-                continue
-            earlier = [amounts for name in role.after for amounts in needs[name]]
-            own = _beyond(pod_request(sample), len(numbers), earlier)
-            needs[role.name] += own
-            for number, amounts in zip(numbers, own, strict=True):
-                found.append(Slot(role, number, tuple(amounts.items()) if earlier else None))
+        peaks: dict[str, sequences.Peak] = {}
+        for role in self._origin.roles:
+            pods = [task.pod for task in by_role[role.name] if task.status != SUCCEEDED]
+            earlier: dict[str, list[float]] = {}
+            if (awaited := self._roles.get(role.name)) and (numbers := _missing(awaited, by_role[role.name])):
+                sample = self.pod(Slot(awaited, numbers[0]))
+                if sample.spec.scheduler_name in self._cache.options.scheduler_names:
+                    earlier = sequences.freed_for(sample, [peaks[name] for name in role.after if name in peaks])
+                    beyond = sequences.beyond(sample, len(numbers), earlier)
+                    found += [Slot(awaited, *each) for each in zip(numbers, beyond, strict=True)]
+                    pods += [sample] * len(numbers)
+            if pods and any(role.name in other.after for other in self._roles.values()):
+                peaks[role.name] = sequences.peak(role, pods, earlier)
         return found
 
     def pod(self, slot: Slot) -> Pod:
@@ -125,7 +120,7 @@ class FromTemplates:
             owner_references=(reference_to(origin),),
         )
         pod = replace(pod, metadata=meta, status=replace(pod.status, phase="Pending"))
-        return pod if slot.beyond is None else _reduced(pod, dict(slot.beyond))
+        return pod if slot.beyond is None else sequences.reduced(pod, dict(slot.beyond))
 
     def _as_admitted(self, pod: Pod) -> Pod:
         """Return a pod with what admission is likely to add, and without volumes that do not exist yet. In doubt it
@@ -162,40 +157,3 @@ def _missing(role: Role, tasks: list[Task]) -> list[int]:
     succeeded = sum(task.status == SUCCEEDED for task in tasks)
     lacking = role.minimum - len(tasks) - max(0, role.finished - succeeded)
     return [number for number in free[-lacking:] if role.is_late(number)] if lacking > 0 else []
-
-
-def _beyond(request: Amounts, count: int, earlier: list[Amounts]) -> list[Amounts]:
-    """Return what `count` equal pods need besides the resources of earlier pods, which end before they start.
-
-    Each earlier pod lowers the request of one later pod. A larger one cancels the requests of as many as cover it,
-    since a remainder might fit on no node although each stage does.
-    """
-    own = [dict(request) for _ in range(count)]
-    for name, asked in request.items():
-        later = iter(own)
-        for used in [amounts.get(name, 0.0) for amounts in earlier] if asked else ():
-            for amounts in islice(later, ceil(used / asked)):
-                amounts[name] = max(0.0, asked - used)
-    return own
-
-
-def _reduced(pod: Pod, amounts: Amounts) -> Pod:
-    """Return a placeholder that takes only these amounts, and nothing that a pod of an earlier stage may hold too."""
-    asked: Quantities = {**quantities({name: amount for name, amount in amounts.items() if amount and name != PODS})}
-    affinity = pod.spec.affinity
-    spec = replace(
-        pod.spec,
-        containers=(Container(resources=Resources(requests=asked, limits=asked)),),
-        init_containers=(),
-        resources=None,
-        overhead={},
-        volumes=(),
-        resource_claims=(),
-        affinity=affinity and replace(affinity, pod_affinity=None, pod_anti_affinity=None),
-    )
-    return replace(pod, spec=spec, metadata=replace(pod.metadata, labels=_identifying(pod.metadata.labels)))
-
-
-def _identifying(labels: dict[str, str]) -> dict[str, str]:
-    """Return only the labels that give role and rank, so that no earlier pod's anti-affinity repels the pod."""
-    return {key: labels[key] for key in (keys.JOBSET_ROLE, keys.JOBSET_JOB_INDEX, keys.COMPLETION_INDEX)}

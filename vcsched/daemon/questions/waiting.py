@@ -118,7 +118,8 @@ def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | No
         if (fresh := lack_of_nodes(cache.holdings, job, needs_of(job))) is None:
             return why
         fresh = Why(fresh.stage, fresh.sentence + job.refusal.remark, fresh.cause, fresh.text)
-        return reasons.with_later_pods(cache, job, reasons.with_deferral(cache, job, reasons.in_shard(cache, fresh)))
+        why = reasons.in_shard(cache, reasons.with_hold(cache, job, fresh))
+        return reasons.with_later_pods(cache, job, reasons.with_deferral(cache, job, why))
     return why
 
 

@@ -12,7 +12,7 @@ from vcsched.daemon.questions.schema import Planned, Reason
 from vcsched.daemon.trials.defaults import ManifestError
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import LATE, why_no_pods
-from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
+from vcsched.kube.keys import GROUP_NAME, LWS_GROUP_INDEX, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
 from vcsched.kube.workloads.kinds import OWNERS
 from vcsched.kube.workloads.references import has_podgroup
@@ -140,12 +140,16 @@ def _missing(entry: Entry, tasks: list[Task]) -> list[Object]:
             raise ManifestError(f"{where} with other tasks; {_ANOTHER_NAME}")
         return []
     if any(isinstance(obj, Workload) and obj.roles for obj in entry.objects):
+        # A LeaderWorkerSet may gain replicas. The pods of other kinds have no such index.
+        replicas = {task.pod.metadata.labels.get(LWS_GROUP_INDEX) for task in tasks}
+        gained = [obj for obj in wanted if obj.metadata.labels.get(LWS_GROUP_INDEX) not in replicas]
+        wanted = [obj for obj in wanted if obj.metadata.labels.get(LWS_GROUP_INDEX) in replicas]
         shapes = list({repr(pod.spec): pod for pod in wanted}.values())
         if len(live) > len(wanted) or not all(any(_alike(pod, task.pod) for pod in shapes) for task in live):
             raise ManifestError(f"{where} with other pods; {_ANOTHER_NAME}")
         if 0 < len(live) < sum(LATE not in pod.metadata.annotations for pod in wanted):
             raise ManifestError(f"{where} with {len(live):,} of {len(wanted):,} pods; {_ANOTHER_NAME}")
-        return []
+        return [*gained]
     if wanted and not all(_alike(wanted[0], task.pod) for task in live or tasks):
         raise ManifestError(f"{where} with another pod spec; {_ANOTHER_NAME}")
     if entry.kind == "Pod" or (entry.kind == "Job" and not live):

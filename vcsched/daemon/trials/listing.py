@@ -19,6 +19,7 @@ from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.when import Future
 from vcsched.framework import orders
+from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
@@ -110,6 +111,7 @@ def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
 def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, position: int | None) -> ListedJob:
     tasks = [task for task in job.tasks.values() if task.status not in TERMINATED]
     existing = job.counts_of_existing()
+    awaits_pods = existing != job.counts or cache.placeholders.warning(job)
     kind, name = _as_kubectl_has_it(job)
     return ListedJob(
         pod_group=job.key,
@@ -124,7 +126,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         requests=resources.human(main, sum(task.request.get(main) for task in tasks)),
         age_seconds=age(cache, job.created),
         position=position,
-        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or existing != job.counts else None,
+        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or awaits_pods else None,
     )
 
 
@@ -134,6 +136,8 @@ def _as_kubectl_has_it(job: Job) -> tuple[str, str]:
         return job.derived.kind, job.derived.name
     source = job.obj if job.obj is not None else next(iter(job.tasks.values())).pod if job.bare else None
     owner = next((each for each in source.metadata.owner_references if each.controller), None) if source else None
+    if owner is not None and source is not None and keys.LWS_NAME in source.metadata.labels:
+        return "LeaderWorkerSet", owner.name  # its Volcano provider lets each leader own a PodGroup
     if owner is not None:
         return "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind, owner.name
     return "Pod" if job.bare else "PodGroup", called(job).partition("/")[2]

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from vcsched.framework.topology.layout import Constraint, GangLayout, GangPart
 from vcsched.kube import keys
 from vcsched.kube.workloads.owners import RENDEZVOUS, WORKER
+from vcsched.model.gotext import parse_int
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.topology.requests import Levels, PodRequest, request_of
 
@@ -89,13 +90,15 @@ class LabelLayouts:
         segments: dict[Hashable, GangPart] = {}
         others = GangPart(podset.title, [], None)
         for task, own in requests.items():
-            if not own.segment.is_set:
+            meta = task.pod.metadata
+            subgroup = parse_int(meta.labels.get(keys.LWS_SUBGROUP_INDEX, ""))
+            if not own.segment.is_set or (subgroup is None and keys.LWS_SUBGROUP_SIZE in meta.annotations):
                 others.tasks.append(task)
                 continue
-            rank = rank_of(task.pod.metadata)
+            rank = rank_of(meta)
             if rank is None:
                 raise _Unusable(f"pod {task.name} has no index, which {keys.SEGMENT_SIZE} needs; use an Indexed Job")
-            role, number = _role(task), rank[1] // own.segment_size
+            role, number = (_role(task), rank[1] // own.segment_size) if subgroup is None else ("", subgroup)
             if (role, rank[0], number) not in segments:
                 title = f"segment {number} of role {role}" if role else f"segment {number}"
                 segment = segments[role, rank[0], number] = GangPart(title, [], self._constraint(own.segment, key))

@@ -53,6 +53,7 @@ class Workload(Object, frozen=True, kw_only=True):
     api_version: str = ""
     minimum: int = 1
     size: int = 0
+    gangs: int = 1
     roles: tuple[Role, ...] = ()
     priority_class: str = ""
     min_resources: Quantities | None = None

@@ -124,6 +124,9 @@ class WorkloadWatches:
         for name, source in self._sources.items():
             watch, version = self._watches.get(name), found.get(source)
             if version is None:
+                if self._lag and source not in SOURCES:  # at the first discovery
+                    what = f"{source.kind} as {source.plural} in {source.group}/{source.versions[0]}"
+                    log.warning("--workload-kinds: the cluster does not serve %s; its pods are no gangs", what)
                 # A server that starts up hides custom resources, so the reflector decides when its objects are gone.
                 if watch is not None and watch.task is not None and not len(watch.known):
                     watch.task.cancel()

@@ -35,6 +35,8 @@ class RoleDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def _pod_set(self, name: str, obj: Obj) -> PodSet:
         if isinstance(self.replicas, str) and at(obj, self.replicas) is None:
             raise FieldError(f"{self.replicas} is missing; set it, or have --workload-kinds corrected")
+        if self.later and not mapping(obj, f"{self.template}.spec"):
+            raise FieldError(f"{self.template} of role {name} is no pod template; have --workload-kinds corrected")
         replicas = count(obj, self.replicas, 0) if isinstance(self.replicas, str) else self.replicas
         minimum = count(obj, self.minimum, replicas) if isinstance(self.minimum, str) else self.minimum
         return PodSet(name, replicas, mapping(obj, self.template or ""), minimum, is_deferred=self.later)
@@ -60,7 +62,9 @@ class KindDescription(msgspec.Struct, frozen=True, forbid_unknown_fields=True, r
             raise ValueError("a role that is `later` needs a `template`, and its kind a `roleLabel`")
 
     def __call__(self, obj: Obj) -> Outline:
-        return Outline([pods for role in self.roles for pods in role.pod_sets(obj)])
+        absent = [role.each for role in self.roles if role.each and at(obj, role.each) is None]
+        note = f"it has no {absent[0]}, which --workload-kinds names; those roles have no pods" if absent else ""
+        return Outline([pods for role in self.roles for pods in role.pod_sets(obj)], fields={"note": note})
 
 
 def sources_in(given: str) -> list[kinds.Source]:

@@ -14,8 +14,12 @@ class _Named(msgspec.Struct):
     name: str = ""
 
 
+class _Resource(_Named):
+    kind: str = ""
+
+
 class _Resources(msgspec.Struct):
-    resources: list[_Named] | None = None
+    resources: list[_Resource] | None = None
 
 
 class _Version(msgspec.Struct):
@@ -33,7 +37,7 @@ class _Groups(msgspec.Struct):
 async def served(get: Callable[[str], Awaitable[bytes]], sources: Iterable[Source]) -> dict[Source, str]:
     """Return the preferred version of each source that is served. An absent group costs no request of its own. Raises
     `ApiError`."""
-    plurals: dict[tuple[str, str], set[str]] = {}
+    plurals: dict[tuple[str, str], dict[str, str]] = {}
     found: dict[Source, str] = {}
     try:
         groups = msgspec.json.decode(await get("/apis"), type=_Groups).groups or ()
@@ -42,8 +46,8 @@ async def served(get: Callable[[str], Awaitable[bytes]], sources: Iterable[Sourc
             for version in source.versions:
                 if (api := (source.group, version)) in there and api not in plurals:
                     listed = msgspec.json.decode(await get(f"/apis/{source.group}/{version}"), type=_Resources)
-                    plurals[api] = {each.name for each in listed.resources or ()}
-                if source.plural in plurals.get(api, ()):
+                    plurals[api] = {each.name: each.kind for each in listed.resources or ()}
+                if plurals.get(api, {}).get(source.plural) in ("", source.kind):
                     found[source] = version
                     break
     except msgspec.DecodeError as error:

@@ -165,6 +165,7 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         api_version=api_version,
         minimum=min(MOST, minimum),
         size=min(MOST, sum(pods.count for pods in pod_sets)),
+        gangs=outline.gangs,
         roles=_roles(source, obj, pod_sets),
         is_stopped=meta.deletion_timestamp is not None or _is_stopped(source, obj),
         priority_class=outline.priority_class,

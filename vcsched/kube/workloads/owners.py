@@ -105,10 +105,18 @@ def leader_worker_set(obj: Obj) -> Outline:
         ],
         gangs=count(obj, "spec.replicas", 1),
     )
-    # Where the leader is one pod more than the subgroups hold, they are not the pods of equal index // size.
-    if (segment := count(group, "subGroupPolicy.subGroupSize", 0)) and size % segment == 0:
-        outline.annotations[keys.SEGMENT_SIZE] = str(segment)
-        outline.annotations[keys.SEGMENT_TOPOLOGY_REQUIRED] = annotations.get(keys.LWS_SUBGROUP_EXCLUSIVE, "")
+    if segment := count(group, "subGroupPolicy.subGroupSize", 0):
+        of_subgroups = annotations.get(keys.LWS_SUBGROUP_EXCLUSIVE, "")
+        outline.annotations = {keys.SEGMENT_SIZE: str(segment), keys.SEGMENT_TOPOLOGY_REQUIRED: of_subgroups}
+        added = {  # as the operator does
+            keys.LWS_SIZE: str(size),
+            keys.LWS_SUBGROUP_SIZE: str(segment),
+            keys.LWS_SUBGROUP_POLICY: text(group, "subGroupPolicy.subGroupPolicyType"),
+            keys.LWS_SUBGROUP_EXCLUSIVE: of_subgroups,
+        }
+        for pods in outline.pod_sets:
+            meta = mapping(pods.template, "metadata")
+            pods.template = pods.template | {"metadata": meta | {"annotations": mapping(meta, "annotations") | added}}
     return outline
 
 

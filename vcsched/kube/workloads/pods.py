@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from hashlib import sha1
 from typing import TYPE_CHECKING
 
 from vcsched.kube import keys
 from vcsched.kube.workloads import kinds, owners
-from vcsched.kube.workloads.outline import Obj, items, mapping
+from vcsched.kube.workloads.outline import Obj, items, mapping, number_in
 
 if TYPE_CHECKING:
     from vcsched.kube.objects.workload import Role
@@ -18,44 +19,61 @@ _EQUAL_PRIORITY: Obj = {"namespaceSelector": {}, "matchLabelKeys": [keys.JOBSET_
 def pod_of(source: kinds.Source, owner: str, gang: str, role: Role, template: Obj, number: int) -> Obj:
     """Return metadata and spec of a role's pod, with what its operator adds. `gang` is the index of the replica, for an
     owner with several gangs. The result shares values with the template."""
-    replica, index = divmod(number, role.replica_size)
-    labels = {source.role_label: role.name, source.label: owner}
-    annotations, spec = {}, mapping(template, "spec")
+    pod = _Pod(template)
+    pod.labels |= {name: value for name, value in ((source.role_label, role.name), (source.label, owner)) if name}
     if source is kinds.JOB_SET:
-        job = f"{owner}-{role.name}-{replica}"
-        labels |= {keys.JOBSET_NAME: owner, keys.JOBSET_JOB_INDEX: str(replica), keys.COMPLETION_INDEX: str(index)}
-        labels |= {"job-name": job, keys.BATCH_JOB_NAME: job}
-        if role.exclusive:
-            annotations[keys.JOBSET_EXCLUSIVE] = role.exclusive
-        if role.exclusive and not index:
-            labels[keys.JOBSET_JOB_KEY] = job
-            spec = _apart(spec, role.exclusive, keys.JOBSET_JOB_KEY, job, _EQUAL_PRIORITY)
+        _of_job_set(pod, owner, role, number)
     elif source is kinds.LEADER_WORKER_SET:
-        is_leader = role.name == owners.LEADER
-        labels |= {keys.LWS_GROUP_INDEX: gang, keys.LWS_WORKER_INDEX: str(0 if is_leader else number + 1)}
-        if role.exclusive:
-            annotations[keys.LWS_EXCLUSIVE] = role.exclusive
-        if role.exclusive and is_leader:
-            labels[keys.LWS_GROUP_KEY] = group = f"{owner}-{gang}"
-            spec = _apart(spec, role.exclusive, keys.LWS_GROUP_KEY, group, {})
+        pod.labels[keys.LWS_GROUP_INDEX] = gang
+        _of_leader_worker_set(pod, f"{owner}-{gang}", role, 0 if role.name == owners.LEADER else number + 1)
     elif source.rule is owners.ray_cluster and role.replica_size > 1:
-        labels[keys.RAY_REPLICA] = f"{role.name}-{replica}"
+        pod.labels[keys.RAY_REPLICA] = f"{role.name}-{number // role.replica_size}"
     elif source.rule is owners.kubeflow_job:
-        labels[keys.KUBEFLOW_JOB_NAME] = owner
+        pod.labels[keys.KUBEFLOW_JOB_NAME] = owner
         if role.name == owners.RENDEZVOUS:
-            labels |= {source.role_label: owners.WORKER, keys.KUBEFLOW_REPLICA_INDEX: "0"}
-    labels.pop("", None)
-    meta = {
-        "labels": mapping(template, "metadata.labels") | labels,
-        "annotations": mapping(template, "metadata.annotations") | annotations,
-    }
-    return {"metadata": meta, "spec": spec}
+            pod.labels |= {source.role_label: owners.WORKER, keys.KUBEFLOW_REPLICA_INDEX: "0"}
+    return {"metadata": {"labels": pod.labels, "annotations": pod.annotations}, "spec": pod.spec}
 
 
-def _apart(spec: Obj, level: str, label: str, own: str, scope: Obj) -> Obj:
-    """Return the spec of a leader with exclusive placement, which shares no domain with pods of other groups."""
-    others = [{"key": label, "operator": "Exists"}, {"key": label, "operator": "NotIn", "values": [own]}]
-    term = {"topologyKey": level, "labelSelector": {"matchExpressions": others}, **scope}
-    given = mapping(spec, "affinity.podAntiAffinity")
-    apart = given | {_REQUIRED: [*items(given, _REQUIRED), term]}
-    return spec | {"affinity": mapping(spec, "affinity") | {"podAntiAffinity": apart}}
+class _Pod:
+    def __init__(self, template: Obj) -> None:
+        self.labels = dict(mapping(template, "metadata.labels"))
+        self.annotations = dict(mapping(template, "metadata.annotations"))
+        self.spec = dict(mapping(template, "spec"))
+
+    def keep_apart(self, level: str, label: str, own: str, **scope: object) -> None:
+        """Label the pod with its group, and let it share no domain with pods of other groups."""
+        self.labels[label] = own
+        others = [{"key": label, "operator": "Exists"}, {"key": label, "operator": "NotIn", "values": [own]}]
+        term = {"topologyKey": level, "labelSelector": {"matchExpressions": others}, **scope}
+        given = mapping(self.spec, "affinity.podAntiAffinity")
+        apart = given | {_REQUIRED: [*items(given, _REQUIRED), term]}
+        self.spec["affinity"] = mapping(self.spec, "affinity") | {"podAntiAffinity": apart}
+
+
+def _of_job_set(pod: _Pod, owner: str, role: Role, number: int) -> None:
+    replica, index = divmod(number, role.replica_size)
+    job = f"{owner}-{role.name}-{replica}"
+    pod.labels |= {keys.JOBSET_NAME: owner, keys.JOBSET_JOB_INDEX: str(replica), keys.COMPLETION_INDEX: str(index)}
+    pod.labels |= {"job-name": job, keys.BATCH_JOB_NAME: job}
+    if role.exclusive:
+        pod.annotations[keys.JOBSET_EXCLUSIVE] = role.exclusive
+        if not index:
+            pod.keep_apart(role.exclusive, keys.JOBSET_JOB_KEY, job, **_EQUAL_PRIORITY)
+
+
+def _of_leader_worker_set(pod: _Pod, leader: str, role: Role, index: int) -> None:
+    given = pod.annotations
+    pod.labels[keys.LWS_WORKER_INDEX] = str(index)
+    if role.exclusive:
+        given[keys.LWS_EXCLUSIVE] = role.exclusive
+        if not index:
+            pod.keep_apart(role.exclusive, keys.LWS_GROUP_KEY, leader)
+    each = number_in(given.get(keys.LWS_SUBGROUP_SIZE))
+    if each and (index or given.get(keys.LWS_SUBGROUP_POLICY) != "LeaderExcluded"):
+        is_leader_extra = (number_in(given.get(keys.LWS_SIZE)) or 0) % each == 1
+        pod.labels[keys.LWS_SUBGROUP_INDEX] = subgroup = str(max(0, index - is_leader_extra) // each)
+        if level := given.get(keys.LWS_SUBGROUP_EXCLUSIVE):
+            # The operator's own key, since existing pods repel all others.
+            key = sha1(f"{leader}/{subgroup}".encode(), usedforsecurity=False).hexdigest()
+            pod.keep_apart(level, keys.LWS_SUBGROUP_KEY, key)

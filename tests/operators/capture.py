@@ -91,6 +91,7 @@ RECORDINGS = {
         replaced(1, "a-worker-0-0"),
     ],
     "lws-in-one-rack": [applied(1, cases.LWS_IN_ONE_RACK), started(3)],
+    "lws-in-subgroups": [applied(1, cases.in_subgroups(4)), started(3)],
     "lws-of-three-replicas": [applied(3, cases.LWS_OF_THREE_REPLICAS), started(6)],
     "mpi-with-too-many-workers": [applied(4, cases.MPI_WITH_TOO_MANY_WORKERS)],
     "mpi-with-minimum": [applied(3, cases.MPI_WITH_MINIMUM)],

@@ -15,6 +15,13 @@ def exclusive_job_set(jobs: int, size: int, cpu: int) -> Obj:
     return m.with_metadata(job_set, annotations={"alpha.jobset.sigs.k8s.io/exclusive-topology": "rack"})
 
 
+def in_subgroups(size: int, startup: str = "LeaderReady", policy: str = "LeaderWorker") -> Obj:
+    """Return a LeaderWorkerSet of which each two pods of 4 CPUs need a rack to themselves."""
+    served = m.leader_worker_set("a", size, template(4), startupPolicy=startup)
+    served["spec"]["leaderWorkerTemplate"]["subGroupPolicy"] = {"subGroupSize": 2, "subGroupPolicyType": policy}
+    return m.with_metadata(served, annotations={"leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology": "rack"})
+
+
 def in_order_job_set(name: str) -> Obj:
     """Return a JobSet that needs all four nodes: a driver, and three workers once it is ready."""
     jobs = replicated_job("driver", 1, template(6)), replicated_job("worker", 3, template())

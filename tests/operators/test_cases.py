@@ -57,6 +57,29 @@ def test_a_staged_gang_is_evicted_whole_and_does_not_return_in_part(user, worklo
     user.expect_waiting("a")
 
 
+@pytest.mark.parametrize(
+    ("workload", "pods"),
+    [
+        pytest.param(cases.in_subgroups(4), 4, id="staged"),
+        pytest.param(cases.in_subgroups(4, "LeaderCreated"), 4, id="at-once"),
+        pytest.param(cases.in_subgroups(5), 5, id="extra-leader"),
+        pytest.param(cases.in_subgroups(5, policy="LeaderExcluded"), 5, id="excluded-leader"),
+        pytest.param(cases.in_subgroups(6), 0, id="too-many"),
+        pytest.param(cases.in_subgroups(7, policy="LeaderExcluded"), 0, id="too-many-without-leader"),
+    ],
+)
+def test_lws_subgroups_get_a_rack_each_or_nothing_starts(user, workload, pods):
+    user.occupy(n0=8)
+    assert len(user.plan(workload)) == pods
+
+    user.apply(workload)
+
+    if pods:
+        user.expect_running("a", pods)
+    else:
+        user.expect_waiting("a")
+
+
 def test_lws_leaders_start_only_for_replicas_that_fit(user):
     planned = user.plan(cases.LWS_OF_THREE_REPLICAS)
 

@@ -44,9 +44,7 @@ def test_suspend_does_not_just_restart_a_jobset_under_kueue(user):
     user.apply(m.kueue_job_set("a", 2, m.template()))
     user.expect_running("a", 2)
 
-    if user.vcsched("suspend", "jobset/a").exit_code:
-        user.stays(lambda: user.running("a") == 2)
-        return
+    assert user.vcsched("suspend", "jobset/a").exit_code == 0
     assert [each["spec"]["active"] for each in user.list(m.KUEUE, "Workload")] == [False]
     user.wait(lambda: not user.pods())
     user.stays(lambda: not user.pods())

@@ -218,3 +218,18 @@ def test_the_submitter_of_a_rayjob_is_in_the_queue_of_its_cluster() -> None:
 
     assert [replay.play("applied"), replay.play("started")] == [3, 4]
     assert replay.queues() == {"team"}
+
+
+def test_an_exclusive_leader_waits_for_the_leaders_of_the_other_jobs() -> None:
+    replay = Replay("jobset-in-both-racks")
+    replay.stages["late"] = [replay.stages["applied"].pop()]
+
+    assert [replay.play("applied"), replay.play("late")] == [0, 2]
+
+
+def test_an_lws_leader_shares_the_rack_of_its_subgroup() -> None:
+    assert Replay("lws-in-subgroups", n0=8, n1=4).play("applied") == 0
+
+    replay = Replay("lws-in-subgroups", n0=8)
+    assert replay.play("applied") == 1
+    assert [replay.play("started", f"a-0-{index}") for index in (3, 1, 2)] == [2, 3, 4]

@@ -34,6 +34,7 @@ class Kind:
         return [self.runtime(name, pod), workload] if self.runtime else [workload]
 
 
+_RAY_JOB = partial(m.ray_job, submissionMode="HTTPMode", shutdownAfterJobFinishes=True)
 KINDS = {
     "jobset": Kind(m.job_set),
     "jobset-in-order": Kind(partial(m.job_set, startupPolicy={"startupPolicyOrder": "InOrder"}), first_stage=1),
@@ -41,12 +42,13 @@ KINDS = {
     "lws-leader-ready": Kind(partial(m.leader_worker_set, startupPolicy="LeaderReady"), first_stage=1, suspends=False),
     "raycluster": Kind(m.ray_cluster),
     "raycluster-volcano": Kind(m.ray_cluster, volcano_mode="kuberay"),
-    "rayjob": Kind(partial(m.ray_job, submissionMode="HTTPMode", shutdownAfterJobFinishes=True), scales=False),
+    "rayjob": Kind(_RAY_JOB, scales=False),
+    "rayjob-volcano": Kind(_RAY_JOB, volcano_mode="kuberay", scales=False),
     "pytorchjob": Kind(partial(m.kubeflow_job, leader="Master")),
     "trainjob": Kind(m.train_job, runtime=m.training_runtime, scales=False, plans=False),
     "mpijob": Kind(m.mpi_job),
     "mpijob-workers-first": Kind(partial(m.mpi_job, launcherCreationPolicy="WaitForWorkersReady"), first_stage=2),
-    "kueue": Kind(m.kueue_job_set, scales=False, suspends=False),  # `test_commands.py` tries to suspend it
+    "kueue": Kind(m.kueue_job_set, scales=False),
 }
 
 VARIANTS = {

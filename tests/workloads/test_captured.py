@@ -233,3 +233,17 @@ def test_an_lws_leader_shares_the_rack_of_its_subgroup() -> None:
     replay = Replay("lws-in-subgroups", n0=8)
     assert replay.play("applied") == 1
     assert [replay.play("started", f"a-0-{index}") for index in (3, 1, 2)] == [2, 3, 4]
+
+
+def test_the_podgroup_of_a_suspended_raycluster_keeps_nobody_out() -> None:
+    replay = Replay("ray-autoscaling")
+    replay.play("applied")
+    cluster = next(obj for obj in replay.stages["applied"] if obj["kind"] == "RayCluster")
+    cluster["spec"]["suspend"] = True
+    replay.world.create(cluster)
+    replay.delete("a")
+
+    replay.world.gang("other", pods=4, cpu=8)
+    replay.world.session(2)
+
+    assert replay.world.bound("other") == 4

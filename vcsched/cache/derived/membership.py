@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from sys import intern
 
 from vcsched.kube import keys
-from vcsched.kube.objects import Pod, Workload
+from vcsched.kube.objects import Object, Pod, Workload
 from vcsched.kube.workloads import kinds, owners
 from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, labelled_owner
 from vcsched.model import podflags
@@ -79,9 +79,9 @@ class Workloads:
             return self._of_group(pod, group.name)
         return self._of_owner(pod) if self._reads_owners else None
 
-    def controller(self, pod: Pod) -> Workload | None:
-        """Return the controller of a pod, if it is known."""
-        ref = controller_of(pod.metadata)
+    def controller(self, obj: Object) -> Workload | None:
+        """Return the controller of an object, if it is known."""
+        ref = controller_of(obj.metadata)
         return None if ref is None else self._find(*ref)
 
     def _find(self, name: Name, uid: str = "") -> Workload | None:

@@ -31,6 +31,7 @@ def replica_policies(owner: Workload, tasks: Iterable[Task]) -> tuple[SubGroupPo
         SubGroupPolicy(
             name=role.name,
             sub_group_size=role.replica_size,
+            min_sub_groups=role.minimum // role.replica_size,
             label_selector=LabelSelector(match_labels={keys.RAY_GROUP: role.name}),
             match_label_keys=(keys.RAY_REPLICA,),
         )
@@ -46,7 +47,9 @@ def is_made_by_kuberay(group: PodGroup) -> bool:
 
 
 def completed(group: PodGroup, tasks: Iterable[Task], workloads: Workloads) -> PodGroup:
-    """Return a PodGroup of KubeRay with the minima that its RayCluster implies."""
+    """Return a PodGroup of KubeRay with the minima of its RayCluster. That of a suspended one reserves nothing."""
+    if (owner := workloads.controller(group)) is not None and owner.is_stopped:
+        return replace(group, spec=replace(group.spec, min_resources=None))
     nodes = [task for task in tasks if task.role == task.pod.metadata.labels.get(keys.RAY_GROUP)]
     if not nodes:
         return group

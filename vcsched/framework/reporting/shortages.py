@@ -173,7 +173,8 @@ def _users(holdings: ResourceUsage, job: Job, name: str, total: float) -> str:
     if held.largest is not None and 2 * held.most >= held.used:
         return f"{named(held.largest, job)} uses {human(name, held.most)} of {human(name, total)}"
     if held.jobs:
-        return f"{held.jobs:,} jobs use {human(name, held.used)} of {human(name, total)}"
+        who = "1 job uses" if held.jobs == 1 else f"{held.jobs:,} jobs use"
+        return f"{who} {human(name, held.used)} of {human(name, total)}"
     if terminating := holdings.terminating(name):
         return f"terminating pods use {human(name, terminating)} of {human(name, total)}"
     return f"pods outside the queues, such as system pods, use {human(name, held.used)} of {human(name, total)}"

@@ -20,7 +20,9 @@ _FIRST = Path(__file__).parents[1] / "first"
 @cache
 def definitions() -> tuple[Obj, ...]:
     """Return the CRDs as users install them. They are read once, and must not be changed."""
-    documents = (yaml.load(file.read_text(), yaml.CSafeLoader) for file in sorted(_FIRST.glob("*.yaml")))
+    documents = (
+        yaml.load(file.read_text(encoding="utf-8"), yaml.CSafeLoader) for file in sorted(_FIRST.glob("*.yaml"))
+    )
     return tuple(each for each in documents if each["kind"] == "CustomResourceDefinition")
 
 

@@ -19,10 +19,11 @@ from vcsched.simulator.fragments import Obj
 
 class WorkloadWorld(SessionWorld):
     gangs_from = ("groups", "owners")
+    gate_removals = 0
 
     def _know_nothing(self) -> None:
         super()._know_nothing()
-        options = CacheOptions(gangs_from=self.gangs_from)
+        options = CacheOptions(gangs_from=self.gangs_from, gate_removals=self.gate_removals)
         self.cache = SchedulerCache(options=options, clock=self.cache.clock, steady=self.cache.steady)
         self.made: dict[str, Obj] = {}
         self._owners: dict[str, Obj] = {}

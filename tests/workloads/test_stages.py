@@ -16,6 +16,7 @@ from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.kube import keys
+from vcsched.kube.link import RemoveGate
 
 IN_ORDER = {"startupPolicyOrder": "InOrder"}
 STAGED_KINDS = ["MPIJob", "LeaderWorkerSet", "JobSet", "SparkApplication"]
@@ -338,3 +339,27 @@ def test_plan_tries_the_replicas_that_a_leader_worker_set_gains(world):
     obj["spec"]["replicas"] = 3
 
     assert [each["starts"] for each in planned(world, yaml.safe_dump(obj))] == [True, True, False]
+
+
+def test_all_stages_pass_the_gate_of_their_queue_as_one(monkeypatch):
+    monkeypatch.setattr(WorkloadWorld, "gate_removals", 5)
+    world = WorkloadWorld(configuration())
+    world.queue("team", capability={"cpu": 3})
+    add_cpus(world, 3)
+    gated = template(schedulingGates=[{"name": keys.QUEUE_ALLOCATION_GATE}])
+    gated["metadata"] = {"annotations": {keys.QUEUE_ALLOCATION_GATE: "true", keys.QUEUE_NAME: "team"}}
+    obj = staged("LeaderWorkerSet")[0]
+    obj["spec"] |= {"replicas": 2, "leaderWorkerTemplate": {"size": 3, "workerTemplate": gated}}
+    leaders, workers = operate(obj)
+
+    def pass_gates(*objects):
+        world.create(*objects)
+        passed = [world.made[each.name] for each in world.of_type(RemoveGate)]
+        for each in passed:
+            each["spec"]["schedulingGates"] = []
+        return len(passed), world.create(*passed)
+
+    assert pass_gates(obj, *leaders) == (1, 1)
+    own = workers[:2] if placed(leaders[:1]) else workers[2:]
+    assert pass_gates(*own, pod("other", template())) == (3, 3)
+    assert placed(own) == 2

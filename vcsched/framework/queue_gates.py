@@ -98,8 +98,10 @@ class QueueGates(Plugin):
         for tasks in self._ungated.values():
             for task in tasks:
                 self._reservations.add(task)
-        for uid in requested:
-            self._reservations.add(ssn.cluster_state.tasks[uid])
+        leaving = [ssn.cluster_state.tasks[uid] for uid in requested]
+        jobs = dict.fromkeys([task.job for task in leaving if task.job is not None])
+        for task in leaving + [task for job in jobs for task in job.pending.values() if task.is_placeholder]:
+            self._reservations.add(task)
         ssn.ledgers.add(self, self._reservations)
         ssn.allocatable.add(self, self.fits, why=self.why_not, alike=self.is_reserved)
         ssn.reserved_nodes.add(self, self.admit_first)
@@ -135,8 +137,8 @@ class QueueGates(Plugin):
             self._ungated.pop(job, None)
             if gated:
                 self._gated[job] = list(gated.values())
-            if len(gated) < len(tasks):
-                self._ungated[job] = [task for task in tasks if not task.gated]
+            if ungated := [task for task in tasks if not (task.gated or (gated and task.is_placeholder))]:
+                self._ungated[job] = ungated
 
     # ------------------------------------------------------------------ reservations
 
@@ -212,13 +214,17 @@ class QueueGates(Plugin):
         size, start = max(missing, 1), 0
         while start + size <= len(tasks):
             unit = tasks[start : start + size]
-            if not (self._can_hold(queue, unit, starting) or self._could_evict(job, queue, unit, starting)):
-                pods = "its next pod" if size == 1 else f"the {size} pods that it needs"
+            if not start:  # later stages pass the gate with the first
+                unit += [task for task in job.pending.values() if task.is_placeholder and not self.is_reserved(task)]
+            fits = job.is_holding or self._can_hold(queue, unit, starting)  # what is held is charged already
+            if not (fits or self._could_evict(job, queue, unit, starting)):
+                pods = "its next pod" if len(unit) == 1 else f"the {len(unit)} pods that it needs"
                 way_out = "wait for other jobs to end, or raise the queue's limits"
                 self._refuse(job, f"queue {queue.name} cannot hold {pods} yet, so the gate stays; {way_out}")
                 return
             for task in unit:
-                removals.request(task)
+                if not task.is_placeholder:
+                    removals.request(task)
                 self._reservations.add(task)
                 add_into(starting, task.request.by_name)
             size, start = 1, start + size

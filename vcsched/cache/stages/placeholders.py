@@ -65,8 +65,8 @@ def live_pods(job: Job) -> list[Task]:
 
 
 def _is_unprepared(task: Task) -> bool:
-    """Return whether a pending pod waits for somebody else: to remove its gate, or to create its claims."""
-    return task.status == PENDING and (task.is_held or any(kind.awaits_objects(task) for kind in task.held))
+    """Return whether a pending pod waits for its gate to be removed, or its claims to be created."""
+    return task.status == PENDING and (task.gated or any(kind.awaits_objects(task) for kind in task.held))
 
 
 @dataclass(slots=True)

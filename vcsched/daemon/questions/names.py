@@ -39,8 +39,7 @@ def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | Non
     found = [
         ((each.lower() != kind, not job.is_waiting(), -job.min_available, job.key), job)
         for job in cluster_state.jobs.values()
-        # A PodGroup is named after its owner or that one's uid, so the pods of few jobs have to be read.
-        if job.namespace == namespace and (job.derived or name in job.name or job.name.startswith("podgroup-"))
+        if job.namespace == namespace
         for each in _kinds_of_owners(job, name)
     ]
     return min(found, key=lambda pair: pair[0])[1] if found else None

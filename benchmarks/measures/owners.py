@@ -60,8 +60,8 @@ def _objects(derived: bool) -> list[Obj]:
         owner = job_set(f"set-{number}", *PARTS)
         created = next(operate(owner))
         for obj in created:
-            if obj["kind"] == "Job":  # the server's own controller is to leave it alone
-                obj["status"] = {"conditions": [{"type": "Suspended", "status": "False"}]}
+            if obj["kind"] == "Job":  # its pods have no index, so the server's controller would add others
+                obj["spec"]["completionMode"] = "NonIndexed"
             elif not derived:
                 meta = obj["metadata"]
                 meta["annotations"] = {

@@ -16,6 +16,8 @@ from vcsched.cli.replay.sources.values import Values
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.daemon.recorder import Recorder
+from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
+from vcsched.kube.objects import Node
 from vcsched.model.amounts.requests import pod_request
 
 FILES = Path(__file__).parents[1] / "files"
@@ -206,3 +208,53 @@ def test_a_custom_plugin_takes_part(tmp_path):
 
     assert run(tmp_path, "jobs-good.csv", "--conf", conf).exit_code == 1
     assert "5 of 5 jobs never" in run(tmp_path, "jobs-good.csv", "--conf", conf, "--plugins-dir", tmp_path).output
+
+
+def with_nodes(tmp_path, text):
+    (tmp_path / "nodes.txt").write_text(text)
+    return read(FILES / "jobs-good.csv", tmp_path / "nodes.txt")
+
+
+def test_sacct_gives_the_same_jobs_with_all_cells_quoted(tmp_path):
+    plain = "JobID|Submit|Elapsed|NNodes|AllocTRES\n1|2026-03-02T09:00:00|01:00:00|1|cpu=8,gres/gpu=8\n"
+
+    assert jobs(tmp_path, re.sub(r"[^|\n]+", r'"\g<0>"', plain)) == jobs(tmp_path, plain)
+
+
+@pytest.mark.parametrize("separator", ["|", " ", "    "])
+def test_sinfo_gives_each_node_once_with_its_gpus(tmp_path, separator):
+    text = "NODELIST|CPUS|MEMORY|GRES\n" + "a|64|515000|gpu:a100:8(S:0,1),shard:32\n" * 2
+    text += "b|8|1024|(null)\nc|8|1024|gpu:t4:1,gpu:l4:2\n"
+
+    nodes = [each for each in with_nodes(tmp_path, text.replace("|", separator)).cluster if isinstance(each, Node)]
+
+    assert [each.status.allocatable.get(NVIDIA_GPU) for each in nodes] == [8, None, 3]
+    assert [each.metadata.labels.get(GPU_PRODUCT) for each in nodes] == ["a100", None, None]
+    assert nodes[0].status.allocatable["memory"] == "515000Mi"
+
+
+@pytest.mark.parametrize(
+    ("rows", "cause"),
+    [("n[1-4]|8+|gpu:8", "use sinfo -N"), ("n|8|gpu:a10", "like gpu:8"), ("n|8|gpu:1\nn|4|gpu:1", "the same name")],
+)
+def test_sinfo_that_does_not_say_what_each_node_has_is_refused(tmp_path, rows, cause):
+    with pytest.raises(SourceError, match=cause):
+        with_nodes(tmp_path, f"NODELIST|CPUS|GRES\n{rows}\n")
+
+
+@pytest.mark.parametrize(
+    ("text", "note"),
+    [
+        ("submit,runs,cpu,gpu\n0,60,1,", "gpu, counted as 0"),
+        ("submit,runs,workers,gpu\n0,60,n/a,1", "workers, counted as 1"),
+        ("JobID|Submit|Elapsed|AllocTRES\n1|0|01:00|", "AllocTRES, counted as 0"),
+    ],
+)
+def test_an_empty_cell_of_a_job_or_node_is_named(tmp_path, text, note):
+    (tmp_path / "jobs.csv").write_text(text)
+    (tmp_path / "nodes.csv").write_text("name,cpu,gpu\na,8,8\nb,,8\n")
+
+    output = run(tmp_path, tmp_path / "jobs.csv").output
+
+    assert f"jobs.csv: 1 with no value for {note}: line 2" in output
+    assert "nodes.csv: 1 with no value for cpu, counted as 0: line 3" in output

@@ -13,6 +13,7 @@ import msgspec
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.gaps import as_podgroup, with_gaps_noted
 from vcsched.cli.replay.sources.objects import workload_of
+from vcsched.cli.replay.sources.text import text_of
 from vcsched.cli.replay.workload import Workload
 from vcsched.formats import DUMP, too_new
 from vcsched.kube.objects import (
@@ -72,7 +73,7 @@ class _Version(msgspec.Struct, rename="camel"):
 
 def read(path: Path) -> Workload:
     """A file that the daemon wrote: snapshot-….json."""
-    lines = path.read_bytes().splitlines()
+    lines = text_of(path).encode().splitlines()
     with suppress(msgspec.DecodeError, RecursionError):
         if lines and (flaw := too_new(msgspec.json.decode(lines[-1], type=_Version).format_version, DUMP)):
             raise SourceError(f"{path}: {flaw}")

@@ -6,7 +6,7 @@ import csv
 import difflib
 import io
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import NamedTuple, TypeVar
 
@@ -15,6 +15,9 @@ from vcsched.cli.replay.sources.text import Remarks, text_of
 from vcsched.cli.replay.sources.values import Values
 
 T = TypeVar("T")
+
+SINFO_TITLES = frozenset(("NODELIST", "HOSTNAMES"))
+"""What Slurm's sinfo calls the names of nodes. Only its columns may be separated by spaces."""
 
 _HEADER_WITHIN = 50
 _LONGEST_VALUE = 1_000  # characters; the patterns for numbers and dates take quadratic time
@@ -85,6 +88,12 @@ class Sheet:
         except (ValueError, OverflowError) as error:
             raise self.error(row, role, str(error)) from None
 
+    def note_empty(self, row: Row, roles: Iterable[str], assumed: int) -> None:
+        """Note each empty cell in these columns, and the number that stands for it."""
+        for role in roles:
+            if role in self.columns and not self.text(row, role):
+                self.remarks.add(row.line, f"with no value for {self.columns[role].title}, counted as {assumed}")
+
     def error(self, row: Row, role: str, cause: str) -> SourceError:
         """Return the error for one cell."""
         column = self.columns[role]
@@ -124,7 +133,7 @@ class Sheet:
         best: tuple[int, str, list[str]] = (0, "", [])
         most = 0
         for number, line in enumerate(lines[:_HEADER_WITHIN], 1):
-            for delimiter in ",;\t|":
+            for delimiter in ",;\t|" if SINFO_TITLES.isdisjoint(line.split()) else ",;\t| ":
                 cells = next(csv.reader([line[:10_000].replace("\0", "")], delimiter=delimiter, skipinitialspace=True))
                 if (known := sum(_key(cell) in self._known for cell in cells)) > most:
                     best, most = (number, delimiter, [" ".join(cell.split()) for cell in cells]), known
@@ -153,7 +162,8 @@ class Sheet:
         for number, line in enumerate(lines[: self.header_line - 1], 1):
             if line.strip(f"{delimiter} "):
                 self.remarks.skip(number, "above the header")
-        is_sacct = delimiter == "|" and "JobID" in self._titles  # it quotes nothing, and names may contain quotes
+        # sacct quotes nothing, and names may contain quotes. A quoted header shows that another program saved the file.
+        is_sacct = delimiter == "|" and "JobID" in self._titles and '"' not in lines[self.header_line - 1]
         reader = csv.reader(
             io.StringIO("\n".join(lines[self.header_line :])),
             delimiter=delimiter,

@@ -51,6 +51,9 @@ def pods_of(sheet: Sheet, row: Row) -> tuple[int, dict[str, str | int]]:
     pods = sheet.read(row, "job's nodes", lambda text, _: _nodes(text)) or int(tres.get("node", 1))
     cpus = tres.get("cpu") or sheet.read(row, "job's cpus", lambda text, _: values.number(text)) or 0.0
     memory = tres.get("mem") or sheet.read(row, "job's memory", lambda text, _: _mebibytes(text, pods, cpus)) or 0.0
+    if not tres:
+        sheet.note_empty(row, ("resources", "job's cpus", "job's memory"), 0)
+        sheet.note_empty(row, ("job's nodes",), 1)
     typed = sum(amount for name, amount in tres.items() if name.startswith("gres/gpu:"))
     per_node = re.findall(r"gpu(?::[\w.-]+)?:(\d{1,6})\b", sheet.text(row, "gpus per node"))
     amounts: dict[str, str | int] = {}

@@ -1,6 +1,6 @@
 """Traces in delimited text: a file of jobs, and one of nodes beside it or named.
 
-Columns are known by their names: plain ones, those of Slurm's `sacct -P`, and those of Alibaba's
+Columns are known by their names: plain ones, those of Slurm's `sacct -P` and `sinfo -N`, and those of Alibaba's
 cluster-trace-gpu-v2023.
 """
 
@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from vcsched.cli.replay.sources import slurm
+from vcsched.cli.replay.sources import sinfo, slurm
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.sheet import Role, Row, Sheet
 from vcsched.cli.replay.sources.values import BYTES, LONGEST_S, SECONDS
@@ -44,9 +44,10 @@ _JOBS = {
     **slurm.ROLES,
 }
 _NODES = {
-    "name": Role("name node nodename hostname host sn", is_text=True),
+    "name": Role("name node nodename hostname host sn nodelist hostnames", is_text=True),
     **_AMOUNTS,
     "model": Role("model gpumodel gputype", is_text=True),
+    "gres": Role("gres", is_text=True),
     "count": Role("count nodes", "count quantity"),
 }
 
@@ -153,6 +154,7 @@ def _jobs(sheet: Sheet) -> Iterator[_Job]:
         if is_sacct:
             yield _Job(row, at_s, runs_s, *slurm.pods_of(sheet, row))
         else:
+            sheet.note_empty(row, ("pods",), 1)
             pods = sheet.read(row, "pods", lambda text, _: values.whole(text, MOST_PODS)) or 1
             yield _Job(row, at_s, runs_s, pods, _amounts(sheet, row))
 
@@ -193,13 +195,14 @@ def queue_name(text: str) -> str:
     return name.lower().rstrip(".").replace("/", "-") or "default"
 
 
-def _amounts(sheet: Sheet, row: Row) -> dict[str, str | int]:
+def _amounts(sheet: Sheet, row: Row, memory_unit: str = "") -> dict[str, str | int]:
     """What is requested or offered. A part of a GPU counts as a whole one."""
     values = sheet.values
+    sheet.note_empty(row, _AMOUNTS, 0)
     found: dict[str, str | int] = {}
     if cpu := sheet.read(row, "cpu", values.cpu):
         found["cpu"] = f"{round(cpu * 1000)}m"
-    if memory := sheet.read(row, "memory", values.memory):
+    if memory := sheet.read(row, "memory", lambda text, unit: values.memory(text, unit or memory_unit)):
         found["memory"] = memory
     if gpus := sheet.read(row, "gpu", lambda text, _: values.number(text)):
         if gpus % 1:
@@ -210,17 +213,27 @@ def _amounts(sheet: Sheet, row: Row) -> dict[str, str | int]:
 
 def _nodes(sheet: Sheet) -> list[Node]:
     sheet.refuse_lookalikes()
-    if _AMOUNTS.keys().isdisjoint(sheet.columns):
+    if {*_AMOUNTS, "gres"}.isdisjoint(sheet.columns):
         raise sheet.lacks("cpu, memory or gpu")
     found: dict[str, Node] = {}
+    is_sinfo = sinfo.is_sinfo(sheet)
     for row in sheet.rows:
+        if is_sinfo:
+            sinfo.check_name(sheet, row)
+        sheet.note_empty(row, ("count",), 1)
         stem = sheet.text(row, "name").lower() or f"line-{row.line}"
         count = sheet.read(row, "count", lambda text, _: sheet.values.whole(text, MOST_PODS - len(found))) or 1
-        amounts, model = _amounts(sheet, row), sheet.text(row, "model")
+        amounts, model = _amounts(sheet, row, "mib" if is_sinfo else ""), sheet.text(row, "model")
+        gpus, gres_model = (0, "") if "gpu" in sheet.columns else sinfo.gpus_of(sheet, row)
+        if gpus:
+            amounts[NVIDIA_GPU], model = gpus, model or gres_model
         for name in [stem] if count == 1 else [f"{stem}-{number}" for number in range(count)]:
-            if name in found:
+            made = node(name, amounts, {GPU_PRODUCT: model} if model else {})
+            if is_sinfo and found.get(name) == made:
+                sheet.remarks.skip(row.line, "the same node in another partition")
+            elif name in found:
                 raise sheet.error(row, "name", "an earlier node has the same name")
-            found[name] = node(name, amounts, {GPU_PRODUCT: model} if model else {})
+            found[name] = made
     if not found:
         raise SourceError(f"{sheet.path}: it has no nodes")
     return list(found.values())

@@ -13,7 +13,7 @@ import yaml
 from click.testing import CliRunner
 
 from tests.simulator.conftest import Http
-from vcsched.cli.simulate import simulate
+from vcsched.cli.simulate import read, simulate
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.process import ApiServerProcess
 from vcsched.simulator.world import World
@@ -71,6 +71,14 @@ def test_wrong_use_is_one_clear_error(tmp_path: Path, words: list[str], message:
     done = CliRunner().invoke(simulate, [word.format(file=file) for word in words])
     assert done.exit_code != 0
     assert message.format(file=file) in done.output
+
+
+def test_a_file_may_be_utf_16_and_one_that_is_no_text_is_refused(tmp_path: Path) -> None:
+    file = tmp_path / "queue.yaml"
+    file.write_text("kind: Queue", encoding="utf-16")
+    assert read(file) == [{"kind": "Queue"}]
+    file.write_bytes(b"\x80")
+    assert "is not UTF-8 or UTF-16 text" in CliRunner().invoke(simulate, ["--load", str(file)]).output
 
 
 def test_an_address_that_is_taken_is_one_clear_error() -> None:

@@ -34,7 +34,7 @@ _COLOURS = {"error": "red", "warning": "yellow"}
 def check_conf(file: IO[bytes], output: str, plugins_dir: str) -> None:
     """Check a scheduler configuration and report errors with their positions.
 
-    FILE is a scheduler.conf, a manifest with the ConfigMap that holds one, or `shipped`.
+    FILE is a scheduler.conf, a ConfigMap or chart values that hold one, or `shipped`.
 
     Ends with status 0 if the scheduler would accept it, 1 if there is an error. With -o wide it also lists
     the arguments of the plugins in the file, with type, default and meaning.

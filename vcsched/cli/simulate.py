@@ -17,6 +17,7 @@ import click
 import uvloop
 import yaml
 
+from vcsched.cli.user_files import read_text
 from vcsched.kube import yaml_text
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig, serve
 from vcsched.simulator.fragments import number
@@ -112,13 +113,13 @@ def simulate(
 def read(file: Path) -> list[Obj]:
     """The objects of a YAML file, those inside `List`s too. ClickException if it is no YAML."""
     try:
-        documents = [each for each in yaml.load_all(file.read_text(), yaml_text.FastLoader) if each]
+        documents = [each for each in yaml.load_all(read_text(str(file)), yaml_text.FastLoader) if each]
     except yaml.YAMLError as error:
         raise click.ClickException(f"{file}: {error}") from None
     found: list[Obj] = []
     for document in documents:
         listed = isinstance(document, dict) and str(document.get("kind", "")).endswith("List")
-        found += document.get("items", []) if listed else [document]
+        found += (document.get("items") or []) if listed else [document]
     return found
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import json
+import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -12,6 +13,10 @@ import yaml
 
 from vcsched.cli.asking import WrongUseError
 
+CHART_CONFIGURATION = "scheduler_config_override"
+"""The key below `custom` that holds scheduler.conf, in the values of Volcano's chart and of vcsched's."""
+
+_HOLDERS = re.compile("ConfigMap|custom|partitions")
 _MANIFEST_SUFFIXES = (".yaml", ".yml", ".json")
 
 
@@ -22,41 +27,61 @@ def decoded(data: bytes) -> str:
 
 def manifests(names: Iterable[str], *, recursive: bool = False) -> str:
     """Return files, directories and standard input as one YAML stream. Raises `WrongUseError`."""
-    texts = [_as_yaml(file, _text(file)) for name in names for file in _files(name, recursive)]
+    texts = [_as_yaml(file, read_text(file)) for name in names for file in _files(name, recursive)]
     return "\n---\n".join(texts) or "\n"
 
 
 def read_configuration(path: Path) -> str:
-    """Return the scheduler configuration in a file, which may be a ConfigMap. Raises `WrongUseError`."""
-    return configuration_in(_text(str(path)), str(path))
+    """Return the scheduler configuration in a plain file, a ConfigMap or chart values. Raises `WrongUseError`."""
+    return configuration_in(read_text(str(path)), str(path))
 
 
 def configuration_in(text: str, name: str) -> str:
-    """Return the scheduler.conf of the ConfigMap in a manifest; any other text is returned as it is.
+    """Return the scheduler.conf in a ConfigMap or in chart values; any other text is returned as it is.
 
     A literal block keeps its lines and columns, so that findings point into the manifest.
     """
-    if "ConfigMap" not in text:
+    if not _HOLDERS.search(text):
         return text
     try:
         documents = [_fields(node) for node in yaml.compose_all(text, yaml.SafeLoader)]
     except (yaml.YAMLError, RecursionError, ValueError):
         return text  # the reader of configurations says what is wrong
+    node = _in_config_map(documents, name) or _in_values(documents, name)
+    if node is None:
+        return text
+    start, block = node.start_mark, text[node.start_mark.index : node.end_mark.index]
+    if not isinstance(node, yaml.ScalarNode):
+        return "\n" * start.line + " " * start.column + block
+    return "\n" * (start.line + 1) + re.sub(r"^.*?(\r\n?|\n)", "", block) if node.style == "|" else str(node.value)
+
+
+def _in_config_map(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Node | None:
     lists = [each["items"] for each in documents if isinstance(each.get("items"), yaml.SequenceNode)]
-    documents += [_fields(item) for items in lists for item in items.value]
+    documents = documents + [_fields(item) for items in lists for item in items.value]
     maps = [each for each in documents if "kind" in each and each["kind"].value == "ConfigMap"]
     if not maps:
-        return text
+        return None
     data = [item for each in maps for item in _fields(each.get("data")).items() if isinstance(item[1].value, str)]
     found = [node for key, node in data if key.endswith("scheduler.conf")]
     found = found or [node for _, node in data if "actions:" in node.value]
     if len(found) != 1:
         raise WrongUseError(f"{name}: this is a ConfigMap, with {len(found)} keys like *scheduler.conf; it needs one")
-    node = found[0]
-    if getattr(node, "style", "") != "|":
-        return str(node.value)
-    block = text[node.start_mark.index : node.end_mark.index].partition("\n")[2]
-    return "\n" * (node.start_mark.line + 1) + block
+    return found[0]
+
+
+def _in_values(documents: list[dict[str, yaml.Node]], name: str) -> yaml.Node | None:
+    values = {key: node for each in documents for key, node in each.items()}
+    if "actions" in values or "tiers" in values:
+        return None
+    if "yunikornDefaults" in values or "partitions" in values:
+        raise WrongUseError(f"{name}: this configures YuniKorn; `vcsched migrate -f` translates it")
+    if "custom" not in values:
+        return None
+    node = _fields(values["custom"]).get(CHART_CONFIGURATION)
+    if node is None or not node.value or node.tag.endswith(":null"):
+        raise WrongUseError(f"{name}: these chart values set no custom.{CHART_CONFIGURATION}; give a scheduler.conf")
+    return node
 
 
 def _fields(node: yaml.Node | None) -> dict[str, yaml.Node]:
@@ -79,7 +104,8 @@ def _files(name: str, recursive: bool) -> Iterator[str]:
         yield name
 
 
-def _text(name: str) -> str:
+def read_text(name: str) -> str:
+    """Return the text of a file, or of standard input for `-`. Raises `WrongUseError`."""
     try:
         with click.open_file(name, "rb") as file:
             return decoded(file.read())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from textwrap import indent
 from typing import Any
 
 import click
@@ -13,6 +14,7 @@ from vcsched.cli.asking import OUTPUT, show
 from vcsched.cli.explain.words import listed, number
 from vcsched.cli.migrate import cluster, files, kai, kueue, volcano, yunikorn
 from vcsched.cli.migrate.model import Difference, InputError, Migration, Source
+from vcsched.cli.user_files import CHART_CONFIGURATION
 
 _SYSTEMS = {"volcano": volcano, "kueue": kueue, "kai": kai, "yunikorn": yunikorn}
 _NAMED = 3  # objects that a table names for one difference
@@ -60,6 +62,7 @@ def migrate(
         "queues": migration.queues,
         "priorityClasses": migration.priority_classes,
         "configuration": migration.configuration,
+        "values": migration.values,
         "differences": [each._asdict() for each in (*gaps, *migration.differences)],
         "written": _write(migration, out, force, is_swap=system == "volcano") if out is not None else [],
     }
@@ -80,11 +83,13 @@ def _write(migration: Migration, folder: Path, force: bool, *, is_swap: bool) ->
     """Write the files that have content; none is written if one exists and may not be replaced."""
     indented = "".join(f"    {line}\n" for line in migration.configuration.splitlines())
     gangs = "  scheduler_gangs_from: [] # as under Volcano; without this line, Jobs and JobSets are gangs\n" * is_swap
+    custom = indent(yaml.safe_dump(migration.values, sort_keys=False), "  ") if migration.values else ""
+    custom += indented and f"  {CHART_CONFIGURATION}: |2\n{indented}"
     texts = {
         "queues.yaml": yaml.safe_dump_all(migration.queues, sort_keys=False),
         "priorityclasses.yaml": yaml.safe_dump_all(migration.priority_classes, sort_keys=False),
         "scheduler.conf": migration.configuration,
-        "values.yaml": indented and f"custom:\n{gangs}  scheduler_config_override: |2\n{indented}",
+        "values.yaml": custom and f"custom:\n{gangs}{custom}",
     }
     targets = {folder / name: text for name, text in texts.items() if text}
     if not force and (existing := [str(path) for path in targets if path.exists()]):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Any
 import yaml
 
 from vcsched.cli.migrate.model import InputError, Obj, Source
+from vcsched.cli.user_files import decoded
 from vcsched.kube import yaml_text
 
 SUFFIXES = (".yaml", ".yml", ".json", ".conf")
@@ -56,7 +56,7 @@ def _text(file: Path) -> str:
             data = stream.read(LARGEST_BYTES + 1)
         if len(data) > LARGEST_BYTES:
             raise InputError(f"{file}: larger than {LARGEST_BYTES >> 20} MiB; leave out pods, or split it")
-        text = data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+        text = decoded(data)
     except OSError as error:
         raise InputError(f"{file}: {error.strerror}") from None
     except UnicodeDecodeError:

@@ -67,6 +67,7 @@ class Migration:
     queues: list[Obj] = field(default_factory=list)
     priority_classes: list[Obj] = field(default_factory=list)
     configuration: str = ""
+    values: Obj = field(default_factory=dict)  # for `custom` of the chart
     differences: list[Difference] = field(default_factory=list)
 
     def note(self, about: object, text: str) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from vcsched.cli.check_conf import check
+from vcsched.cli.migrate import volcano_chart
 from vcsched.cli.migrate.model import Migration, Obj, Source, of_kind
 from vcsched.conf import compat
 from vcsched.daemon.options.flags import doubts, parse_options
@@ -34,14 +35,14 @@ class _PodSpec(msgspec.Struct):
 
 
 def is_present(sources: Sequence[Source]) -> bool:
-    """Return whether there is a queue or a scheduler configuration of Volcano. Where vcsched's own ConfigMap is the
+    """Return whether there is a queue, a configuration or chart values of Volcano. Where vcsched's own ConfigMap is the
     only configuration, the queues are vcsched's too."""
     configurations = [source for source, _ in _configurations(sources)]
     if configurations and all(
         source.kind == "ConfigMap" and source.name.startswith("vcsched") for source in configurations
     ):
         return False
-    return bool(of_kind(sources, GROUP, "Queue") or configurations)
+    return bool(of_kind(sources, GROUP, "Queue") or configurations or any(map(volcano_chart.is_values, sources)))
 
 
 def translate(sources: Sequence[Source]) -> Migration:
@@ -49,6 +50,8 @@ def translate(sources: Sequence[Source]) -> Migration:
     migration = Migration()
     migration.queues = [_copy(queue) for queue in of_kind(sources, GROUP, "Queue") if queue.name != "root"]
     _take_configuration(sources, migration)
+    for source in filter(volcano_chart.is_values, sources):
+        volcano_chart.carry_over(source, migration)
     for source in of_kind(sources, "apps", "Deployment"):
         if source.at("metadata", "labels", "app") == "volcano-scheduler":
             _note_flags(source, migration)
@@ -65,6 +68,8 @@ def _configurations(sources: Sequence[Source]) -> list[tuple[Source, str]]:
     for source in sources:
         if source.kind == "file" and (source.at("actions") or source.at("tiers")):
             found.append((source, source.at("text")))
+        elif volcano_chart.is_values(source) and (text := volcano_chart.configuration(source)):
+            found.append((source, text))
         elif source.kind == "ConfigMap":
             data = source.read(Obj, "data")
             found += [(source, str(data[key])) for key in data if key.endswith(".conf") and "scheduler" in key]

@@ -28,6 +28,7 @@ SCHEDULER = "yunikorn"
 CONFIG_MAPS = ("yunikorn-configs", "yunikorn-defaults")  # the first overrides the second
 
 _KEY = "queues.yaml"
+_VALUES = "yunikornDefaults"  # the chart makes the ConfigMap yunikorn-defaults of it
 _HANDLED = ("name", "parent", "queues", "resources", "properties", "preemption", "nodesortpolicy")
 _ADVICE = {
     "submitacl": "any user who may create pods may use every queue",
@@ -71,8 +72,10 @@ def translate(sources: Sequence[Source]) -> Migration:
     for other in others:
         migration.note(other, f"is left out; {source} is used")
     body = source.body
-    if source.kind == "ConfigMap":
-        body = next(files.documents(str(source.at("data", _KEY)), f"{source}: {_KEY}"), {})
+    if text := _embedded(source):
+        body = next(files.documents(text, f"{source}: {_KEY}"), {})
+    if _VALUES in source.body:
+        migration.note_dropped(source, source.body | source.read(Obj, _VALUES), (_VALUES, _KEY, "text"), {})
     partitions = convert(body, _File, str(source)).partitions
     if not partitions:
         raise InputError(f"{source}: {_KEY} has no partitions")
@@ -99,14 +102,14 @@ def translate(sources: Sequence[Source]) -> Migration:
     return migration
 
 
+def _embedded(source: Source) -> str:
+    """Return the queues.yaml in a ConfigMap or in the values of YuniKorn's chart, or ""."""
+    return str(source.at("data" if source.kind == "ConfigMap" else _VALUES, _KEY) or "")
+
+
 def _holders(sources: Sequence[Source]) -> list[Source]:
-    found = [
-        source
-        for source in sources
-        if (source.kind == "ConfigMap" and source.at("data", _KEY))
-        or (source.kind == "file" and source.at("partitions"))
-    ]
-    return sorted(found, key=lambda source: source.name == CONFIG_MAPS[1])
+    found = [source for source in sources if _embedded(source) or (source.kind == "file" and source.at("partitions"))]
+    return sorted(found, key=lambda source: source.name == CONFIG_MAPS[1] or _VALUES in source.body)
 
 
 def _nodes(queues: list[Obj], parent: tree.Node | None, path: str, migration: Migration) -> Iterator[tree.Node]:

@@ -147,8 +147,7 @@ def test_a_job_from_its_submission_to_its_end(stage, has_controllers):
     assert rows[0] == ["GPU-TYPE", "RACK", "NODES", "IDLE", "DOWN", "GPU-FREE", "GPU-USED"]
     assert [sum(int(row[at]) for row in rows[1:]) for at in range(2, 7)] == [3, 1, 0, 4, 8]
     assert "queue research" in stage.run("explain team/second").output
-    name = "" if has_controllers else "team/second"  # see test_when_calls_a_job_by_its_own_name
-    assert f"{name} starts in about" in stage.run("when job/second --context team").output
+    assert "team/second starts in about" in stage.run("when job/second --context team").output
     assert stage.run("when queue/research").output.count("Pending") == 2
 
     assert stage.run("cancel third -n team").output == "job/third cancelled\n"
@@ -169,7 +168,7 @@ def test_a_job_from_its_submission_to_its_end(stage, has_controllers):
 
 
 @pytest.mark.slow
-def test_when_calls_a_job_by_its_own_name(stage, has_controllers, request):
+def test_when_calls_a_job_by_its_own_name(stage):
     stage.run("submit --context team --image a --gpus 4 --time 2h --name full --pods 3")
     stage.until("jobs -n team", "job/full default Running 3/3")
     stage.run("submit --context team --image a --gpus 4 --name next")
@@ -179,8 +178,6 @@ def test_when_calls_a_job_by_its_own_name(stage, has_controllers, request):
         stage.run("cancel full next -n team")
         stage.until("jobs -A", "No jobs found")
 
-    reason = "a Job is called podgroup-<uid>, after the PodGroup that the controllers create for it"
-    request.applymarker(pytest.mark.xfail(has_controllers, reason=reason, strict=True))
     assert "team/next starts in about" in answer
 
 

@@ -23,12 +23,13 @@ from tests.workloads.operators import (
     samples,
     template,
 )
-from vcsched.daemon.questions.names import called, owned_by
+from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.trials.branch import Branch, UnusableError
 from vcsched.daemon.trials.plan import plan
 from vcsched.kube import keys
 from vcsched.kube.link import Bind, Event, PodStatus, QueueStatus
 from vcsched.kube.workloads import kinds
+from vcsched.model.job_names import called
 from vcsched.model.work import min_runtime_s
 
 EVICTING = (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text().replace("backfill", "preempt")

@@ -74,4 +74,5 @@ def _eviction(one: Evicted, hidden: Container[str]) -> dict[str, Any]:
     """One eviction as the caller may see it. Its reason may name either job, so it needs the right to see both."""
     pod, beneficiary = shown(one.pod, hidden), shown(one.beneficiary, hidden) if one.beneficiary else ""
     reason = "" if ANOTHER_JOB in (pod, beneficiary) else one.reason
-    return {"at": round(one.at), "pod": pod, "for": beneficiary, "reason": reason}
+    name = shown(one.to_name, hidden) if one.to_name else beneficiary
+    return {"at": round(one.at), "pod": pod, "for": beneficiary, "forName": name, "reason": reason}

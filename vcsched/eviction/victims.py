@@ -22,6 +22,7 @@ from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
 from vcsched.model.job import Deferral, Job
+from vcsched.model.job_names import called
 from vcsched.model.status import EVICTABLE
 from vcsched.model.work import min_runtime_s, saved_minute
 from vcsched.search.summary import EPSILON
@@ -160,8 +161,7 @@ class PreemptionContext:
         job = unit[0].job
         if len(unit) == 1 or job is None:
             return self.action
-        name = f"{job.namespace}/{job.owner}" if job.bare and job.owner else job.key
-        name = f"{job.namespace}/{job.derived.name}" if job.derived is not None else name
+        name = called(job)
         return f"{self.action}: gang {name} goes whole, it would fall below its minimum of {job.min_available}"
 
     def by_loss(self, tasks: Sequence[Task]) -> list[Task]:

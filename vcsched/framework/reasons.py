@@ -20,6 +20,7 @@ from vcsched.framework.notices import closed
 from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
+from vcsched.model.job_names import called
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
 from vcsched.model.waiting.notes import (
     ANY,
@@ -139,7 +140,7 @@ def with_hold(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
     if hold is None:
         return found
     holder = cache.cluster_state.jobs.get(hold.job_key)
-    name = f"{job.namespace}/{holder.derived.name}" if holder is not None and holder.derived else hold.job_key
+    name = called(holder) if holder is not None else hold.job_key
     whom = name if hold.job_key.startswith(f"{job.namespace}/") else "a job of another namespace"
     held = f"idle resources of node {hold.node_name} are held for {whom}, which waits for {hold.waits_for}"
     return Why(found.stage, f"{held}; {found.sentence}", found.obstacle.partition(": ")[2], found.text)

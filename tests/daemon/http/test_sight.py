@@ -162,7 +162,15 @@ def test_text_that_looks_like_a_hidden_name_stays_as_it_is(caller: Caller, world
 
 
 def test_the_log_of_evictions_names_only_what_the_token_may_list() -> None:
-    one: Any = SimpleNamespace(at=1.0, pod="research/a-0", beneficiary="sales/b", reason="reclaim for sales/b")
+    one: Any = SimpleNamespace(
+        at=1.0, pod="research/a-0", beneficiary="sales/b", to_name="sales/b", reason="reclaim for sales/b"
+    )
 
     assert _eviction(one, ())["reason"] == one.reason
-    assert _eviction(one, {"sales"}) == {"at": 1, "pod": "research/a-0", "for": "another job", "reason": ""}
+    assert _eviction(one, {"sales"}) == {
+        "at": 1,
+        "pod": "research/a-0",
+        "for": "another job",
+        "forName": "another job",
+        "reason": "",
+    }

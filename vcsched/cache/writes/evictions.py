@@ -36,6 +36,7 @@ class Evicted:
     beneficiary: str  # key of the job it was made for; "" if for none
     to_queue: str  # that job's queue
     outcome: str = ""  # DELETED, or why it was refused; "" while the API server has not answered
+    to_name: str = ""  # the beneficiary as users know it
 
     @property
     def action(self) -> str:

@@ -19,6 +19,7 @@ from vcsched.cache.writes.partings import Partings
 from vcsched.cache.writes.status_writer import DASH, reference_of
 from vcsched.kube.keys import DISRUPTION_TARGET, POD_READY, REASON_EVICT, REASON_EVICTION_REFUSED, REASON_PREEMPTION
 from vcsched.kube.link import Condition, Event, Evict, PodStatus, Reference, Wrote
+from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
@@ -77,6 +78,7 @@ class Evictor:
             reason=reason,
             beneficiary=beneficiary,
             to_queue=winner.queue_name if winner is not None else "",
+            to_name=called(winner) if winner is not None else beneficiary,
         )
         self.ledger.latest.append(entry)
         if winner is not None and task.node is not None:
@@ -169,20 +171,9 @@ def _for_whom(task: Task, winner: Job | None) -> str:
     if winner is None:
         return ""
     if winner.namespace == task.namespace:
-        return f"{DASH}for {_as_the_user_made_it(winner)}"
+        kind, name = kind_and_name(winner)
+        return f"{DASH}for {'job' if kind in ('PodGroup', 'vcjob') else kind.lower()} {name}"
     return f"{DASH}for a job of queue {winner.queue_name}"
-
-
-def _as_the_user_made_it(job: Job) -> str:
-    """Kind and name of the object behind a job, such as `job train`; never a generated `podgroup-<uid>`."""
-    if job.derived is not None:
-        return f"{job.derived.kind.lower()} {job.derived.name}"
-    source = job.obj if job.obj is not None else next((task.pod for task in job.tasks.values()), None)
-    if source is None:
-        return f"job {job.name}"
-    if (owner := _controller(source)) is not None:
-        return f"{owner.kind.lower()} {owner.name}"
-    return f"job {job.name}" if job.obj is not None else f"pod {source.metadata.name}"
 
 
 def _group_or_owner(victim: Task) -> Reference | None:

@@ -12,8 +12,8 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     _, _, name = answer["pod"].partition("/")
     group = answer["group"]
     head = name
-    if group is not None and not group["inCacheOnly"]:
-        head += f"  podgroup {group['podGroup'].partition('/')[2]}"
+    if group is not None and not group["inCacheOnly"] and group.get("kind") != "Pod":
+        head += f"  {group.get('kind', 'PodGroup').lower()} {group['name'].partition('/')[2]}"
     head += f"  priority {answer['priority']}  {answer['status']}"
     if answer["node"]:
         head += f" on {answer['node']}"

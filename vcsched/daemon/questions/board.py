@@ -12,12 +12,12 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
-from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
+from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -89,7 +89,7 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
         if (not runs or readiness.holding(job.counts)) and (not queue or job.queue_name == queue)
     ]
     flaws = [] if runs or queue else unreadable(cache)
-    found = [job for job in of_queue if job.namespace not in hidden and (text in called(job) or text in job.queue_name)]
+    found = [job for job in of_queue if job.namespace not in hidden and _has_text(job, text)]
     unread = [_unread(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden and text in key]
     found.sort(key=lambda job: (job.created, job.key))
     named = [(job, "" if runs else _stage(cache, scheduler, job)) for job in found]
@@ -106,6 +106,13 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
         "stages": [list(pair) for pair in stages.most_common()],
         "jobs": unread[after : after + PAGE] + [_line(cache, scheduler, main, *line) for line in page],
     }
+
+
+def _has_text(job: Job, text: str) -> bool:
+    """Whether a search finds a job. A generated key counts only in full, since its uid has any short text."""
+    if not text or text in (job.key, job.name) or text in job.queue_name:
+        return True
+    return text in called(job) or text == "/".join(kind_and_name(job)).lower()
 
 
 def _unread(key: str, flaw: str) -> dict[str, Any]:

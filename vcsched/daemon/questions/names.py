@@ -1,10 +1,11 @@
-"""The names by which people know jobs. Pods without a PodGroup have a group in the cache only, whose name nobody has
-given: it is known by what owns them."""
+"""Finds a job by a name that users know, and hides the names that a caller may not see."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterator
 from typing import TYPE_CHECKING
+
+from vcsched.model.job_names import kind_and_name, kind_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -18,15 +19,6 @@ def shown(key: str, hidden: Container[str]) -> str:
     """Return "namespace/name" of a job or pod, or `ANOTHER_JOB` if the caller may not see its namespace. Every name
     in an answer that is not about the caller's own object goes through here."""
     return ANOTHER_JOB if key.partition("/")[0] in hidden else key
-
-
-def called(job: Job) -> str:
-    """ "namespace/name" of the PodGroup, or of the owner of its pods, or of the one pod that has none."""
-    if job.derived is not None:
-        return f"{job.namespace}/{job.derived.name}"
-    if not job.bare or not job.tasks:
-        return job.key
-    return f"{job.namespace}/{job.owner or next(iter(job.tasks.values())).name}"
 
 
 def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | None:
@@ -47,13 +39,14 @@ def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | Non
 
 def _kinds_of_owners(job: Job, name: str) -> Iterator[str]:
     """Yield the kind of each owner of a job that has this name; "" if the kind is not known."""
-    if job.derived is not None and name in job.derived.names:
-        yield job.derived.kind if name == job.derived.name else ""
+    kind, own = kind_and_name(job)
+    if name == own and (kind != "PodGroup" or job.derived is not None):
+        yield kind
+    elif job.derived is not None and name in job.derived.names:
+        yield ""
     pod = next((task.pod for task in job.tasks.values()), None)
-    if job.bare and pod is not None and not pod.metadata.owner_references and pod.metadata.name == name:
-        yield "Pod"
     for owner in [owner for each in (job.obj, pod) if each is not None for owner in each.metadata.owner_references]:
         if owner.name == name:
-            yield "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind
+            yield kind_of(owner)
         elif owner.kind == "ReplicaSet" and owner.name.rpartition("-")[0] == name:
             yield "Deployment"

@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.cache.sharing.reporting import cards_of
-from vcsched.daemon.questions.names import called, shown
+from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
+from vcsched.model.job_names import called
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
-from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
 from vcsched.daemon.questions.waiting import age, obstacle, reason
 from vcsched.model import readiness
+from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import NAMES, STATUSES
 
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         return None
     return AboutPodGroup(
         pod_group=job.key,
+        kind=kind_and_name(job)[0],
         name=called(job),
         in_cache_only=job.bare or job.derived is not None,
         queue=job.queue_name,

@@ -131,7 +131,7 @@ class Helps(Answer):
 
 
 class AboutPodGroup(Versioned):
-    """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup, and `name` is that of their owner.
+    """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup. `kind`, `name`: of its workload.
     `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
     `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver."""
 
@@ -153,6 +153,7 @@ class AboutPodGroup(Versioned):
     warnings: list[str] = []
     domain: str = ""
     devices: list[tuple[str, int]] = []
+    kind: str = "PodGroup"
 
 
 class PodClaim(Answer):
@@ -180,8 +181,8 @@ class AboutPod(Versioned, omit_defaults=True):
 
 
 class Waiting(Answer, omit_defaults=True):
-    """One job that waits; of one that cannot be read only the reason. `name` and `pods`: of a group without a
-    PodGroup, what people call it and which of its pods wait."""
+    """One job that waits; of one that cannot be read only the reason. `name`: that of its workload, if it differs.
+    `pods`: of a group without a PodGroup, those that wait."""
 
     pod_group: str
     why: Reason | None

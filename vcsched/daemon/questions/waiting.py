@@ -7,11 +7,11 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.framework import reasons
 from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.model import readiness
+from vcsched.model.job_names import called
 from vcsched.model.waiting.notes import NO_ROOM, Why
 
 if TYPE_CHECKING:
@@ -101,7 +101,7 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
         placed=readiness.ready(job.counts),
         needs=job.min_available,
         created=readiness.valid(job.counts_of_existing()),
-        name=called(job) if job.bare or job.derived is not None else "",
+        name=called(job) if called(job) != job.key else "",
         pods=sorted(task.name for task in job.pending.values())[:MOST] if job.bare else [],
     )
 

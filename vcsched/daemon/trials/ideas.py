@@ -14,13 +14,14 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import called, shown
+from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
 from vcsched.kube.keys import HOSTNAME
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
+from vcsched.model.job_names import called
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated

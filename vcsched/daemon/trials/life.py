@@ -13,12 +13,13 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import called, shown
+from vcsched.daemon.questions.names import shown
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
 from vcsched.metrics.metrics import Metrics
+from vcsched.model.job_names import called
 from vcsched.model.status import STATUSES
 from vcsched.placement.nominations import has_nomination
 

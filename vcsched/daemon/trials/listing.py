@@ -11,7 +11,6 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
-from vcsched.daemon.questions.names import called
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
 from vcsched.daemon.trials.ahead import is_in_line
@@ -19,10 +18,10 @@ from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.when import Future
 from vcsched.framework import orders
-from vcsched.kube import keys
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
+from vcsched.model.job_names import kind_and_name
 from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 from vcsched.model.status import TERMINATED
 
@@ -112,7 +111,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
     tasks = [task for task in job.tasks.values() if task.status not in TERMINATED]
     existing = job.counts_of_existing()
     awaits_pods = existing != job.counts or cache.placeholders.warning(job)
-    kind, name = _as_kubectl_has_it(job)
+    kind, name = kind_and_name(job)
     return ListedJob(
         pod_group=job.key,
         namespace=job.namespace,
@@ -128,19 +127,6 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         position=position,
         why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or awaits_pods else None,
     )
-
-
-def _as_kubectl_has_it(job: Job) -> tuple[str, str]:
-    """Return kind and name of the object that the user made."""
-    if job.derived is not None:
-        return job.derived.kind, job.derived.name
-    source = job.obj if job.obj is not None else next(iter(job.tasks.values())).pod if job.bare else None
-    owner = next((each for each in source.metadata.owner_references if each.controller), None) if source else None
-    if owner is not None and source is not None and keys.LWS_NAME in source.metadata.labels:
-        return "LeaderWorkerSet", owner.name  # its Volcano provider lets each leader own a PodGroup
-    if owner is not None:
-        return "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind, owner.name
-    return "Pod" if job.bare else "PodGroup", called(job).partition("/")[2]
 
 
 def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float]) -> None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec import structs
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import called, shown
+from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import Compared, Planned, Prediction, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.apply import apply
@@ -26,6 +26,7 @@ from vcsched.framework import reasons
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.job_names import called
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.domains import domain_of
-from vcsched.daemon.questions.names import called, owned_by
+from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.schema import Estimate, Ground, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.ahead import ahead_of
@@ -25,6 +25,7 @@ from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.framework import reasons
 from vcsched.kube.objects import Pod
+from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import ALLOCATED, BINDING, BOUND, PENDING, RELEASING, RUNNING
 

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from vcsched.kube.keys import PODS
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import CPU, human, in_order, rank
+from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting.notes import ANY, LIMIT, NO_ROOM, SHARE, UNFIT, Why
 
 if TYPE_CHECKING:
@@ -184,11 +185,8 @@ def named(holder: Job, job: Job) -> str:
     """Return how to refer to `holder` in a message for `job`. A job of another namespace is not named."""
     if holder.namespace != job.namespace:
         return f"a job of queue {holder.queue_name}"
-    if holder.derived is not None:
-        return holder.derived.name
-    if not holder.bare:
-        return holder.name
-    return holder.owner or f"pod {next(iter(holder.tasks.values())).name}"
+    kind, name = kind_and_name(holder)
+    return f"pod {name}" if kind == "Pod" else name
 
 
 def noun(name: str) -> str:

@@ -42,7 +42,7 @@ export async function log({ path }) {
       ${near.slice(0, 200).map(
         (each) => html`<p class="event">
           <a href="#/log/${clock(each.at / 60)}">${dated(each.at / 60)}</a>
-          <span>${each.pod} was evicted${each.for ? html` for ${each.for.includes("/") ? html`<a href="#/jobs/${each.for}">${each.for}</a>` : each.for}` : ""}</span>
+          <span>${each.pod} was evicted${each.for ? html` for ${each.for.includes("/") ? html`<a href="#/jobs/${each.for}">${each.forName}</a>` : each.for}` : ""}</span>
           <small>${each.reason}</small>
         </p>`,
       )}

@@ -1,0 +1,38 @@
+"""The name by which users know a job: that of the object that they made, and not of a PodGroup generated for it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.kube import keys
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import OwnerReference
+    from vcsched.model.job import Job
+
+
+def kind_and_name(job: Job) -> tuple[str, str]:
+    """Return the kind and name of a job's workload, or of its PodGroup or only pod if that has no controller."""
+    if job.derived is not None:
+        return job.derived.kind, job.derived.name
+    if job.obj is not None:
+        meta = job.obj.metadata
+    elif job.bare and job.tasks:
+        meta = next(iter(job.tasks.values())).pod.metadata
+    else:
+        return "PodGroup", job.name
+    for owner in meta.owner_references:
+        if owner.controller:
+            # In its Volcano mode, a LeaderWorkerSet lets each leader own a PodGroup.
+            return "LeaderWorkerSet" if keys.LWS_NAME in meta.labels else kind_of(owner), owner.name
+    return "PodGroup" if job.obj is not None else "Pod", meta.name
+
+
+def called(job: Job) -> str:
+    """Return "namespace/name" with the name of `kind_and_name`."""
+    return f"{job.namespace}/{kind_and_name(job)[1]}"
+
+
+def kind_of(owner: OwnerReference) -> str:
+    """Return the kind of an owner; Volcano's Job is a vcjob."""
+    return "vcjob" if owner.kind == "Job" and owner.api_version != "batch/v1" else owner.kind

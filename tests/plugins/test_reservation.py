@@ -305,3 +305,23 @@ def test_without_the_plugin_it_waits_as_long_as_small_jobs_come() -> None:
     stream.minutes(60)
 
     assert stream.world.bound("large") == 0
+
+
+def test_a_gang_whose_pods_are_deleted_leaves_its_reserved_nodes_to_others() -> None:
+    world = SessionWorld(CONF % ", {name: reservation}", now=START + 3600)
+    world.nodes(4, cpu=4)
+    world.gang("runs", pods=4, cpu=3)
+    world.session()
+    world.confirm()
+    suspended = world.gang("suspended", pods=2, cpu=4, min_resources=None)
+    world.now += 3600
+    world.tick(60)
+    world.session(2)
+    assert world.job("suspended").reserved is not None
+
+    for pod in suspended.pods:
+        world.delete(pod)
+    world.gang("small", pods=4, cpu=1)
+    world.session()
+
+    assert (world.bound("small"), world.job("suspended").reserved) == (4, None)

@@ -41,6 +41,7 @@ class Groups:
         self._default_queue = default_queue
         self.history = History(accounting)
         self.namespace_queues: dict[str, str] = {}  # the default queue of namespaces that name one
+        self.stopped_owners: set[str] = set()  # uids; the `minResources` of their groups do not count
         self.on_drop: Callable[[Job], None] | None = None
         self._gone = gone  # jobs that were deleted, for metrics and others that keep data about jobs
 
@@ -157,6 +158,18 @@ class Groups:
             self._accounting.index(job)
             self._accounting.touch(job)
 
+    def set_stopped(self, owner_uid: str, jobs: list[Job | None], *, is_stopped: bool) -> None:
+        """Note whether the owner of these jobs is suspended or has failed. They then reserve nothing in their queue."""
+        if is_stopped:
+            self.stopped_owners.add(owner_uid)
+        else:
+            self.stopped_owners.discard(owner_uid)
+        for job in jobs:
+            if job is not None and job.obj is not None:
+                self._set_minimum(job)
+                self._accounting.index(job)
+                self._accounting.touch(job)
+
     # -- queue
 
     def default_queue(self, namespace: str) -> str:
@@ -247,7 +260,9 @@ class Groups:
     def _set_minimum(self, job: Job) -> None:
         """Read spec.minResources into the job's column; an unreadable list counts as nothing asked."""
         assert job.obj is not None
-        minimum = {} if job.is_superseded else minimum_of(job.obj, self._cluster_state.space)[0]
+        stopped = self.stopped_owners
+        is_stopped = bool(stopped) and any(each.uid in stopped for each in job.obj.metadata.owner_references)
+        minimum = {} if job.is_superseded or is_stopped else minimum_of(job.obj, self._cluster_state.space)[0]
         if job.min_available < job.stated_minimum:
             minimum = {name: amount * job.min_available // job.stated_minimum for name, amount in minimum.items()}
         table, index = self._cluster_state.job_table, self._cluster_state.space.index

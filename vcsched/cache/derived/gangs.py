@@ -141,6 +141,10 @@ class DerivedGangs:
         self.workloads.add(workload)
         self._deleted.discard(name)
         self._note(workload, regroups=old is None or _without_status(old) != _without_status(workload))
+        meta, groups = workload.metadata, self._cache.groups
+        if workload.is_stopped != (meta.uid in groups.stopped_owners):
+            generated = self._cache.cluster_state.jobs.get(f"{meta.namespace}/podgroup-{meta.uid}")
+            groups.set_stopped(meta.uid, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         if workload.note and (old is None or old.note != workload.note):
             self._cache.outbox.send(Event(_about(workload), "Warning", keys.REASON_INVALID, workload.note))
 
@@ -155,6 +159,7 @@ class DerivedGangs:
 
     def delete(self, uid: str) -> None:
         """Forget a workload. The pods of a deleted owner stay a gang, or they would start before they are collected."""
+        self._cache.groups.stopped_owners.discard(uid)
         if (workload := self.workloads.by_uid.get(uid)) is None:
             return
         name = name_of(workload)
@@ -308,4 +313,4 @@ def _about(workload: Workload) -> Reference:
 
 def _without_status(workload: Workload) -> Workload:
     meta = replace(workload.metadata, resource_version="", generation=0)
-    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, is_stopped=False, conditions=())
+    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, is_stopped=False, conditions=(), summary=None)

@@ -40,6 +40,16 @@ class Role(Wire, frozen=True, kw_only=True):
         return self.is_deferred or bool(self.exclusive and number % self.replica_size)
 
 
+class Summary(Wire, frozen=True, kw_only=True):
+    """What answers need of an owner that runs to an end. `state` is Suspended, Failed, Completed or "", and `message`
+    says why it failed. `scheduler` is "" if no pods are to be expected here."""
+
+    state: str = ""
+    message: str = ""
+    scheduler: str = ""
+    queue: str = ""
+
+
 class Workload(Object, frozen=True, kw_only=True):
     """One owner or group. `source` names its entry in `kube.workloads.kinds`.
 
@@ -62,6 +72,7 @@ class Workload(Object, frozen=True, kw_only=True):
     never_preempts: bool = False
     flaw: str = ""
     note: str = ""
+    summary: Summary | None = None
     succeeded: int = 0
     deadline: float = 0.0
     is_stopped: bool = False

@@ -18,6 +18,7 @@ from vcsched.kube.objects.workload import Role
 from vcsched.kube.workloads import groups, owners
 from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, items, text
 from vcsched.kube.workloads.spark import spark_template
+from vcsched.kube.workloads.summary import summary_of
 
 GROUPS, OWNERS = "groups", "owners"
 """The values of `--gangs-from`."""
@@ -169,6 +170,7 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         roles=_roles(source, obj, pod_sets),
         is_stopped=meta.deletion_timestamp is not None or _is_stopped(source, obj),
         priority_class=outline.priority_class,
+        summary=summary_of(obj, source.suspend, pod_sets) if source.suspend else None,
         **outline.fields,
     )
 

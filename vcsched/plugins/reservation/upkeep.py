@@ -406,7 +406,8 @@ def _version_of(queue: Queue) -> object:
 
 
 def _still_waits(ssn: Session, kept: ActiveReservation) -> bool:
-    """Return whether the gang of a reservation still exists in the same queue, is admitted, and has not started."""
+    """Return whether the gang of a reservation still has pods in the same queue, is admitted, and has not started."""
     job = kept.job
     is_same = job.uid == kept.uid and job.queue is kept.queue
-    return is_same and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase
+    has_pods = bool(job.pending) or readiness.holding(job.counts) + readiness.waiting(job.counts) > 0
+    return is_same and has_pods and ssn.jobs.get(job.key) is job and not job.is_ready() and not job.pending_phase

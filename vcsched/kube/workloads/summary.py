@@ -1,0 +1,28 @@
+"""What an owner says about its own state. Only answers read it; no scheduling decision does."""
+
+from __future__ import annotations
+
+from vcsched.kube import keys
+from vcsched.kube.objects.workload import Summary
+from vcsched.kube.workloads.outline import Obj, PodSet, at, items, mapping, text
+
+_LONGEST_MESSAGE = 300
+
+
+def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
+    """Return the summary of an owner; `suspend` is the path of the field that suspends it."""
+    true = {text(each, "type"): each for each in items(obj, "status.conditions") if each.get("status") == "True"}
+    if failure := true.get("Failed") or true.get("FailureTarget"):
+        state = "Failed"
+    elif not true.keys().isdisjoint(("Complete", "Completed", "Succeeded")):
+        state = "Completed"
+    else:
+        state = "Suspended" if at(obj, suspend) else ""
+    template = next((pods.template for pods in pod_sets if pods.count), {})
+    runs_elsewhere = text(obj, suspend.removesuffix("suspend") + "managedBy").endswith("/multikueue")
+    return Summary(
+        state=state,
+        message=text(failure, "message")[:_LONGEST_MESSAGE],
+        scheduler="" if runs_elsewhere else text(template, "spec.schedulerName"),
+        queue=str(mapping(template, "metadata.annotations").get(keys.QUEUE_NAME, "")),
+    )

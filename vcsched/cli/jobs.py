@@ -19,7 +19,9 @@ from vcsched.cli.tables import table
 @SELECTOR
 @click.option("-q", "--queue", default="", help="Only the jobs of this queue.")
 @click.option(
-    "--state", type=click.Choice(["pending", "running"], case_sensitive=False), help="Only jobs in this state."
+    "--state",
+    type=click.Choice(["pending", "running", "suspended"], case_sensitive=False),
+    help="Only jobs in this state; running includes starting and failing.",
 )
 @click.option("--start/--no-start", default=True, help="Estimate when pending jobs start, which takes a few seconds.")
 @asks
@@ -34,7 +36,7 @@ def jobs(
     token: str,
     output: str,
 ) -> None:
-    """List running and pending jobs of any kind.
+    """List pending, running and suspended jobs of any kind.
 
     POS is a pending job's place in its queue. START is when it is expected to start, or ? where the run times of the
     jobs before it are not known.
@@ -63,7 +65,7 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
 
 
 def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
-    seconds = job["startsInSeconds"]
+    seconds, why = job["startsInSeconds"], job.get("trouble") or job["why"]
     start = "?" if seconds is None else f"in {age(seconds)}" if seconds else "now"
     return (
         job["namespace"],
@@ -76,5 +78,5 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         age(job["ageSeconds"]),
         job["position"] or "-",
         start if job["state"] == "Pending" else "-",
-        job["why"]["sentence" if wide else "stage"] if job["why"] else "-",
+        why["sentence" if wide else "stage"] if why else "-",
     )

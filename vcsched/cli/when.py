@@ -53,7 +53,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     ground, (low, high) = answer["ground"], answer["between"]
     if answer["seconds"] is None:
         why = answer["why"]
-        if why and why["stage"] != "no pods":  # a vcjob gets its pods when it is admitted
+        if why and why["stage"] not in ("no pods", "pod failed", "failed", "completed"):  # not up to the scheduler
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")

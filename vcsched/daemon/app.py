@@ -29,6 +29,7 @@ from vcsched.daemon.options.member import member_of
 from vcsched.daemon.options.settings import gates_of
 from vcsched.daemon.own_pod import TerminationMessage
 from vcsched.daemon.questions.answers import answers
+from vcsched.daemon.questions.containers import with_containers
 from vcsched.daemon.questions.deadlines import with_deadlines
 from vcsched.daemon.questions.dumps import Dumps
 from vcsched.daemon.questions.failure_policy import Ask, with_warnings
@@ -142,8 +143,8 @@ async def _serve_all(
 
 
 def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
-    """Return the function that answers questions, with what has to be read from Jobs."""
-    ask = with_warnings(asker.ask, scheduling.io.read)
+    """Return the function that answers questions, with what has to be read from Jobs and pods."""
+    ask = with_containers(with_warnings(asker.ask, scheduling.io.read), scheduling.io.read)
     return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
 
 

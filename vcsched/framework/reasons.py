@@ -20,7 +20,7 @@ from vcsched.framework.notices import closed
 from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
-from vcsched.model.job_names import called
+from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import ALLOCATED, FAILED, PENDING, PIPELINED, RELEASING
 from vcsched.model.waiting.notes import (
     ANY,
@@ -253,9 +253,14 @@ def _incomplete(job: Job, have: int) -> Why:
         if leaving:
             text = f"{leaving} of its pods are being deleted, and {have} of the {job.min_available} it needs are left"
             return Why(INCOMPLETE, f"{text}; it goes on with new ones", "leaving")
-        failed = f", {job.counts[FAILED]} have failed" if job.counts[FAILED] else ""
-        missing = "the others" if have else "them"
-        text = f"{have} of {job.min_available} pods of the gang exist{failed}; create {missing}"
+        text = f"{have} of {job.min_available} pods of the gang exist"
+        kind, name = kind_and_name(job)
+        if job.counts[FAILED]:
+            text += f", {job.counts[FAILED]} have failed; it goes on only if they are replaced"
+        elif not have and kind != "PodGroup":
+            text += f"; see the status and events of {kind.lower()}/{name}"
+        else:
+            text += "; create the others" if have else "; create them"
     else:
         text = job.invalid.message if job.invalid is not None else "not enough pods"
         for role, minimum in job.role_minimum.items():

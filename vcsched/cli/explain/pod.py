@@ -24,6 +24,8 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         shown += words.reason(answer["why"], answer["nodes"])
         if answer["fitsOn"]:
             shown.append(words.row("", f"this pod alone would fit, for example on {answer['fitsOn']}"))
+    elif group is not None and (group.get("trouble") or {}).get("pod") == name:
+        shown += words.trouble(group)
     elif answer["status"] == "Bound":
         shown.append(words.row("why", f"scheduled, but not started by the kubelet yet; {words.ASK_THE_KUBELET}"))
     for claim in answer.get("claims", ()):

@@ -12,16 +12,17 @@ SHOWN = 3  # nodes of a reservation that are named
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """The answer as a person reads it. A wide one has every node that is kept, and where each change would lead."""
     _, _, name = answer["name"].partition("/")
-    head = f"{name}  queue {answer['queue']}  priority {answer['priority']}  phase {answer['phase']}"
+    head = f"{name}  queue {answer['queue']}  priority {answer['priority']}"
+    head += f"  {answer['state']}" if answer.get("trouble") else f"  phase {answer['phase']}"
     if answer["ageSeconds"] is not None:
         head += f"  since {words.age(answer['ageSeconds'])}"
-    if answer["inCacheOnly"]:
+    if answer["inCacheOnly"] and answer["gang"]["statuses"]:
         head += "  (pods without a PodGroup object)"
     shown = [
         head,
         words.gang(answer["gang"]),
         *([words.row("domain", answer["domain"])] if answer.get("domain") else []),
-        *(words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
+        *(words.trouble(answer) or words.not_started(answer) or words.reason(answer["why"], answer["nodes"])),
         *words.warnings(answer),
         *words.ahead(answer.get("ahead")),
     ]

@@ -55,6 +55,17 @@ def reason(why: dict[str, str] | None, nodes: dict[str, Any] | None) -> list[str
     return [row("" if number else "why", text) for number, text in enumerate(texts)]
 
 
+def trouble(group: dict[str, Any]) -> list[str]:
+    """The lines about what is wrong with a job apart from scheduling, and then why other pods of it wait."""
+    if not (found := group.get("trouble")):
+        return []
+    lines = [row("why", found["sentence"])]
+    if found["pod"]:
+        lines.append(row("", f"see `kubectl describe pod {found['pod']} -n {group['name'].partition('/')[0]}`"))
+    is_other = group["why"] and not found["sentence"].startswith(group["why"]["sentence"])
+    return lines + (reason(group["why"], group["nodes"]) if is_other else [])
+
+
 def not_started(group: dict[str, Any]) -> list[str]:
     """The reason line of a gang that the scheduler has placed but whose pods do not run yet; else nothing."""
     bound = group["gang"]["statuses"].get("bound", 0)

@@ -169,7 +169,7 @@ def _selector(asked: Asked) -> str:
 
 async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, helps: bool) -> AboutPodGroup:
     """A group that waits, with who is ahead and perhaps with what helps, or with what of it could be found out."""
-    if group.why is not None:
+    if group.why is not None and (group.trouble is None or group.gang.statuses.get("pending")):
         with suppress(Refused):
             found = await told(ask, "ahead", {"key": group.pod_group})
             group = replace(group, ahead=msgspec.convert(found, Ahead | None))

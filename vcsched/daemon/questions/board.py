@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.queue import deserved_of
+from vcsched.daemon.questions.states import trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
 from vcsched.model import readiness
@@ -123,6 +124,8 @@ def _unread(key: str, flaw: str) -> dict[str, Any]:
 
 def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """What holds the job back, as it was last told: to find out again costs a sentence."""
+    if not job.pending and (trouble := trouble_of(cache, job)) is not None:
+        return trouble.stage
     if job.verdict is not None and job.attached:
         return job.verdict.obstacle.partition(":")[0]
     found = reasons.why(cache, scheduler.compat, job)
@@ -131,7 +134,7 @@ def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
 
 def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stage: str) -> dict[str, Any]:
     pod = next(iter(job.tasks.values()), None)
-    why = obstacle(cache, scheduler.compat, job) if stage else None
+    why = obstacle(cache, scheduler.compat, job) if stage else trouble_of(cache, job)
     return {
         "key": job.key,
         "name": called(job).partition("/")[2],

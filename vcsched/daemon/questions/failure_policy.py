@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup
+from vcsched.daemon.questions.states import ENDED
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import DISRUPTION_TARGET
 
@@ -49,7 +50,9 @@ def with_warnings(ask: Ask, read: Read) -> Ask:
     """Wrap `ask` so that the answers to "explain" carry the warning."""
 
     async def warned(group: AboutPodGroup) -> AboutPodGroup:
-        return replace(group, warnings=await asyncio.to_thread(warnings, group, read)) if group.batch_job else group
+        if not group.batch_job or group.state in ENDED:
+            return group
+        return replace(group, warnings=await asyncio.to_thread(warnings, group, read))
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         answer = await ask(question, args, *more, **named)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.daemon.questions.podless import podless_job
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -16,5 +17,5 @@ if TYPE_CHECKING:
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
     """The group of the owner `args["key"]` ("namespace/name"), if possible of the kind `args["owner"]`, or None."""
-    found = owned_by(cache.cluster_state, args["key"], args.get("owner", ""))
+    found = owned_by(cache.cluster_state, args["key"], args.get("owner", "")) or podless_job(cache, args["key"])
     return podgroup(cache, scheduler, {"key": found.key}) if found is not None else None

@@ -7,8 +7,10 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
+from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
+from vcsched.daemon.questions.states import state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
@@ -26,6 +28,8 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
     """The PodGroup with key `args["key"]` ("namespace/name"); None if there is none."""
     jobs, (namespace, _, name) = cache.cluster_state.jobs, args["key"].partition("/")
     job = jobs.get(args["key"]) or jobs.get(f"{namespace}/wk:{name}") or jobs.get(f"{namespace}/spl:{name}")
+    if job is None and ":" in name:
+        job = podless_job(cache, args["key"])
     if job is None:
         return None
     return AboutPodGroup(
@@ -35,6 +39,8 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         in_cache_only=job.bare or job.derived is not None,
         queue=job.queue_name,
         priority=job.priority,
+        state=state_of(cache, job),
+        trouble=trouble_of(cache, job),
         phase=job.phase or "Pending",
         age_seconds=age(cache, job.created),
         gang=_gang(job),

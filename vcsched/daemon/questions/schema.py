@@ -30,6 +30,14 @@ class Reason(Answer):
     sentence: str
 
 
+class Trouble(Answer):
+    """Why a job does not do its work, where the cause is not the scheduler's. `pod` is one that shows it."""
+
+    stage: str
+    sentence: str
+    pod: str = ""
+
+
 class Gang(Answer):
     """How many pods it needs to start, how many there are, have a place, are held by gates, or cannot be used; all by
     their status."""
@@ -154,6 +162,8 @@ class AboutPodGroup(Versioned):
     domain: str = ""
     devices: list[tuple[str, int]] = []
     kind: str = "PodGroup"
+    state: str = ""
+    trouble: Trouble | None = None
 
 
 class PodClaim(Answer):
@@ -339,7 +349,7 @@ class Estimate(Versioned):
 
 
 class ListedJob(Answer):
-    """A job that is `Running` or `Pending`. `requests`: of all its pods, in the list's resource. `position`: its place
+    """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
     among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated."""
 
     pod_group: str
@@ -356,6 +366,7 @@ class ListedJob(Answer):
     position: int | None
     why: Reason | None
     starts_in_seconds: int | None = None
+    trouble: Trouble | None = None
 
 
 class JobList(Versioned):

@@ -7,7 +7,9 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
+from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of
 from vcsched.framework import reasons
 from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.model import readiness
@@ -42,7 +44,8 @@ def all_waiting(cache: SchedulerCache) -> list[Job]:
     and of the `unreadable` ones."""
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     held = [jobs[key] for key in cache.binder.volume_binds.jobs() if key in jobs and key not in pending]
-    return [*pending.values(), *waiting_of(cache, held)]
+    active = [job for job in pending.values() if not is_stopped(cache, job)]
+    return [*active, *waiting_of(cache, held), *podless(cache, (PENDING,))]
 
 
 def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, str]]:
@@ -60,14 +63,16 @@ def unreadable(cache: SchedulerCache, namespace: str = "") -> list[tuple[str, st
 
 
 def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> list[str]:
-    """All that have jobs."""
-    return list({job.namespace for job in cache.cluster_state.jobs.values()})
+    """All that have jobs, or workloads of this scheduler."""
+    workloads, ours = cache.derived.workloads.by_uid.values(), cache.options.scheduler_names
+    found = {each.metadata.namespace for each in workloads if each.summary and each.summary.scheduler in ours}
+    return list(found | {job.namespace for job in cache.cluster_state.jobs.values()})
 
 
 def waiting_of(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
     """Those of these jobs that wait for room, for pods or for volumes."""
     held = cache.binder.volume_binds
-    return [job for job in jobs if job.is_waiting() or (held and held.told(job.key))]
+    return [job for job in jobs if (job.is_waiting() and not is_stopped(cache, job)) or (held and held.told(job.key))]
 
 
 def listed(
@@ -109,6 +114,8 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
 def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
     """The first obstacle of a job. It is refused once and not again while nothing has helped it, so who has the room is
     looked up again."""
+    if not job.has_started() and (trouble := trouble_of(cache, job)) is not None:
+        return Why(trouble.stage, trouble.sentence)
     why = (
         reasons.why(cache, compat, job)
         or reasons.waits_for_volumes(cache, job)

@@ -6,10 +6,11 @@ that gets nothing is next again: so all jobs of the queues before the job's queu
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.schema import Ahead
+from vcsched.daemon.questions.states import is_stopped
 from vcsched.daemon.trials.life import Life
 from vcsched.framework import orders
 from vcsched.framework.reporting.shortages import named
@@ -31,11 +32,11 @@ def ahead(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
 
 def ahead_of(life: Life, job: Job) -> Ahead | None:
     """The same for a job in a trial. It opens a session, after which the trial cannot go on."""
-    if job.queue is None or not is_in_line(job):
+    if job.queue is None or not in_line(life.cache, [job]):
         return None
     ssn, home = life.scheduler.open_session(), job.queue
     waiting = {
-        queue: [each for each in queue.jobs.values() if is_in_line(each) and (queue is home or _may_grow(ssn, each))]
+        queue: [each for each in in_line(life.cache, queue.jobs.values()) if queue is home or _may_grow(ssn, each)]
         for queue in ssn.queues.values()
     }
     queues = orders.queue_of_queues(ssn, {queue: None for queue in waiting if waiting[queue]})
@@ -56,6 +57,11 @@ def ahead_of(life: Life, job: Job) -> Ahead | None:
 def is_in_line(job: Job) -> bool:
     """Whether a job waits and has not started, so that it has a position in its queue."""
     return job.is_waiting() and not job.has_started()
+
+
+def in_line(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
+    """Return the jobs that are in line, without those of which only the PodGroup is left."""
+    return [job for job in jobs if is_in_line(job) and not is_stopped(cache, job)]
 
 
 def _may_grow(ssn: Session, job: Job) -> bool:

@@ -11,9 +11,11 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
+from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
-from vcsched.daemon.trials.ahead import is_in_line
+from vcsched.daemon.trials.ahead import in_line
 from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.when import Future
@@ -43,17 +45,17 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     is_waiting, hidden = bool(args.get("waiting")), args.get("hidden", ())
     jobs = [
         job
-        for job in (all_waiting(cache) if is_waiting else cache.cluster_state.jobs.values())
+        for job in (all_waiting(cache) if is_waiting else _all(cache, namespace))
         if namespace in ("", job.namespace)
         and queue in ("", job.queue_name)
         and job.namespace not in hidden
-        and (is_waiting or _is_listed(job, state))
+        and (is_waiting or _is_listed(cache, job, state))
         and (rule is None or _matches(job, rule))
     ]
     if queue and not jobs and queue not in cache.cluster_state.queues:
         return None
     life = Life(cache, scheduler)
-    pending = {job for job in jobs if _state(job) == "Pending"}
+    pending = {job for job in jobs if state_of(cache, job) == PENDING}
     positions = _positions(life, {job.queue_name for job in pending}) if pending else {}
     jobs.sort(key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), job.created, job.key))
     main = resources_shown(cache.cluster_state)[0]
@@ -66,23 +68,22 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
 
 
-def _is_listed(job: Job, state: str) -> bool:
-    found = _state(job)
-    return bool(found) and state in ("", found) and (job.obj is not None or job.bare or bool(job.pending))
+def _all(cache: SchedulerCache, namespace: str) -> list[Job]:
+    return [*cache.cluster_state.jobs.values(), *podless(cache, (PENDING, SUSPENDED), namespace)]
+
+
+def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:
+    """Whether a job is not over and in the wanted state. `Running` stands for all states after the start."""
+    state = state_of(cache, job)
+    if not readiness.holding(job.counts) and (state in ENDED or (state == PENDING and job.tasks and not job.pending)):
+        return False
+    is_wanted = wanted in ("", state if state in (PENDING, SUSPENDED) else RUNNING)
+    return is_wanted and (job.obj is not None or job.bare or bool(job.pending))
 
 
 def _unread_row(key: str, flaw: str) -> ListedJob:
     namespace, _, name = key.partition("/")
     return ListedJob(key, namespace, "PodGroup", name, "", "Pending", 0, 0, 0, "0", None, None, Reason("invalid", flaw))
-
-
-def _state(job: Job) -> str:
-    """`Running`, `Pending`, or "" for a job that has ended."""
-    if job.phase == "Completed" or (job.tasks and all(task.status in TERMINATED for task in job.tasks.values())):
-        return ""
-    if job.has_started() and readiness.holding(job.counts):
-        return "Running"
-    return "Pending" if job.pending or not job.tasks or readiness.holding(job.counts) else ""
 
 
 def _matches(job: Job, rule: LabelRule) -> bool:
@@ -95,8 +96,8 @@ def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
     """Return the place of each pending job in its queue, from 1. Jobs that the caller may not see count, too."""
     ssn = life.scheduler.open_session()
     waiting: dict[str, list[Job]] = defaultdict(list)
-    for job in life.cache.cluster_state.attached.values():
-        if job.queue_name in queues and is_in_line(job):
+    for job in in_line(life.cache, life.cache.cluster_state.attached.values()):
+        if job.queue_name in queues:
             waiting[job.queue_name].append(job)
     positions: dict[Job, int] = {}
     for jobs in waiting.values():
@@ -118,7 +119,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         kind=kind,
         name=name,
         queue=job.queue_name,
-        state=_state(job) or "Pending",
+        state=state_of(cache, job),
         priority=job.priority,
         placed=readiness.holding(existing),
         pods=max(len(tasks), 0 if job.has_started() else job.min_available),
@@ -126,6 +127,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         age_seconds=age(cache, job.created),
         position=position,
         why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or awaits_pods else None,
+        trouble=trouble_of(cache, job),
     )
 
 

@@ -115,20 +115,20 @@ function tell(told, again) {
     }
     again();
   };
-  const { gang, why, nodes } = answer;
+  const { gang, why, nodes, trouble } = answer;
   return html`
     <h2>${answer.name}</h2>
     <p class="soft">
       <a href="#/queues/${answer.queue}">${answer.queue}</a> · priority ${answer.priority} ·
       ${gang.placed} of ${gang.created} pods placed, needs ${gang.needs}
     </p>
-    <p class="reason">${why ? why.sentence : "Nothing holds it back."}</p>
+    <p class="reason">${(trouble ?? why)?.sentence ?? "Nothing holds it back."}</p>
     ${answer.domain ? html`<p class="domain">Its pods are in <b>${answer.domain}</b>.</p>` : ""}
     ${answer.devices.length
       ? html`<p>It holds ${answer.devices.map(([driver, held]) => `${count(held, "device")} of ${driver}`).join(", ")}.</p>`
       : ""}
     ${answer.ahead ? ahead(answer.ahead) : ""} ${answer.warnings.map((text) => html`<p class="over">${text}</p>`)}
-    ${why
+    ${why && (!trouble || gang.statuses.pending)
       ? html`
           <h3>When does it start? <button @click=${look("when", () => get("when", { key }))}>Estimate</button></h3>
           ${estimate(told.when)}

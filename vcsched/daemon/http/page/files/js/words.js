@@ -42,6 +42,8 @@ const STAGES = {
   "queue limit": "The queue is at its limit",
   admission: "The cluster is full",
   "gang incomplete": "Pods of the gang are missing",
+  "no pods": "It has no pods",
+  "pod failed": "A pod has failed",
   topology: "No domain holds it",
   "no PodGroup": "Its PodGroup does not exist",
   gated: "Held by a gate",

@@ -1,0 +1,72 @@
+"""The states of jobs that are suspended or have failed, and what they leave to others."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import pytest
+
+from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.operators import everything, indexed, job_set, made
+from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
+from vcsched.simulator.minting import owner_reference
+
+
+@pytest.fixture
+def world() -> WorkloadWorld:
+    return WorkloadWorld()
+
+
+def rows(world: WorkloadWorld, **args: Any) -> list[str]:
+    answer = Branch(partial(listing, world.cache, world.scheduler, args)).answer(60.0)
+    return [f"{each['kind']}/{each['name']} {each['state']}" for each in answer["jobs"]]
+
+
+def test_a_suspended_workload_is_listed_once_and_only_for_those_who_may_see_it(world: WorkloadWorld) -> None:
+    world.create(*(each for each in everything(job_set("a", ("w", 2, 2), suspend=True)) if each["kind"] != "Pod"))
+
+    assert rows(world) == rows(world, state="Suspended") == ["JobSet/a Suspended"]
+    assert rows(world, state="Pending") == rows(world, hidden={"default"}) == []
+
+
+def test_a_job_that_has_completed_or_runs_in_another_cluster_does_not_wait_for_pods(world: WorkloadWorld) -> None:
+    status = {"conditions": [{"type": "Complete", "status": "True"}]}
+    world.create(made("batch/v1", "Job", "done", indexed(2)) | {"status": status})
+    world.create(made("batch/v1", "Job", "far", indexed(2) | {"managedBy": "kueue.x-k8s.io/multikueue"}))
+
+    assert rows(world) == []
+    assert explain(world.cache, world.scheduler, {"kind": "job", "key": "default/done"}).state == "Completed"
+
+
+@pytest.mark.parametrize("is_owner_first", [True, False])
+def test_the_podgroup_of_a_suspended_job_takes_nothing_of_its_queue(world: WorkloadWorld, is_owner_first: bool) -> None:
+    world.nodes(1, cpu=8)
+    world.queue("small", capability={"cpu": 2})
+    job = made("batch/v1", "Job", "a", indexed(2) | {"suspend": True})
+    world.create(*[job] * is_owner_first)
+    left = world.gang(
+        f"podgroup-{job['metadata']['uid']}", pods=0, min_member=2, min_resources={"cpu": 2}, queue="small"
+    )
+    left.group["metadata"]["ownerReferences"] = [owner_reference(job)]
+    world.session()
+    world.create(job)
+
+    world.gang("next", pods=2, cpu=1, queue="small")
+    world.session()
+
+    assert world.bound("next") == 2
+    assert "Job/a Suspended" in rows(world)
+
+
+def test_a_gang_whose_pods_have_all_failed_is_not_told_to_create_them(world: WorkloadWorld) -> None:
+    world.nodes(1, cpu=8)
+    for pod in world.gang("a", pods=2, cpu=1).pods:
+        pod["spec"]["nodeName"], pod["status"]["phase"] = "n-0", "Failed"
+    world.session()
+
+    answer = explain(world.cache, world.scheduler, {"kind": "podgroup", "key": "default/a"})
+
+    assert (answer.state, answer.why.sentence, rows(world)) == ("Failed", "it has failed", [])

@@ -1,0 +1,135 @@
+"""The names and states of Jobs, with the real Job controller. The tests write what a kubelet would report."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from contextlib import closing
+
+import pytest
+
+from tests.e2e.api import Obj
+from tests.operators import manifests as m
+from tests.operators.environment import Environment, environment
+from tests.operators.user import User
+from vcsched.kube.keys import GROUP_MIN_MEMBER, QUEUE_NAME
+
+pytestmark = pytest.mark.controlplane
+
+EACH_GANG = pytest.mark.parametrize("is_annotated", [True, False], ids=["generated PodGroup", "derived"])
+
+_namespaces = itertools.count(1)
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Environment]:
+    with environment(tmp_path_factory.mktemp("states"), {}) as started:
+        started.start_scheduler()
+        yield started
+        assert "Traceback" not in started.scheduler.log
+
+
+@pytest.fixture
+def user(running: Environment) -> Iterator[User]:
+    with closing(User(running, f"states-{next(_namespaces)}")) as user:
+        yield user
+        running.kubelet.resume()
+
+
+def job(name: str, pods: int, is_annotated: bool = True, queue: str = "default", **spec: object) -> Obj:
+    """Return an Indexed Job, of which each pod fills one of the 4 nodes."""
+    annotations = {QUEUE_NAME: queue} | ({GROUP_MIN_MEMBER: str(pods)} if is_annotated else {})
+    spec["template"] = m.template(restartPolicy="Never") | {"metadata": {"annotations": annotations}}
+    return m.manifest("batch/v1", "Job", name, completionMode="Indexed", parallelism=pods, completions=pods, **spec)
+
+
+def said(user: User, line: str) -> str:
+    return " ".join(user.vcsched(*line.split(), f"--daemon={user.environment.scheduler.healthz}").output.split())
+
+
+def expect(user: User, line: str, *parts: str) -> None:
+    user.wait(lambda: (text := said(user, line)) and all(part in text for part in parts))
+
+
+def report(user: User, phase: str, **states: Obj) -> None:
+    container = {"name": "main", "image": "none", "imageID": "", "ready": False, "restartCount": 0, **states}
+    status = {"phase": phase, "conditions": [{"type": "Ready", "status": "False"}], "containerStatuses": [container]}
+    user.request("PATCH", user.pods()[0], {"status": status}, "/status")
+
+
+def test_no_answer_or_event_has_a_generated_name_and_commands_still_take_it(user: User) -> None:
+    user.apply(job("full", 4))
+    user.expect_running("full", 4)
+    user.apply(waits := job("next", 1))
+    user.expect_waiting("next")
+
+    expect(user, "explain job/next", "next queue", "full uses 32 of 32", "/full gone")
+    pod = user.pods("next")[0]["metadata"]["name"]
+    for line in ("jobs -o wide", "explain", f"explain pod/{pod}", "explain node/n0", "explain q/default", "when next"):
+        assert "podgroup-" not in said(user, line)
+    events = user.environment.plane.request("GET", f"/api/v1/namespaces/{user.namespace}/events")["items"]
+    assert not [each for each in events if "podgroup-" in each["message"]]
+    generated = f"podgroup-{user.request('GET', waits)['metadata']['uid']}"
+    assert said(user, f"explain {generated}").startswith("next queue")
+    assert said(user, f"when {generated}").startswith(f"{user.namespace}/next")
+
+
+def test_an_image_that_cannot_be_pulled_and_a_crash_loop_are_not_running(user: User) -> None:
+    user.environment.kubelet.run = False
+    user.apply(job("a", 1))
+    user.wait(lambda: user.bound("a"))
+
+    report(user, "Pending", state={"waiting": {"reason": "ImagePullBackOff", "message": "no image none"}})
+    expect(user, "jobs", "job/a default Starting", "ImagePullBackOff")
+    expect(user, "explain job/a", "Starting", "no image none")
+
+    last = {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
+    report(user, "Running", state={"waiting": {"reason": "CrashLoopBackOff"}}, lastState=last)
+    expect(user, "jobs --state running -o wide", "Failing", "CrashLoopBackOff, OOMKilled, exit code 137")
+
+
+@EACH_GANG
+def test_a_crashed_rank_is_named_with_its_exit_code(user: User, is_annotated: bool) -> None:
+    user.apply(job("a", 2, is_annotated))
+    user.expect_running("a", 2)
+
+    report(user, "Failed", state={"terminated": {"exitCode": 3}})
+
+    expect(user, "jobs -o wide", "job/a default Failing 1/2", "pod a-0", "exit code 3")
+
+
+@EACH_GANG
+@pytest.mark.parametrize("state", ["Suspended", "Failed"])
+def test_a_stopped_job_says_so_and_leaves_its_queue_to_others(user: User, is_annotated: bool, state: str) -> None:
+    queue = m.queue(user.namespace)
+    queue["spec"] = {"capability": {"cpu": "16"}}
+    user.apply(queue, job("a", 2, is_annotated, user.namespace, backoffLimit=0))
+    user.expect_running("a", 2)
+
+    if state == "Failed":
+        report(user, "Failed", state={"terminated": {"exitCode": 3}})
+    else:
+        user.vcsched("suspend", "job/a")
+    user.wait(lambda: len(user.pods("a")) == (state == "Failed"))
+
+    expect(user, "explain job/a", state, "backoff limit" if state == "Failed" else "vcsched resume job/a")
+    expect(user, "when job/a", state.lower())
+    expect(user, "explain", "Nothing waits")
+    expect(user, "jobs", "No jobs" if state == "Failed" else f"job/a {user.namespace} Suspended 0/2")
+    user.apply(job("b", 2, queue=user.namespace))
+    user.expect_running("b", 2)
+    if state == "Suspended":
+        user.vcsched("resume", "job/a")
+        user.finish("b")
+        expect(user, "jobs", f"job/a {user.namespace} Running 2/2")
+
+
+def test_a_job_whose_pods_are_refused_exists_unless_it_is_of_another_scheduler(user: User) -> None:
+    for name in ("volcano", "other"):
+        refused = job(name, 2)
+        refused["spec"]["template"]["spec"] |= {"priorityClassName": "missing", "schedulerName": name}
+        user.apply(refused)
+
+    for line in ("jobs -o wide", "explain", "explain volcano", "when job/volcano"):
+        expect(user, line, "has created no pods", "kubectl describe job/volcano")
+    assert [(each["name"], each["state"]) for each in user.jobs()] == [("volcano", "Pending")]

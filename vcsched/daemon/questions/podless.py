@@ -1,0 +1,84 @@
+"""Workloads that have neither pods nor a PodGroup, because they are suspended or the API server refuses their pods.
+
+The cluster state has no job for them. An answer gets one that belongs to no queue or table.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator
+from typing import TYPE_CHECKING
+
+from vcsched.daemon.questions.states import PENDING, STOPPED
+from vcsched.kube import keys
+from vcsched.kube.objects import ObjectMeta, PodGroup, Workload
+from vcsched.kube.workloads.kinds import BY_NAME
+from vcsched.kube.workloads.references import reference_to
+from vcsched.model.derived import Derived
+from vcsched.model.job import Job
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+
+_DEEPEST = 8  # owners may form a cycle
+
+
+def podless(cache: SchedulerCache, states: Container[str], namespace: str = "") -> list[Job]:
+    """Return a job for each such workload of this scheduler in one of the states. A shard has none, since it does not
+    see the pods of other shards."""
+    jobs = cache.cluster_state.jobs
+    found = {
+        uid: each
+        for uid, each in ({} if cache.options.shard else cache.derived.workloads.by_uid).items()
+        if each.summary is not None
+        and (each.summary.state or PENDING) in states
+        and each.summary.scheduler in cache.options.scheduler_names
+        and namespace in ("", each.metadata.namespace)
+        and _key(each) not in jobs  # these two spare most workloads the search below
+        and f"{each.metadata.namespace}/podgroup-{uid}" not in jobs
+        and not any(owner.summary for owner in _owners(cache, each.metadata))
+    }
+    namespaces = {each.metadata.namespace for each in found.values()}
+    for job in jobs.values() if found else ():
+        if job.namespace in namespaces:
+            objects = [task.pod.metadata for task in job.tasks.values()] + ([job.obj.metadata] if job.obj else [])
+            for meta in {each.owner_references: each for each in objects}.values():
+                for owner in _owners(cache, meta):
+                    found.pop(owner.metadata.uid, None)
+    return [_job(cache, each) for each in found.values()]
+
+
+def podless_job(cache: SchedulerCache, key: str) -> Job | None:
+    """Return such a job by its key or by "namespace/name"."""
+    namespace, _, name = key.partition("/")
+    jobs = podless(cache, (PENDING, *STOPPED), namespace)
+    return next((job for job in jobs if job.key == key or (job.derived and name in job.derived.names)), None)
+
+
+def _owners(cache: SchedulerCache, meta: ObjectMeta) -> Iterator[Workload]:
+    for _ in range(_DEEPEST):
+        uid = next((each.uid for each in meta.owner_references if each.controller), "")
+        if (owner := cache.derived.workloads.by_uid.get(uid)) is None:
+            return
+        yield owner
+        meta = owner.metadata
+
+
+def _key(workload: Workload) -> str:
+    meta = workload.metadata
+    return f"{meta.namespace}/{workload.source}:{meta.name}:{meta.uid[-8:]}"
+
+
+def _job(cache: SchedulerCache, workload: Workload) -> Job:
+    assert workload.summary is not None
+    meta, chain = workload.metadata, [workload, *_owners(cache, workload.metadata)]
+    shown = workload if workload.source == "job" else chain[-1]  # a TrainJob stands for its JobSet, a CronJob does not
+    job = Job(_key(workload), -1)
+    job.obj = PodGroup(metadata=ObjectMeta(owner_references=(reference_to(workload),)))
+    job.derived = derived = Derived()
+    derived.kind, derived.name = BY_NAME[shown.source].kind, shown.metadata.name
+    derived.names, derived.labels = (meta.name, derived.name), chain[-1].metadata.labels
+    queues = [workload.summary.queue, *(each.metadata.annotations.get(keys.QUEUE_NAME) for each in chain)]
+    job.queue_name = next(filter(None, queues), cache.groups.default_queue(meta.namespace))
+    job.min_available = workload.size
+    job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
+    return job

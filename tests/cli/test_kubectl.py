@@ -281,8 +281,8 @@ def test_owners_of_one_name_are_told_apart_by_their_kind_whatever_their_podgroup
         stage.server.load([made(keys.SCHEDULING_API, "PodGroup", f"ray-{minimum}-pg", {"minMember": minimum}, owner)])
 
     for command in ("explain", "when"):
-        stage.until(f"{command} rayjob/twin", "ray-3-pg")
-        stage.until(f"{command} raycluster/twin", "ray-2-pg")
+        stage.until(f"{command} rayjob/twin -o json", "ray-3-pg")
+        stage.until(f"{command} raycluster/twin -o json", "ray-2-pg")
     stage.run("cancel rayjob/twin raycluster/twin")
 
 

@@ -15,6 +15,7 @@ from tests.workloads.operators import made, template
 from vcsched.daemon.questions.deadlines import deadlines
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.estimates import Estimates
+from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.run_times import RunTimes
 from vcsched.daemon.trials.when import when
 
@@ -176,3 +177,24 @@ def test_jobs_that_still_run_lengthen_the_assumed_run_times() -> None:
 
     assert RunTimes(finished, []).left_s("job", 0.0) == 500
     assert RunTimes(finished, [5000.0] * 6).left_s("job", 0.0) == 800
+
+
+def test_a_pod_without_a_run_time_costs_only_the_jobs_that_wait_for_it_their_estimate(world: SessionWorld) -> None:
+    gpu = {"nvidia.com/gpu": 1}
+    world.nodes(1, cpu=8, resources=gpu)
+    world.gang("trains", cpu=1, requests=gpu, spec={"activeDeadlineSeconds": 7200})
+    world.gang("notebook", cpu=4)
+    world.session()
+    world.confirm()
+    world.gang("for-gpu", cpu=1, requests=gpu, min_resources=None)
+    world.gang("for-cpu", cpu=6, min_resources=None)
+    world.session()
+
+    for_gpu, for_cpu = (
+        Estimates().ask(world.cache, world.scheduler, {"key": f"default/{name}"}).answer(60.0)
+        for name in ("for-gpu", "for-cpu")
+    )
+    listed = Branch(partial(listing, world.cache, world.scheduler, {"start": "yes", "state": "Pending"})).answer(60.0)
+
+    assert (for_gpu["seconds"], for_gpu["reliable"], for_cpu["reliable"]) == (7200, True, False)
+    assert {each["name"]: each["startsInSeconds"] for each in listed["jobs"]} == {"for-gpu": 7200, "for-cpu": None}

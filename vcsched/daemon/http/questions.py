@@ -129,7 +129,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
                 group = await told(ask, "explain", {"kind": "job", "key": key, "owner": owner})
                 key = group.pod_group if group is not None else key
         answer = await told(ask, "when", {"key": key}, f"there is no podgroup or job {key}")
-        await told(ask, "estimated", {**answer, "job": key})
+        await told(ask, "estimated", answer)
         return answer
 
     async def jobs(asked: Asked) -> Any:

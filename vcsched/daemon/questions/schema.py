@@ -330,7 +330,7 @@ class Ground(Answer):
 class Estimate(Versioned):
     """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
     `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
-    `ahead`: as in `explain`."""
+    `ahead`, `podGroup`: as in `explain`."""
 
     job: str
     started: bool
@@ -343,6 +343,7 @@ class Estimate(Versioned):
     reliable: bool = False
     domain: str = ""
     ahead: Ahead | None = None
+    pod_group: str = ""
 
 
 # ------------------------------------------------------------------ lists

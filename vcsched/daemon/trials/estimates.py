@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.when import when
 
@@ -48,7 +47,7 @@ class Estimates:
     def note(self, cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> None:
         """Remember an answer."""
         cluster_state, between = cache.cluster_state, args.get("between")
-        job = cluster_state.jobs.get(args["job"]) or owned_by(cluster_state, args["job"])
+        job = cluster_state.jobs.get(args["podGroup"])
         if job is not None and between is not None and None not in between:
             now = cache.clock()
             self._open[job.key] = _Estimate(job.uid, now + between[0] - SLACK_S, now + between[1] + SLACK_S)

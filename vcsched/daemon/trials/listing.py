@@ -1,13 +1,15 @@
 """Running and pending jobs, with their place in the queue and their expected start: the answer to `vcsched jobs`.
 
-The order comes from the plugins of a session and the starts from one simulated course, so this runs in a branch.
+The order comes from the plugins of a session and the starts from simulated courses, so this runs in a branch.
 """
 
 from __future__ import annotations
 
 import time
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
@@ -16,9 +18,10 @@ from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
 from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
 from vcsched.daemon.trials.ahead import in_line
+from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
-from vcsched.daemon.trials.when import Future
+from vcsched.daemon.trials.when import COURSE_S, NEVER, Future, is_same_start
 from vcsched.framework import orders
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model import readiness
@@ -34,7 +37,7 @@ if TYPE_CHECKING:
 
 MOST = 2_000
 ESTIMATE_S = 3.0
-"""CPU time for the expected starts; jobs that have not started by then get none."""
+"""CPU time for one course; jobs that have not started by then get none."""
 
 
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
@@ -134,12 +137,33 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
 def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float]) -> None:
     """Fill in the expected starts, as long as they rest on known or learned run times."""
     has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
-    until = time.process_time() + ESTIMATE_S
-    future = Future(life, 1.0, deadlines)
-    for passed in future.sessions() if rows else ():
-        if future.known < future.ended and not has_learned:
+    certain: dict[str, int] = {}
+    if rows and not has_learned:
+        with suppress(TookTooLongError):
+            certain = Branch(partial(_certain_starts, life, set(rows), deadlines)).answer(COURSE_S)
+    future, waiting = Future(life, 1.0, deadlines), set(rows)
+    for passed, started in _starts(future, waiting):
+        is_guess = future.known < future.ended and not has_learned
+        for job in started:
+            if not is_guess:
+                rows[job].starts_in_seconds = passed
+            elif is_same_start(certain.get(job.key), passed):
+                rows[job].starts_in_seconds = certain[job.key]
+        if is_guess and not any(job.key in certain for job in waiting):
             return
-        for job in [job for job in rows if job.has_started() and job not in future.expired]:
-            rows.pop(job).starts_in_seconds = round(passed)
-        if not rows or time.process_time() > until:
+
+
+def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float]) -> dict[str, int]:
+    """Return the seconds until each job starts if only the pods with known ends end, by key."""
+    return {job.key: passed for passed, started in _starts(Future(life, NEVER, deadlines), waiting) for job in started}
+
+
+def _starts(future: Future, waiting: set[Job]) -> Iterator[tuple[int, list[Job]]]:
+    """After each session, yield the seconds passed and the jobs that have started, which are taken out of `waiting`."""
+    until = time.process_time() + ESTIMATE_S
+    for passed in future.sessions() if waiting else ():
+        started = [job for job in waiting if job.has_started() and job not in future.expired]
+        waiting.difference_update(started)
+        yield round(passed), started
+        if not waiting or time.process_time() > until:
             return

@@ -8,6 +8,7 @@ range. Jobs that are submitted later are not simulated; the factors of the range
 from __future__ import annotations
 
 import heapq
+import math
 import time
 from collections.abc import Iterator, Mapping
 from functools import partial
@@ -40,6 +41,8 @@ if TYPE_CHECKING:
 PACES = (0.07, 1.0, 5.0)
 """The factors on assumed run times for the earliest, the expected and the latest start.
 `benchmarks/replay/estimates.py` measures how many starts are within the range."""
+NEVER = math.inf
+"""The pace at which only pods with known ends end. A job that starts at the same time then waits for no other pod."""
 COURSE_S = 10.0
 """One course is given up after this time."""
 HORIZON_S = 30 * 86400.0
@@ -64,8 +67,10 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     """
     job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
     job = job or podless_job(cache, args["key"])
-    if job is None:
-        return None
+    return None if job is None else replace(_estimate(cache, scheduler, job, args), pod_group=job.key)
+
+
+def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mapping[str, Any]) -> Estimate:
     if job.has_started():
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if (trouble := trouble_of(cache, job)) is not None:
@@ -82,6 +87,10 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
             return _UNKNOWN
 
     expected = simulated(PACES[1])
+    if expected["states"] and expected["known"] < expected["ended"] and expected["seconds"] is not None:
+        certain = simulated(NEVER)
+        if is_same_start(certain["seconds"], expected["seconds"]):
+            expected = certain
     times = [expected["seconds"]]
     if expected["assumes"] and expected["states"]:
         times += [simulated(pace)["seconds"] for pace in (PACES[0], PACES[2])]
@@ -99,6 +108,11 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
         domain=expected["domain"],
         ahead=ahead_of(life, job),
     )
+
+
+def is_same_start(certain_s: float | None, expected_s: float) -> bool:
+    """Return whether a start at the pace `NEVER` is the expected one, within the steps of the simulated clock."""
+    return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=QUIET, abs_tol=QUIET_S)
 
 
 def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float]) -> dict[str, Any]:
@@ -207,9 +221,10 @@ class Future:
             heapq.heappush(self._ends, (self._passed + min(stated), task.uid, True))
             self._states = True
         elif not never_ends(task):  # every node has pods of DaemonSets
-            left_s = self._run_times.left_s(task.job_key or task.uid, ran_s)
-            heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
             self._assumes = True
+            if self._pace != NEVER:
+                left_s = self._run_times.left_s(task.job_key or task.uid, ran_s)
+                heapq.heappush(self._ends, (self._passed + self._pace * left_s, task.uid, False))
 
     def _deadline(self, task: Task) -> float | None:
         """Return the unix time at which the Job of a pod is stopped, if it has a deadline."""

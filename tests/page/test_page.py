@@ -18,7 +18,10 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.daemon import CONFIGURATION
 from tests.e2e.installation import as_installed
 from tests.programs import program
-from vcsched.simulator.cluster import ApiServer
+from tests.workloads import operators
+from vcsched.kube.keys import GROUP_MIN_MEMBER
+from vcsched.simulator.cluster import ApiServer, Settings
+from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
 
 pytestmark = pytest.mark.browser
@@ -103,6 +106,32 @@ def test_the_page_says_what_the_scheduler_says(page: Page, address: str) -> None
     assert shown.startswith("3 jobs wait.")
     assert "3 pods bound, 0 evicted" in look(page, address, "log")
     assert "16 GPUs are free, at most 4 on one node" in look(page, address, "nodes")
+
+
+def test_a_job_is_found_by_its_own_name_and_shows_why_it_does_not_run(page: Page, tmp_path: Path) -> None:
+    cluster, given = World(), operators.template() | {"metadata": {"annotations": {GROUP_MIN_MEMBER: "1"}}}
+    cluster.nodes(1, cpu=1)
+    job = operators.made("batch/v1", "Job", "train", operators.indexed(1, given))
+    (reserved,) = reserve_ports(1)
+    host = f"127.0.0.1:{ports_of([reserved])[0]}"
+    with (
+        reserved,
+        ApiServer([*cluster.objects(), job], Settings(pace=Pace(start_s=3600))) as server,
+        as_installed(server.write_kubeconfig(tmp_path / "kubeconfig"), f"--page-address={host}"),
+    ):
+        wait(lambda: server.objects("PodGroup", "scheduling.volcano.sh/v1beta1"))
+        wait(lambda: "not started" in str(told(f"http://{host}", "jobs?state=runs")))
+        (pod,) = server.objects("Pod")
+        waiting = {"name": "main", "state": {"waiting": {"reason": "ErrImagePull", "message": "<b>none</b>"}}}
+        server.load([pod | {"status": {"phase": "Pending", "containerStatuses": [waiting]}}])
+
+        look(page, f"http://{host}", "jobs?text=train")
+        page.click("a.job")
+
+        expect(page.locator(".story h2")).to_have_text("default/train")
+        expect(page.locator(".reason")).to_contain_text("ErrImagePull, <b>none</b>")
+        assert "podgroup-" not in page.inner_text("main")
+        page.close()
 
 
 def test_what_would_help_is_tried_at_a_click(page: Page, address: str) -> None:

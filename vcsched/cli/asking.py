@@ -38,6 +38,10 @@ class NotFoundError(click.ClickException):
     """The scheduler does not know the object."""
 
 
+class NotAllowedError(click.ClickException):
+    """The caller may not ask about the namespace."""
+
+
 OUTPUT = click.option(
     "-o",
     "--output",
@@ -112,7 +116,7 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
         raise click.ClickException(
             f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
         )
-    raise {WRONG_USE: WrongUseError, 404: NotFoundError}.get(status, click.ClickException)(said)
+    raise {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError}.get(status, click.ClickException)(said)
 
 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:

@@ -18,6 +18,18 @@ def cancel(**given: Any) -> None:
 
 
 def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
+    if found.replica is not None:
+        _remove_replica(cluster, found, query)
+        return
     # Without a policy, the API server leaves the pods of a Job running. With a body, it ignores the query.
     options = {"propagationPolicy": "Background", "preconditions": {"uid": found.obj["metadata"]["uid"]}}
     cluster.request("DELETE", found.path, options | ({"dryRun": ["All"]} if query else {}), query)
+
+
+def _remove_replica(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
+    """Scale a LeaderWorkerSet down by its last replica. Its operator would create any other again."""
+    whole, last = found._replace(replica=None), found.obj["spec"]["replicas"] - 1
+    if found.replica != last:
+        raise click.ClickException(f"only the last replica can go; cancel {whole}-{last}, or {whole} for all of them")
+    unchanged = {"resourceVersion": found.obj["metadata"]["resourceVersion"]}
+    cluster.request("PATCH", found.path, {"metadata": unchanged, "spec": {"replicas": last}}, query)

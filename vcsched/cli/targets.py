@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from difflib import get_close_matches
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import click
 
-from vcsched.cli.asking import namespace_or_default
+from vcsched.cli.asking import NotAllowedError, NotFoundError, ask, namespace_or_default
 from vcsched.cli.options import ALL_NAMESPACES, NAMESPACE, SELECTOR, together
 from vcsched.kube.workloads.kinds import BY_NAME, OWNERS
 
@@ -33,9 +34,14 @@ def kind_of(word: str) -> str:
 def known_kind(word: str) -> str:
     """As `kind_of`, but an unknown word raises `click.UsageError`."""
     if not (kind := kind_of(word)):
-        close = "".join(f"; did you mean {each}?" for each in get_close_matches(word.lower(), KINDS, 1))
+        close = suggested_kind(word)
         raise click.UsageError(f"{word!r} is not podgroup, job, pod, queue or node, nor a kind of workload{close}")
     return kind
+
+
+def suggested_kind(word: str) -> str:
+    """Return the end of an error that suggests a kind for a misspelt word, or ""."""
+    return "".join(f"; did you mean {each}?" for each in get_close_matches(word.lower(), KINDS, 1))
 
 
 class Target(NamedTuple):
@@ -85,3 +91,20 @@ def target(words: Sequence[str], namespace: str, daemon: str, *, is_listing: boo
     if key.count("/") != 1 or not all(key.split("/")):
         raise click.BadParameter(f"{name!r} is not NAMESPACE/NAME, for example research/llama", param_hint="NAME")
     return Target(kind, key) if kind in ("", *_OWN) else Target("job", key, kind)
+
+
+def answer_about(
+    question: Callable[[Target], Any], about: Target, word: str, namespace: str, daemon: str, token: str
+) -> Any:
+    """Ask a question about a target. If there is none, `word` may be the KIND/NAME of a job whose kind only the
+    scheduler knows, such as one of `--workload-kinds`."""
+    try:
+        return question(about)
+    except (NotFoundError, NotAllowedError):
+        kind, _, name = word.lower().partition("/")
+        with suppress(click.ClickException):
+            if name and kind not in KINDS:
+                query = {"kind": "job", "key": f"{namespace_or_default(namespace, daemon)}/{name}", "owner": kind}
+                if (found := ask(daemon, token, "/explain", query)).get("kind", "").lower() == kind:
+                    return question(Target("podgroup", found["podGroup"]))
+        raise

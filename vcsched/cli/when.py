@@ -10,7 +10,7 @@ import click
 from vcsched.cli.asking import ask, asks, show
 from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
-from vcsched.cli.targets import TARGET, target
+from vcsched.cli.targets import TARGET, Target, answer_about, target
 
 
 @click.command(epilog="Example: vcsched when job/llama -n research")
@@ -33,15 +33,19 @@ def when(
         return
     if about.kind == "node":
         raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
+    answer = answer_about(lambda each: _estimate(each, daemon, token), about, words[0], namespace, daemon, token)
+    show(answer, output, _lines)
+    if not (answer["started"] or (answer["reliable"] and answer["seconds"] is not None)):
+        raise SystemExit(1)
+
+
+def _estimate(about: Target, daemon: str, token: str) -> Any:
     key = about.key
     if about.kind == "pod":
         if (group := ask(daemon, token, "/explain", {"kind": "pod", "key": key}).get("group")) is None:
             raise click.ClickException(f"pod {key} is in no job of this scheduler; see its spec.schedulerName")
         key = group["podGroup"]
-    answer = ask(daemon, token, "/when", {"key": key, "owner": about.owner})
-    show(answer, output, _lines)
-    if not (answer["started"] or (answer["reliable"] and answer["seconds"] is not None)):
-        raise SystemExit(1)
+    return ask(daemon, token, "/when", {"key": key, "owner": about.owner})
 
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:

@@ -11,13 +11,14 @@ from vcsched.cli import kueue_workloads
 from vcsched.cli.asking import OUTPUT, show
 from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
-from vcsched.cli.targets import kind_of, known_kind
+from vcsched.cli.targets import KINDS as NAMED_KINDS
+from vcsched.cli.targets import kind_of, suggested_kind
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, Resource, VolcanoJob
+from vcsched.kube.objects import KINDS, Pod, Resource, VolcanoJob
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.discovery import served
-from vcsched.kube.workloads.outline import at, items
+from vcsched.kube.workloads.outline import at, items, number_in
 
 VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs")
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
@@ -38,18 +39,21 @@ WORKLOADS = together(
 
 
 class Found(NamedTuple):
-    """A workload in the cluster."""
+    """A workload in the cluster, or one `replica` of a LeaderWorkerSet."""
 
     source: kinds.Source
     resource: Resource
     obj: Any
+    replica: int | None = None
 
     @property
     def path(self) -> str:
         return self.resource.path(self.obj["metadata"]["namespace"], self.obj["metadata"]["name"])
 
     def __str__(self) -> str:
-        return f"{self.source.name}/{self.obj['metadata']['name']}"
+        return f"{self.source.name}/{self.obj['metadata']['name']}" + (
+            "" if self.replica is None else f"-{self.replica}"
+        )
 
 
 Change = Callable[[Cluster, Found, dict[str, str]], None]
@@ -72,6 +76,8 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
         for own_kind, name in names:
             try:
                 found.append(_one(cluster, versions, own_kind, namespace, name))
+            except click.UsageError:
+                raise
             except click.ClickException as error:
                 failures.append(error.message)
         for each in found:
@@ -96,8 +102,10 @@ def _named(words: Sequence[str]) -> tuple[str, list[tuple[str, str]]]:
     names = []
     for word in words[bool(kind) :]:
         own, slash, name = word.rpartition("/")
-        names.append((known_kind(own) if slash else kind, checked_name(name, "name")))
-    if others := sorted({kind, *(own for own, _ in names)} - {"", *_SOURCES}):
+        names.append(
+            ((kind_of(own) or checked_name(own.lower(), "kind")) if slash else kind, checked_name(name, "name"))
+        )
+    if others := sorted({kind, *(own for own, _ in names)} & set(NAMED_KINDS) - set(_SOURCES)):
         raise click.UsageError(f"a {others[0]} is no job that this command changes; use kubectl")
     return kind, names
 
@@ -125,7 +133,13 @@ def _listed(
 
 
 def _one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
+    if kind and kind not in _SOURCES:
+        return _owner_of_pods(cluster, kind, namespace, name)
     found = list(_listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
+    stem, _, index = name.rpartition("-")
+    if not found and kind == kinds.LEADER_WORKER_SET.name and (replica := number_in(index)) is not None:
+        sets = _listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={stem}"})
+        found = [each._replace(replica=replica) for each in sets if replica < (at(each.obj, "spec.replicas") or 0)]
     if not found:
         raise click.ClickException(
             f"there is no {kind or 'job'} {name} in namespace {namespace}; see `vcsched jobs -A`"
@@ -133,6 +147,23 @@ def _one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespa
     if found[1:]:
         raise click.ClickException(f"{name} is ambiguous; write {' or '.join(map(str, found))}")
     return found[0]
+
+
+def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
+    """Find a workload of a kind that is not built in, such as one of `--workload-kinds`, by a pod that it controls.
+    Raises `click.UsageError` for anything else, so that no other kind of object is changed."""
+    for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
+        for owner in items(pod, "metadata.ownerReferences"):
+            group, _, version = owner["apiVersion"].rpartition("/")
+            if not (group and owner.get("controller")) or (owner["kind"].lower(), owner["name"]) != (kind, name):
+                continue
+            api = f"/apis/{checked_name(group, 'group')}/{checked_name(version, 'version')}"
+            for each in items(cluster.find(api), "resources"):
+                if each.get("kind") == owner["kind"] and "/" not in each["name"]:
+                    source = kinds.Source(kind, owner["kind"], group, (version,), each["name"])
+                    resource = source.resource(version)
+                    return Found(source, resource, cluster.request("GET", resource.path(namespace, name)))
+    raise click.UsageError(f"{kind}/{name} controls no pod in namespace {namespace}{suggested_kind(kind)}")
 
 
 def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, query: dict[str, str]) -> Any:

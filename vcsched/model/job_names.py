@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.kube import keys
+from vcsched.model.podflags import bare_group_name
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import OwnerReference
@@ -15,10 +16,11 @@ def kind_and_name(job: Job) -> tuple[str, str]:
     """Return the kind and name of a job's workload, or of its PodGroup or only pod if that has no controller."""
     if job.derived is not None:
         return job.derived.kind, job.derived.name
+    pod = next((task.pod for task in job.tasks.values()), None)
     if job.obj is not None:
         meta = job.obj.metadata
-    elif job.bare and job.tasks:
-        meta = next(iter(job.tasks.values())).pod.metadata
+    elif pod is not None and job.name == bare_group_name(pod):  # also while a generated PodGroup is missing
+        meta = pod.metadata
     else:
         return "PodGroup", job.name
     for owner in meta.owner_references:

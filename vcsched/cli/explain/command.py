@@ -8,7 +8,7 @@ import click
 
 from vcsched.cli.asking import NotFoundError, ask, asks, show
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
-from vcsched.cli.targets import TARGET, Target, target
+from vcsched.cli.targets import TARGET, Target, answer_about, target
 
 _SHOWN = {"pod": pod.lines, "queue": queue.lines, "node": node.lines}
 
@@ -27,7 +27,8 @@ def explain(
     about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
     namespace = "" if all_namespaces else namespace
     if about is not None:
-        show(_about(about, daemon, token), output, _SHOWN.get(about.kind, podgroup.lines))
+        answer = answer_about(lambda each: _about(each, daemon, token), about, words[0], namespace, daemon, token)
+        show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
     elif selector:
         from vcsched.cli.jobs import show_jobs  # it imports this package
 

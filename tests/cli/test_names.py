@@ -1,0 +1,70 @@
+"""The names that `jobs` prints, given to other commands."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from click.testing import CliRunner
+
+from tests.e2e.controllers.process import wait
+from tests.e2e.installation import as_installed
+from tests.workloads.operators import definition, everything, made, pod, template
+from vcsched.cli.main import main
+from vcsched.kube import keys
+from vcsched.simulator.cluster import ApiServer
+
+pytestmark = pytest.mark.slow
+
+LWS = "leaderworkerset.x-k8s.io/v1"
+SOLVER = {
+    "apiVersion": "example.com/v1",
+    "kind": "Solver",
+    "plural": "solvers",
+    "roles": [{"name": "w", "replicas": 1}],
+}
+
+
+@pytest.fixture
+def server():
+    solver = made("example.com/v1", "Solver", "a", {})
+    group = {"size": 2, "workerTemplate": template()}
+    served = made(LWS, "LeaderWorkerSet", "llm", {"replicas": 2, "leaderWorkerTemplate": group})
+    kinds = [definition(each["apiVersion"], each["kind"]) for each in (solver, served)]
+    pods = [pod("a-0", template(), solver), pod("solo", template())]
+    pods.append(pod("plain-0", template(), labels={keys.KUEUE_GROUP: "plain"}))
+    with ApiServer([*kinds, solver, *pods, *everything(served)]) as server:
+        yield server
+
+
+@pytest.fixture
+def run(server, tmp_path):
+    kubeconfig = server.write_kubeconfig(tmp_path / "kubeconfig")
+    return lambda line: CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split()])
+
+
+def test_explain_and_when_take_every_name_that_jobs_prints(run, tmp_path):
+    names = {"solver/a", "leaderworkerset/llm-0", "leaderworkerset/llm-1", "pod/solo", "pods/plain"}
+    with as_installed(tmp_path / "kubeconfig", f"--workload-kinds={json.dumps([SOLVER])}") as daemon:
+        at = f"--daemon={daemon.healthz}"
+        wait(lambda: {line.split()[0] for line in run(f"jobs {at}").stdout.splitlines()[1:]} == names)
+
+        for name in names:
+            assert run(f"explain {name} {at}").output.startswith(f"{name.partition('/')[2]} ")
+            assert run(f"when {name} {at}").output.startswith(f"default/{name.partition('/')[2]} will not start")
+        assert "there is no job elsewhere/a" in run(f"explain elsewhere/a {at}").stderr
+
+
+def test_cancel_takes_a_kind_that_is_not_built_in_only_if_it_controls_pods(run, server):
+    assert run("cancel secret/a solver/a").exit_code == 2
+    assert "did you mean jobset?" in run("cancel jobsett/a").stderr
+    assert run("cancel solver/a").output == "solver/a cancelled\n"
+    assert not server.objects("Solver", "example.com/v1")
+
+
+def test_cancel_of_a_replica_leaves_the_others(run, server):
+    assert "cancel leaderworkerset/llm-1, or leaderworkerset/llm for all" in run("cancel lws/llm-0").stderr
+    assert "there is no" in run("cancel lws/llm-2").stderr
+    assert run("cancel lws/llm-1 --dry-run").exit_code == 0
+    assert run("cancel leaderworkerset/llm-1").output == "leaderworkerset/llm-1 cancelled\n"
+    assert [each["spec"]["replicas"] for each in server.objects("LeaderWorkerSet", LWS)] == [1]

@@ -130,6 +130,6 @@ def test_a_job_whose_pods_are_refused_exists_unless_it_is_of_another_scheduler(u
         refused["spec"]["template"]["spec"] |= {"priorityClassName": "missing", "schedulerName": name}
         user.apply(refused)
 
-    for line in ("jobs -o wide", "explain", "explain volcano", "when job/volcano"):
+    for line in ("jobs -o wide", "explain", "explain q/default", "explain volcano", "when job/volcano"):
         expect(user, line, "has created no pods", "kubectl describe job/volcano")
     assert [(each["name"], each["state"]) for each in user.jobs()] == [("volcano", "Pending")]

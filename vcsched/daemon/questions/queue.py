@@ -7,7 +7,9 @@ from collections.abc import Container, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.history import history
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
+from vcsched.daemon.questions.states import PENDING
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.framework.queues.statuses import charged_devices
 from vcsched.model.amounts import resources
@@ -27,6 +29,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     name: str = args["key"]
     found = cache.cluster_state.queues.get(name)
     jobs = cache.cluster_state.jobs_without_queue.get(name, {}) | ({} if found is None else found.jobs)
+    jobs |= {job.key: job for job in podless(cache, (PENDING,)) if job.queue_name == name}
     if found is None and not jobs:
         return None
     return AboutQueue(

@@ -93,6 +93,8 @@ RECORDINGS = {
     "lws-in-one-rack": [applied(1, cases.LWS_IN_ONE_RACK), started(3)],
     "lws-in-subgroups": [applied(1, cases.in_subgroups(4)), started(3)],
     "lws-of-three-replicas": [applied(3, cases.LWS_OF_THREE_REPLICAS), started(6)],
+    "lws-in-volcano-mode": [applied(3, cases.LWS_OF_THREE_REPLICAS, volcano_mode="lws"), started(6)],
+    "mpi-in-volcano-mode": [applied(3, cases.MPI_ON_ALL_NODES, volcano_mode="mpi-operator"), started(1)],
     "mpi-with-too-many-workers": [applied(4, cases.MPI_WITH_TOO_MANY_WORKERS)],
     "mpi-with-minimum": [applied(3, cases.MPI_WITH_MINIMUM)],
     "mpi-on-all-nodes": [applied(3, cases.MPI_ON_ALL_NODES), started(1), started(0, "launched"), replaced(3, "a")],

@@ -35,11 +35,14 @@ class Kind:
 
 
 _RAY_JOB = partial(m.ray_job, submissionMode="HTTPMode", shutdownAfterJobFinishes=True)
+_LEADER_READY = partial(m.leader_worker_set, startupPolicy="LeaderReady")
+_WORKERS_FIRST = partial(m.mpi_job, launcherCreationPolicy="WaitForWorkersReady")
 KINDS = {
     "jobset": Kind(m.job_set),
     "jobset-in-order": Kind(partial(m.job_set, startupPolicy={"startupPolicyOrder": "InOrder"}), first_stage=1),
     "lws": Kind(m.leader_worker_set, suspends=False),
-    "lws-leader-ready": Kind(partial(m.leader_worker_set, startupPolicy="LeaderReady"), first_stage=1, suspends=False),
+    "lws-leader-ready": Kind(_LEADER_READY, first_stage=1, suspends=False),
+    "lws-volcano": Kind(_LEADER_READY, volcano_mode="lws", first_stage=1, suspends=False),
     "raycluster": Kind(m.ray_cluster),
     "raycluster-volcano": Kind(m.ray_cluster, volcano_mode="kuberay"),
     "rayjob": Kind(_RAY_JOB, scales=False),
@@ -47,7 +50,8 @@ KINDS = {
     "pytorchjob": Kind(partial(m.kubeflow_job, leader="Master")),
     "trainjob": Kind(m.train_job, runtime=m.training_runtime, scales=False, plans=False),
     "mpijob": Kind(m.mpi_job),
-    "mpijob-workers-first": Kind(partial(m.mpi_job, launcherCreationPolicy="WaitForWorkersReady"), first_stage=2),
+    "mpijob-workers-first": Kind(_WORKERS_FIRST, first_stage=2),
+    "mpijob-volcano": Kind(_WORKERS_FIRST, volcano_mode="mpi-operator", first_stage=2),
     "kueue": Kind(m.kueue_job_set, scales=False),
 }
 

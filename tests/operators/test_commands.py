@@ -93,13 +93,12 @@ def test_the_reason_of_a_jobset_whose_followers_do_not_fit_is_about_the_nodes(us
     assert "predicated failed" not in text
 
 
-def test_an_mpijob_whose_own_podgroup_counts_the_absent_launcher_is_told_so(user):
+def test_an_mpijob_whose_own_podgroup_counts_the_absent_launcher_starts(user):
     user.use_volcano_mode("mpi-operator")
 
     user.apply(cases.MPI_ON_ALL_NODES)
 
-    user.wait(lambda: "3 of 4 pods" in str(user.jobs()))
-    assert user.bound("a") == 0
+    user.expect_running("a", 4)
 
 
 def test_plan_tries_a_raycluster_that_gets_its_scheduler_name_from_kuberay_or_gives_a_hint(user):

@@ -43,13 +43,14 @@ class WorkloadWorld(SessionWorld):
             self.cache.link.put(Upsert(read))
             if obj["kind"] == "Pod":
                 self.made[obj["metadata"]["name"]] = obj
-            elif is_workload:
+            elif is_workload or obj["kind"] == "PodGroup":
                 self._owners[obj["metadata"]["uid"]] = obj
         self.cache.drain()
 
     def delete(self, obj: Obj) -> None:
         if (obj["apiVersion"], obj["kind"]) not in kinds.BY_KIND:
             self.made.pop(obj["metadata"]["name"], None)
+            self._owners.pop(obj["metadata"]["uid"], None)
             super().delete(obj)
             return
         self.cache.link.put(Deleted(Workload, f"default/{obj['metadata']['name']}", obj["metadata"]["uid"]))

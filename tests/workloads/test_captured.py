@@ -247,3 +247,17 @@ def test_the_podgroup_of_a_suspended_raycluster_keeps_nobody_out() -> None:
     replay.world.session(2)
 
     assert replay.world.bound("other") == 4
+
+
+def test_an_lws_leader_with_the_operators_podgroup_starts_only_if_its_workers_fit() -> None:
+    assert Replay("lws-in-volcano-mode", n0=1, n1=1).play("applied") == 0
+
+    replay = Replay("lws-in-volcano-mode")
+    assert replay.play("applied") == 1
+    assert replay.play("started", *replay.bound()) == 3
+
+
+def test_an_mpijob_starts_although_the_operators_podgroup_counts_the_absent_launcher() -> None:
+    replay = Replay("mpi-in-volcano-mode")
+
+    assert [replay.play(stage) for stage in ("applied", "started")] == [3, 4]

@@ -10,6 +10,7 @@ import pytest
 from tests.matrix.configuration import configuration
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, operate
+from tests.workloads.test_operator_podgroups import podgroup_for
 from tests.workloads.test_stages import STAGED_KINDS, placed, pods_in, staged
 from vcsched.kube.link import Evict
 
@@ -19,12 +20,12 @@ STEP_S, RUN_STEPS = 10, 5
 class Operator:
     """Creates the later pods one by one once the first stage runs, and starts over when a pod is lost."""
 
-    def __init__(self, world, rng, name):
+    def __init__(self, world, rng, name, *, volcano_mode):
         self._world, self._rng = world, rng
         self._obj = staged(rng.choice(STAGED_KINDS), name)[0]
         self._obj["metadata"]["annotations"] = {QUEUE: rng.choice("ab")}
         self._priority = rng.choice([{}, {}, {"priority": 100, "priorityClassName": "high"}])
-        self._pods = []
+        self._pods, self._groups, self._volcano_mode = [], [], volcano_mode
         self._start_over()
 
     def _start_over(self):
@@ -33,11 +34,15 @@ class Operator:
         for pod in pods_in(first + self._later):
             pod["spec"] |= self._priority
         self._pods, self._steps = pods_in(first), 0
-        self._world.upsert([self._obj, *first])
+        if self._volcano_mode:
+            queue = self._obj["metadata"]["annotations"][QUEUE]
+            spec = {"queue": queue, "priorityClassName": self._priority.get("priorityClassName", "")}
+            self._groups = [podgroup_for(self._obj, first + self._later, minResources={"cpu": 3}, **spec)]
+        self._world.upsert([self._obj, *first, *self._groups])
 
     def _delete_pods(self):
-        for pod in self._pods:
-            self._world.delete(pod)
+        for each in self._pods + self._groups:
+            self._world.delete(each)
 
     def step(self, evicted):
         """Act on the last session, and return whether the workload has completed."""
@@ -61,8 +66,9 @@ def _marked(seed):
     return pytest.param(seed, marks=() if seed < 3 else pytest.mark.slow if seed < 30 else pytest.mark.fuzz)
 
 
+@pytest.mark.parametrize("volcano_mode", [False, True], ids=["derived", "volcano"])
 @pytest.mark.parametrize("seed", [_marked(seed) for seed in range(200)])
-def test_every_workload_runs_whole_or_not_at_all_and_completes(seed, caplog):
+def test_every_workload_runs_whole_or_not_at_all_and_completes(seed, volcano_mode, caplog):
     rng = random.Random(seed)
     evicts, shares = (
         rng.choice(["", "preempt, reclaim", "gangpreempt, gangreclaim"]),
@@ -78,7 +84,7 @@ def test_every_workload_runs_whole_or_not_at_all_and_completes(seed, caplog):
     operators, names = [], [f"w{number}" for number in range(8)]
     for _ in range(300):
         if names and rng.random() < 0.5:
-            operators.append(Operator(world, rng, names.pop()))
+            operators.append(Operator(world, rng, names.pop(), volcano_mode=volcano_mode))
         if rng.random() < 0.05:
             world.restart()
         world.now += STEP_S

@@ -9,7 +9,7 @@ import yaml
 
 from tests.matrix.configuration import configuration
 from tests.workloads.conftest import WorkloadWorld
-from tests.workloads.operators import everything, executor, indexed, job_set, operate, pod, samples, template
+from tests.workloads.operators import everything, executor, indexed, job_set, made, operate, pod, samples, template
 from tests.workloads.test_owners import EVICTING, planned
 from vcsched.cache.stages.placeholders import NOT_HELD
 from vcsched.daemon.questions.podgroup import podgroup
@@ -17,6 +17,7 @@ from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.kube import keys
 from vcsched.kube.link import RemoveGate
+from vcsched.simulator.devices import generated_claim
 
 IN_ORDER = {"startupPolicyOrder": "InOrder"}
 STAGED_KINDS = ["MPIJob", "LeaderWorkerSet", "JobSet", "SparkApplication"]
@@ -330,6 +331,86 @@ def test_a_stage_on_other_nodes_does_not_lower_the_hold_for_the_next(world):
     world.create(obj, *next(operate(obj)))
 
     assert world.create(pod("other", template())) == 1
+
+
+def pod_spec(obj, stage):
+    return obj["spec"]["replicatedJobs"][stage]["template"]["spec"]["template"]["spec"]
+
+
+@pytest.mark.parametrize("is_tainted", [True, False])
+def test_a_stage_that_could_run_anywhere_does_not_lower_the_hold_on_another_pool(world, is_tainted):
+    obj = in_sequence((1, 8), (1, 8))
+    world.node("a", cpu=8)
+    world.node("b", cpu=8, labels={"pool": "b"}, taints=[{"key": "b", "effect": "NoSchedule"}] * is_tainted)
+    on_b = {"nodeSelector": {"pool": "b"}, "tolerations": [{"operator": "Exists"}]}
+    pod_spec(obj, 1).update(on_b)
+    first, second = operate(obj)
+    world.create(obj, *first)
+    assert pods_in(first)[0]["spec"]["nodeName"] == "a"
+
+    world.create(pod("other", template(**on_b)))
+    world.create(*second)
+
+    assert placed(second) == 1
+
+
+def test_stages_on_different_pools_count_against_their_queue_by_the_largest(world):
+    obj = in_sequence((1, 8), (1, 8))
+    obj["metadata"]["annotations"] = {keys.QUEUE_NAME: "team"}
+    world.queue("team", capability={"cpu": 8})
+    for stage, pool in enumerate("ab"):
+        world.node(pool, cpu=8, labels={"pool": pool})
+        pod_spec(obj, stage)["nodeSelector"] = {"pool": pool}
+
+    for stage in operate(obj):
+        world.create(obj, *stage)
+        assert placed(stage) == 1
+        end(world, stage)
+
+
+def test_a_sequence_waits_for_a_node_that_is_large_enough_for_its_last_pod(world):
+    obj = in_sequence((2, 8), (1, 12))
+    world.nodes(3, cpu=8)
+    assert world.create(obj, *next(operate(obj))) == 0
+
+    assert world.create(pod("one", template(8)), pod("two", template(8))) == 2
+    world.node("large", cpu=12)
+
+    assert world.create() == 4
+
+
+@pytest.mark.parametrize("earlier", ["", "one", "two"])
+def test_device_claims_in_a_sequence_count_by_the_largest_stage(world, earlier):
+    obj = in_sequence((1, 1), (2, 1))
+    world.device_class()
+    templates = {"one": world.claim_template("one"), "two": world.claim_template("two", count=2)}
+    for stage, name in enumerate([earlier, "one"]):
+        pod_spec(obj, stage)["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": name}] * bool(name)
+    first = next(operate(obj))
+    if earlier:
+        (user,) = pods_in(first)
+        claim = generated_claim(user, "gpu", templates[earlier])
+        first.append(made("resource.k8s.io/v1", "ResourceClaim", claim["metadata"]["name"], claim["spec"]))
+        first[-1]["metadata"] |= claim["metadata"]
+        user["status"]["resourceClaimStatuses"] = [{"name": "gpu", "resourceClaimName": claim["metadata"]["name"]}]
+    world.node("n", cpu=8)
+    world.devices("n", 1)
+    world.create(obj, *first)
+    assert world.task(pods_in(first)[0]["metadata"]["name"]).node is None
+
+    world.devices("n", 1, pool="more")
+    world.create()
+
+    assert world.task(pods_in(first)[0]["metadata"]["name"]).node is not None
+
+
+def test_spark_starts_with_a_warning_if_the_memory_of_its_executors_cannot_be_read(world):
+    obj, first, _ = staged("SparkApplication")
+    obj["spec"]["executor"]["memory"] = "lots"
+    add_cpus(world, 3)
+
+    assert world.create(obj, *first) == 1
+    assert "memory is 'lots'" in world.events(NOT_HELD)[0].message
 
 
 def test_plan_tries_the_replicas_that_a_leader_worker_set_gains(world):

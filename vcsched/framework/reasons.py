@@ -100,7 +100,7 @@ def with_deferral(cache: SchedulerCache, job: Job, found: Why | None) -> Why | N
 
 def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why | None:
     """Add to a reason about a lack of resources that it counts pods which do not exist yet."""
-    if found is None or job.derived is None or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, TOPOLOGY):
+    if found is None or found.stage not in (UNFIT, NO_ROOM, SHARE, LIMIT, TOPOLOGY):
         return found
     count, _ = cache.placeholders.awaited(job)
     if not count:

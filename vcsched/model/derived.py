@@ -9,12 +9,22 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import Workload
 
 
+class Stages:
+    """The progress of a gang whose minimum depends on the pods that its operator has created."""
+
+    __slots__ = ("is_exclusive", "started")
+
+    def __init__(self) -> None:
+        self.started: frozenset[str] = frozenset()  # the roles that have had their minimum on nodes
+        self.is_exclusive = False  # its operator gives each replica a domain of its own
+
+
 class Derived:
     """The origin of a job whose PodGroup exists in the cache only."""
 
     __slots__ = (
-        "about", "groups", "is_evicted_whole", "is_exclusive", "is_missing", "is_staged", "kind",
-        "labels", "name", "names", "needs_admission", "never_preempts", "note", "obstacle", "sent", "started",
+        "about", "groups", "is_evicted_whole", "is_missing", "kind",
+        "labels", "name", "names", "needs_admission", "never_preempts", "note", "obstacle", "sent",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -26,9 +36,6 @@ class Derived:
         self.obstacle = ""  # why it has no PodGroup
         self.is_missing = False  # whether that is an object that does not exist
         self.note = ""
-        self.is_staged = False  # its minimum depends on the pods that exist
-        self.started: frozenset[str] = frozenset()  # the roles of a staged gang that have had their minimum on nodes
-        self.is_exclusive = False  # its operator gives each replica a domain of its own
         self.needs_admission = False  # its user has stated `minResources`
         self.is_evicted_whole = False
         self.never_preempts = False

@@ -16,7 +16,7 @@ from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
-    from vcsched.model.derived import Derived
+    from vcsched.model.derived import Derived, Stages
     from vcsched.model.queue import Queue
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Counts, Task
@@ -99,6 +99,7 @@ class Job:
         "role_counts",
         "role_minimum",
         "row",
+        "stages",
         "stated_minimum",
         "status_sent",
         "status_write",
@@ -131,6 +132,7 @@ class Job:
         self.stated_minimum = 0  # what its PodGroup or its pods ask for
         self.lowered_minimum = 0  # an upper bound of `min_available`, see `cache.stages.rollouts`; 0: none
         self.other_revisions: tuple[Job, ...] = ()  # of its Deployment, whose running pods count for its gang
+        self.stages: Stages | None = None
         self.is_holding = False  # a stage has nodes, and resources are held for a later one
         self.is_superseded = False  # an old revision without running pods, whose `minResources` do not count
         self.min_resources: dict[str, float] | None = None  # spec.minResources in columns' units; None: unset

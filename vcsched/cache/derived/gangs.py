@@ -11,12 +11,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.cache.derived import ray
+from vcsched.cache.derived import ray, stages
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
-from vcsched.cache.derived.minima import roles_of
-from vcsched.cache.derived.podgroup import Obstacle, derive, follows_roles, leaves
+from vcsched.cache.derived.podgroup import Obstacle, completed, derive, is_of_operator, leaves
 from vcsched.cache.handlers import podgroups, pods
-from vcsched.cache.stages import templates
 from vcsched.kube import keys
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
@@ -45,7 +43,7 @@ class DerivedGangs:
         self._read: dict[Job, list[Name]] = {}  # the same by job
         self._changed: dict[Name, bool] = {}  # since `settle`: whether pods may be in other gangs now
         self._deleted: set[Name] = set()  # owners that are kept until their pods are gone
-        self._of_kuberay: dict[Job, PodGroup] = {}  # as the API server has them
+        self._given: dict[Job, PodGroup | None] = {}  # the PodGroups that are completed, as the API server has them
         self._stale: dict[Job, None] = {}
         self._last: tuple[Pod, Member | None] | None = None  # a new pod is asked about twice
         if cache.options.gangs_from:
@@ -66,8 +64,10 @@ class DerivedGangs:
             return
         member = self.member(task.pod)
         self._track(job)
-        if member is None:
-            if job in self._of_kuberay:
+        if member is None or member.has_podgroup:
+            if member is not None:
+                self._given.setdefault(job, job.obj)
+            if job in self._given:
                 self._stale[job] = None
             if self.unused and (group := self.unused.pop(job.key, None)) is not None:
                 podgroups.upsert(self._cache, group)
@@ -77,8 +77,8 @@ class DerivedGangs:
         self.changed(job, task.pod)
 
     def left(self, job: Job) -> None:
-        """Note that a derived gang has lost a pod, or that one has another status."""
-        if job.derived is not None and (job.derived.is_staged or job.derived.obstacle):
+        """Note that a derived or staged gang has lost a pod or its PodGroup, or that a pod has another status."""
+        if job.stages is not None or (job.derived is not None and job.derived.obstacle):
             self._stale[job] = None
 
     def changed(self, job: Job, pod: Pod) -> None:
@@ -96,7 +96,7 @@ class DerivedGangs:
 
     def _dropped(self, job: Job) -> None:
         self._stale.pop(job, None)
-        self._of_kuberay.pop(job, None)
+        self._given.pop(job, None)
         self._cache.placeholders.drop(job)
         for name in self._read.pop(job, ()):
             self._readers[name].remove(job)
@@ -120,17 +120,28 @@ class DerivedGangs:
             self.unused[key_of(group)] = group
         return is_unused
 
+    # ---------------------------------------------------------------- PodGroups of operators
+
     def completed(self, group: PodGroup) -> PodGroup:
-        """Return a PodGroup as it is to be scheduled. One of KubeRay is completed again as its pods come."""
+        """Return a PodGroup as it is to be scheduled. One of an operator is completed again as its pods come."""
         job = self._cache.groups.job(key_of(group))
-        if not ray.is_made_by_kuberay(group):
-            self._of_kuberay.pop(job, None)
+        if job not in self._given and not ray.is_made_by_kuberay(group):
             return group
-        self._of_kuberay[job] = group
-        self._last, self.workloads.looked_up = None, []
-        found = ray.completed(group, job.tasks.values(), self.workloads)
-        self._track(job)
-        return found
+        self._given[job] = group
+        tasks = _existing(job) if is_of_operator(group) else []
+        member = self.member(tasks[-1].pod) if tasks else None
+        try:
+            stages.follow(self._cache, job, member, tasks)
+            if member is not None:
+                group = completed(group, job, tasks, member)
+        except Obstacle as obstacle:
+            self._cache.placeholders.give_up(job, str(obstacle))
+        if is_of_operator(group) and ray.is_made_by_kuberay(group):
+            self._last, self.workloads.looked_up = None, []
+            group = ray.completed(group, tasks, self.workloads)
+            self._track(job)
+        self._stale.pop(job, None)  # by its own placeholders
+        return group
 
     # ---------------------------------------------------------------- workloads and namespaces
 
@@ -201,7 +212,7 @@ class DerivedGangs:
             for job, regroups in jobs.items():
                 if regroups:
                     self._regroup(job)
-                if job.derived is not None or job in self._of_kuberay:
+                if job.derived is not None or job in self._given:
                     self._stale[job] = None
         while self._stale:
             stale, self._stale = self._stale, {}
@@ -220,8 +231,9 @@ class DerivedGangs:
 
     def _derive(self, job: Job) -> None:
         derived, cache = job.derived, self._cache
-        if job.obj is not None and (given := self._of_kuberay.get(job)) is not None:
-            if (group := self.completed(given)).spec != job.obj.spec:
+        if job.obj is not None and (given := self._given.get(job)) is not None:
+            group = self.completed(given)
+            if (group.spec, group.metadata.annotations) != (job.obj.spec, job.obj.metadata.annotations):
                 cache.groups.apply(group)
             return
         tasks = _existing(job)
@@ -242,12 +254,7 @@ class DerivedGangs:
             derived.groups = (origin,) if origin is not None and origin.source == kinds.POD_GROUP.name else ()
             groups = leaves(self.workloads, origin) if origin is not None and is_kubernetes else []
             derived.groups = tuple(groups)
-            if origin is not None and derived.is_staged and follows_roles(origin, member.chain, tasks):
-                templates.follow(cache, job, origin, roles_of(origin, tasks))
-            elif origin is not None and derived.is_staged and (cause := _without_role(origin, tasks)):
-                cache.placeholders.give_up(job, cause)
-            elif not cache.rollouts.is_starting(job):
-                cache.placeholders.drop(job)
+            stages.follow(cache, job, member, tasks)
             self._stale.pop(job, None)  # by its own placeholders
             group = derive(job, tasks, member, groups, cache.groups.default_queue(job.namespace))
         except Obstacle as obstacle:
@@ -279,13 +286,6 @@ def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
 
 
-def _without_role(origin: Workload, tasks: list[Task]) -> str:
-    """Return that the pods of a gang lack the labels of their roles, or ""."""
-    if {task.role for task in tasks} <= {role.name for role in origin.roles}:
-        return ""
-    return f"the label {kinds.BY_NAME[origin.source].role_label} of a pod names none of its roles"
-
-
 def _describe(derived: Derived, member: Member) -> None:
     """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
     origin = member.origin
@@ -301,8 +301,6 @@ def _describe(derived: Derived, member: Member) -> None:
         derived.name += f"-{member.key.rpartition(':')[2]}"
         derived.names += (derived.name,)
     derived.about, derived.note, derived.labels = _about(shown), origin.note, member.chain[-1].metadata.labels
-    derived.is_staged = any(role.is_staged or role.finished for role in origin.roles)
-    derived.is_exclusive = any(role.exclusive for role in origin.roles)
     derived.needs_admission = origin.min_resources is not None
 
 

@@ -8,7 +8,7 @@ from sys import intern
 from vcsched.kube import keys
 from vcsched.kube.objects import Object, Pod, Workload
 from vcsched.kube.workloads import kinds, owners
-from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, labelled_owner
+from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, has_role, labelled_owner
 from vcsched.model import podflags
 from vcsched.model.generated_group import network_topology
 
@@ -23,7 +23,8 @@ class Member:
     """A pod's place in a derived gang.
 
     `origin` is the object that defines the gang: None if it does not exist, or if the pods' labels define the gang.
-    `chain` has the objects that the gang inherits from, nearest first.
+    `chain` has the objects that the gang inherits from, nearest first. With `has_podgroup` the pod stays in the
+    PodGroup that it names, and these objects only complete that.
     """
 
     key: str
@@ -31,6 +32,7 @@ class Member:
     name: Name
     origin: Workload | None
     chain: list[Workload]
+    has_podgroup: bool = False
 
 
 def name_of(workload: Workload) -> Name:
@@ -74,7 +76,7 @@ class Workloads:
     def member(self, pod: Pod) -> Member | None:
         """Return a pod's place in a derived gang; None if its PodGroup, or the plain group of its owner, says all."""
         if has_podgroup(pod.metadata):
-            return None
+            return self._of_podgroup(pod) if self._reads_owners and has_role(pod.metadata) else None
         if self._reads_groups and (group := group_of(pod)) is not None:
             return self._of_group(pod, group.name)
         return self._of_owner(pod) if self._reads_owners else None
@@ -116,6 +118,13 @@ class Workloads:
         chain = groups[start:] + self._chain(owner or controller_of(pod.metadata))
         return Member(f"{name[1]}/{name[0]}:{name[2]}{part}", role, name, origin, chain)
 
+    def _of_podgroup(self, pod: Pod) -> Member | None:
+        found = None if keys.GROUP_MIN_MEMBER in pod.metadata.annotations else self._of_owner(pod)
+        if found is None or found.origin is None or not (found.origin.is_staged or topology_of(found.chain)):
+            return None
+        role = podflags.role(pod) or found.role
+        return Member(podflags.job_key(pod), role, found.name, found.origin, found.chain, has_podgroup=True)
+
     def _of_owner(self, pod: Pod) -> Member | None:
         meta = pod.metadata
         is_annotated = keys.GROUP_MIN_MEMBER in meta.annotations
@@ -153,11 +162,16 @@ def parent_of(group: Workload) -> Name:
     return kinds.COMPOSITE.name, group.metadata.namespace, group.parent
 
 
+def topology_of(chain: list[Workload]) -> dict[str, str]:
+    """Return the annotations with which owners ask for a topology."""
+    return {key: text for each in reversed(chain) for key, text in each.metadata.annotations.items() if key in TOPOLOGY}
+
+
 def _adds_something(pod: Pod, origin: Workload, chain: list[Workload], *, is_own_job: bool) -> bool:
     """Whether a derived gang differs from the group that the pod has without it. Gangs that the annotation
     `group-min-member` forms stay as they are, unless an owner asks for a topology, a queue or a minimum run time."""
     given = pod.metadata.annotations
-    if any(not TOPOLOGY.isdisjoint(each.metadata.annotations) for each in chain if each.metadata.annotations):
+    if topology_of(chain):
         return True
     is_generated = keys.GROUP_NAME in given
     if not is_generated and network_topology(given) is not None:

@@ -37,13 +37,13 @@ def roles_of(origin: Workload, tasks: list[Task]) -> list[Role]:
 def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]:
     """Return the minimum of each role. Placeholders count as pods. Where there are none, the gang never waits for a pod
     that its operator creates only after others have a node."""
-    assert job.derived is not None
-    is_over = job.derived.is_staged and (origin.is_stopped or not (job.pending or readiness.holding(job.counts)))
-    foreseen = {task.role for task in job.tasks.values() if task.is_placeholder} if job.derived.is_staged else ()
+    stages = job.stages
+    is_over = stages is not None and (origin.is_stopped or not (job.pending or readiness.holding(job.counts)))
+    foreseen = {task.role for task in job.tasks.values() if task.is_placeholder} if stages is not None else ()
     minima = {}
     for role in roles:
         counts = job.role_counts.get(role.name, _NO_PODS)
-        has_started = role.name in job.derived.started
+        has_started = stages is not None and role.name in stages.started
         least = role.later if has_started and role.later is not None else role.minimum
         least = max(0, least - max(0, role.finished - counts[SUCCEEDED]))  # their pods may have been deleted
         is_awaited = role.is_staged and not has_started and role.name not in foreseen

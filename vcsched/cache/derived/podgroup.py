@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING
 
-from vcsched.cache.derived.membership import TOPOLOGY, Member, Workloads
+from msgspec.structs import replace
+
+from vcsched.cache.derived.membership import TOPOLOGY, Member, Workloads, topology_of
 from vcsched.cache.derived.minima import role_minima, roles_of
 from vcsched.cache.derived.ray import replica_policies
 from vcsched.kube import keys
@@ -107,6 +109,20 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
         ),
         status=PodGroupStatus(succeeded=origin.succeeded if origin is not None else 0),
     )
+
+
+def is_of_operator(group: PodGroup) -> bool:
+    """Return whether an operator has created a PodGroup that has only a number of pods."""
+    return bool(group.metadata.owner_references) and not (group.spec.min_task_member or group.spec.sub_group_policy)
+
+
+def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> PodGroup:
+    """Return an operator's PodGroup with its owner's topology, and the minima of its stages. Raises `Obstacle`."""
+    meta, spec, origin = group.metadata, group.spec, member.origin
+    if origin is not None and origin.is_staged and follows_roles(origin, member.chain, tasks):
+        minimum, roles = _of_owner(job, origin, member.chain, {}, tasks)
+        spec = replace(spec, min_member=max(1, minimum), min_task_member=roles)
+    return replace(group, metadata=replace(meta, annotations=topology_of(member.chain) | meta.annotations), spec=spec)
 
 
 def _number(meta: ObjectMeta, annotation: str, kind: str) -> int:

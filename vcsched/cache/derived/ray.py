@@ -41,9 +41,8 @@ def replica_policies(owner: Workload, tasks: Iterable[Task]) -> tuple[SubGroupPo
 
 
 def is_made_by_kuberay(group: PodGroup) -> bool:
-    """Return whether KubeRay has created a PodGroup that has only a number of pods."""
-    is_owned = any(owner.api_version.startswith(f"{RAY}/") for owner in group.metadata.owner_references)
-    return is_owned and not (group.spec.min_task_member or group.spec.sub_group_policy)
+    """Return whether KubeRay has created a PodGroup."""
+    return any(owner.api_version.startswith(f"{RAY}/") for owner in group.metadata.owner_references)
 
 
 def completed(group: PodGroup, tasks: Iterable[Task], workloads: Workloads) -> PodGroup:

@@ -83,4 +83,5 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
     cache.derived.unused.pop(key, None)
     job = cache.cluster_state.jobs.get(key)
     if job is not None and job.obj is not None and (not uid or job.uid == uid):
+        cache.derived.left(job)
         cache.groups.remove(job)

@@ -214,7 +214,7 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
         cache.lingering.terminating(task, cache.clock(), cache.steady())
     if task.job is not None:
         cache.accounting.touch(task.job)
-        if task.job.derived is not None:
+        if task.job.derived is not None or task.job.stages is not None:
             cache.derived.left(task.job)
         if status in (FAILED, RELEASING):
             cache.successors.lost(task)
@@ -296,7 +296,7 @@ def remove(cache: SchedulerCache, task: Task, *, dropping: bool = True) -> None:
     if task.held:
         cluster_state.held.leave(task, node, for_good=dropping)
     _unpark(cache, task)
-    if task.job is not None and task.job.derived is not None:
+    if task.job is not None and (task.job.derived is not None or task.job.stages is not None):
         cache.derived.left(task.job)
     if dropping:
         _forget_bind(cache, task)

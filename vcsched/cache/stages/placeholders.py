@@ -22,7 +22,7 @@ from vcsched.model.topology.ranks import rank_of
 from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Hashable
 
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Pod
@@ -88,6 +88,7 @@ class Placeholders:
         self._hold_s = 0.0
         self._gangs: dict[Job, StagedGang] = {}
         self._holding: dict[Job, StagedGang] = {}  # those with `Job.is_holding`
+        self._sequences: dict[Job, Hashable] = {}  # gangs with stages in sequence, and `_surroundings` at their update
         self._count = 0
 
     def configure(self, hold_s: float) -> None:
@@ -100,12 +101,20 @@ class Placeholders:
     # ---------------------------------------------------------------- sessions
 
     def expire(self) -> None:
-        """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node."""
+        """Outdate the gangs whose time is up, whose new pods may be prepared now, or that have lost a node; and
+        sequences whose surroundings have changed."""
+        for job in [job for job, seen in self._sequences.items() if seen != self._surroundings(job)]:
+            self._outdate(job)
         now = self._cache.clock()
         for job, gang in self._holding.items():
             has_lost = any(task.node_name and task.node is None for task in gang.placeholders.values())
             if gang.until <= now or has_lost or (job.pending and gang.placeholders):
                 self._outdate(job)
+
+    def _surroundings(self, job: Job) -> Hashable:
+        """Return a value that changes with the nodes and the limits. They decide what a stage leaves to the next."""
+        state = self._cache.cluster_state
+        return state.node_log.position, state.global_version, job.queue
 
     def bind(self, task: Task) -> None:
         """Keep an allocated placeholder on its node. It is Binding for as long as a pod of its gang is."""
@@ -146,15 +155,20 @@ class Placeholders:
     def drop(self, job: Job) -> None:
         """Remove the placeholders of a gang, and forget it."""
         if (gang := self._gangs.pop(job, None)) is not None:
-            job.is_holding = False
-            self._holding.pop(job, None)
-            self._remove(gang, list(gang.placeholders))
+            self._release(job, gang)
+
+    def _release(self, job: Job, gang: StagedGang) -> None:
+        job.is_holding = False
+        self._holding.pop(job, None)
+        self._sequences.pop(job, None)
+        self._remove(gang, list(gang.placeholders))
 
     def update(self, job: Job, forecast: Forecast | None, *, is_waiting: bool) -> None:
         """Bring a gang's placeholders in line with its pods; without a forecast it awaits none. A gang that
         `is_waiting` has pending pods which must not start without them, also after its hold has ended."""
         gang, live = self._gangs.setdefault(job, StagedGang()), live_pods(job)
         forecast = forecast if self._hold_s else None
+        self._sequences.pop(job, None)
         gang.until = self._time_limit(gang, live)
         job.is_holding = forecast is not None and self._cache.clock() < gang.until < inf
         if forecast is None:
@@ -201,6 +215,8 @@ class Placeholders:
             gang.placeholders[slot] = task
             self._count += 1
             pods.insert(cache, task, PENDING)
+        if any(slot.role.after for slot in slots):
+            self._sequences[job] = self._surroundings(job)
         _hand_over(replaced, job)
         if not any(task.status == BINDING for task in live):
             for task in [task for task in gang.placeholders.values() if task.status == BINDING]:
@@ -225,9 +241,7 @@ class Placeholders:
     def give_up(self, job: Job, cause: str) -> None:
         """Remove a gang's placeholders, and warn once of the cause."""
         gang = self._gangs.setdefault(job, StagedGang())
-        job.is_holding = False
-        self._holding.pop(job, None)
-        self._remove(gang, list(gang.placeholders))
+        self._release(job, gang)
         text = f"no resources are held for the pods that its operator creates later: {cause}"
         if text != gang.warning:
             gang.warning = text

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from itertools import islice, zip_longest
-from math import ceil
+from math import ceil, inf
 from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
@@ -14,41 +14,98 @@ from vcsched.kube import keys
 from vcsched.kube.objects.pod import Container, Resources
 from vcsched.model.amounts.requests import pod_request
 from vcsched.model.amounts.resources import Amounts, quantities
+from vcsched.model.rules.node_affinity import node_rule
+from vcsched.model.rules.taints import untolerated
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.base import Quantities
     from vcsched.kube.objects.workload import Role
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.queue import Queue
 
 Taken = dict[str, list[float]]
 """By resource, the amounts that some pods take, the largest first."""
 
 
+_CLAIMS = "claims/"  # begins a resource name that stands for the device claims of one pod
+
+
 class Peak(NamedTuple):
-    """What is taken or held for a role together with the stages before it."""
+    """What is taken or held for a role together with the stages before it. `pod` is one of the role's pods, and `nodes`
+    are those that they have."""
 
     role: Role
-    node_selector: dict[str, str]
+    pod: Pod
+    nodes: list[Node]
     taken: Taken
 
 
-def peak(role: Role, pods: list[Pod], earlier: Taken) -> Peak:
+def peak(role: Role, pods: list[Pod], nodes: list[Node], earlier: Taken) -> Peak:
     """Return the `Peak` of a role with these equal pods, which reuse `earlier`."""
-    request = pod_request(pods[0])
+    request = _asked_by(pods[0])
     taken = {
         name: list(map(max, zip_longest([request.get(name, 0.0)] * len(pods), earlier.get(name, ()), fillvalue=0.0)))
         for name in {*request, *earlier}
     }
-    return Peak(role, pods[0].spec.node_selector, taken)
+    return Peak(role, pods[0], nodes, taken)
 
 
-def freed_for(pod: Pod, peaks: list[Peak]) -> Taken:
-    """Return what earlier roles leave to a pod when they end. Those that select other nodes leave nothing."""
-    own = pod.spec.node_selector
-    shared = [each for each in peaks if all(own.get(key, value) == value for key, value in each.node_selector.items())]
-    included = {name for each in shared for name in each.role.after}
+def _asked_by(pod: Pod) -> Amounts:
+    names = sorted(
+        each.resource_claim_template_name or each.resource_claim_name or "" for each in pod.spec.resource_claims
+    )
+    return pod_request(pod) | ({_CLAIMS + ",".join(names): 1.0} if names else {})
+
+
+def limits_of(state: ClusterState, job: Job | None) -> Amounts:
+    """Return the lowest capabilities of a job's queue and its ancestors."""
+    queues: list[Queue] = []
+    queue = job.queue if job is not None else None
+    while queue is not None and queue not in queues:
+        queues.append(queue)
+        queue = state.queues.get(queue.obj.spec.parent)
+    lowest = state.queue_table.capability[:, [queue.row for queue in queues]].min(axis=1, initial=inf)
+    return {name: float(limit) for name, limit in zip(state.space.names, lowest, strict=False) if limit < inf}
+
+
+def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:
+    """Return what earlier roles leave to `count` such pods when they end. Those on nodes that the pod cannot use leave
+    only their part of a limit which both stages together would exceed."""
+    if not peaks:
+        return {}
+    usable, request = _usable_by(state, pod), pod_request(pod)
+    nodes = state.nodes_by_name.values()
+    shared = [each for each in peaks if any(map(usable, each.nodes or filter(_usable_by(state, each.pod), nodes)))]
+    return _together(shared) | {
+        name: amounts
+        for name, amounts in _together(peaks).items()
+        if sum(amounts) + count * request.get(name, 0.0) > limits.get(name, inf)
+    }
+
+
+def _usable_by(state: ClusterState, pod: Pod) -> Callable[[Node], bool]:
+    """Return a test of whether a pod could run on a node if that were empty."""
+    rule, request, alloc = node_rule(pod.spec), pod_request(pod), state.nodes.alloc
+    # What no node reports may be a fraction of a shared device.
+    asked = [
+        (alloc[at], request[name]) for at, name in enumerate(state.space.names) if name in request and alloc[at].any()
+    ]
+    return lambda node: (
+        all(amount <= column[node.row] for column, amount in asked)
+        and rule.matches(node.labels, node.name)
+        and untolerated(node.obj.spec.taints, pod.spec.tolerations) is None
+    )
+
+
+def _together(peaks: list[Peak]) -> Taken:
+    included = {name for each in peaks for name in each.role.after}
     freed: Taken = defaultdict(list)
-    for each in [each for each in shared if each.role.name not in included]:
+    for each in [each for each in peaks if each.role.name not in included]:
         for name, amounts in each.taken.items():
             freed[name] = sorted(freed[name] + amounts, reverse=True)
     return freed
@@ -62,7 +119,11 @@ def beyond(pod: Pod, count: int, earlier: Taken) -> list[tuple[tuple[str, float]
     """
     if not earlier:
         return [None] * count
-    request = pod_request(pod)
+    request = _asked_by(pod)
+    new = [name for name in request if "/" in name and name not in earlier]
+    old = [name for name in earlier if "/" in name and name not in request]
+    if old and any(name.startswith(_CLAIMS) for name in old + new):  # they may be the same devices
+        request |= dict.fromkeys(new, 0.0)
     own = [dict(request) for _ in range(count)]
     for name, asked in request.items():
         later = iter(own)
@@ -74,9 +135,8 @@ def beyond(pod: Pod, count: int, earlier: Taken) -> list[tuple[tuple[str, float]
 
 def reduced(pod: Pod, amounts: Amounts) -> Pod:
     """Return a placeholder that takes only these amounts, and nothing that a pod of an earlier stage may hold too."""
-    asked: Quantities = {
-        **quantities({name: amount for name, amount in amounts.items() if amount and name != keys.PODS})
-    }
+    names = [name for name, amount in amounts.items() if amount and name != keys.PODS]
+    asked: Quantities = {**quantities({name: amounts[name] for name in names if not name.startswith(_CLAIMS)})}
     affinity = pod.spec.affinity
     spec = replace(
         pod.spec,
@@ -85,7 +145,7 @@ def reduced(pod: Pod, amounts: Amounts) -> Pod:
         resources=None,
         overhead={},
         volumes=(),
-        resource_claims=(),
+        resource_claims=pod.spec.resource_claims if any(name.startswith(_CLAIMS) for name in names) else (),
         affinity=affinity and replace(affinity, pod_affinity=None, pod_anti_affinity=None),
     )
     return replace(pod, spec=spec, metadata=replace(pod.metadata, labels=_identifying(pod.metadata.labels)))

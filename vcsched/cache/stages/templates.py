@@ -2,71 +2,41 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
 from vcsched.cache.stages import sequences
-from vcsched.cache.stages.placeholders import Slot, Unforeseeable, live_pods
+from vcsched.cache.stages.placeholders import Slot, Unforeseeable
 from vcsched.kube import keys
 from vcsched.kube.objects import Pod, Toleration, decode
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.defaults import default_pod
 from vcsched.kube.workloads.pods import pod_of
-from vcsched.kube.workloads.references import reference_to
+from vcsched.kube.workloads.references import has_podgroup, reference_to
 from vcsched.model.amounts.requests import pod_request
-from vcsched.model.status import PENDING, SUCCEEDED
+from vcsched.model.status import SUCCEEDED
 from vcsched.model.topology.ranks import rank_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Workload
     from vcsched.kube.objects.workload import Role
-    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 _OF_KUEUE = (keys.KUEUE_WORKLOAD, keys.KUEUE_UNCONSTRAINED)
 _OF_GANG = (keys.SPARK_SELECTOR, keys.LWS_GROUP_KEY, keys.JOBSET_PRIORITY)  # labels copied from an existing pod
 
 
-def _number_of(role: Role, task: Task) -> int | None:
+def number_of(role: Role, task: Task) -> int | None:
     """Return the number of a pod in its role, or None if the pod has no index."""
     meta = task.pod.metadata
     if (rank := rank_of(meta)) is None:
         return None
     first = keys.LWS_WORKER_INDEX in meta.labels or keys.SPARK_EXECUTOR_ID in meta.labels  # these count from 1
     return rank[0] * role.replica_size + rank[1] - first
-
-
-def follow(cache: SchedulerCache, job: Job, origin: Workload, roles: list[Role]) -> None:
-    """Note which roles of an owner's gang have started, and keep placeholders for the others."""
-    assert job.derived is not None
-    live = live_pods(job)
-    job.derived.started = started = _started(roles, live, job.derived.started)
-    awaited = [role for role in roles if role.template and role.name not in started and not origin.is_stopped]
-    # Only a JobSet goes on from pods that have ended.
-    goes_on = any(task.status != SUCCEEDED or origin.source == kinds.JOB_SET.name for task in live)
-    forecast = FromTemplates(cache, origin, awaited, live[0]) if awaited and goes_on else None
-    is_waiting = any(task.status == PENDING and task.role not in started for task in live)
-    cache.placeholders.update(job, forecast, is_waiting=is_waiting)
-
-
-def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
-    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
-    by_name = {role.name: role for role in roles}
-    if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
-        before = frozenset()
-    placed = Counter(task.role for task in live if task.node_name)
-    return before | {role.name for role in roles if placed[role.name] >= role.minimum}
-
-
-def _comes_first(role: Role, task: Task) -> bool:
-    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
-    if role.exclusive and role.replica_size > 1:
-        return not (_number_of(role, task) or 0) % role.replica_size
-    return not role.is_deferred
 
 
 class FromTemplates:
@@ -83,21 +53,26 @@ class FromTemplates:
         for task in present:
             by_role[task.role].append(task)
         peaks: dict[str, sequences.Peak] = {}
+        limits = sequences.limits_of(self._cache.cluster_state, self._sibling.job)
         for role in self._origin.roles:
             pods = [task.pod for task in by_role[role.name] if task.status != SUCCEEDED]
             earlier: dict[str, list[float]] = {}
             if (awaited := self._roles.get(role.name)) and (numbers := _missing(awaited, by_role[role.name])):
                 sample = self.pod(Slot(awaited, numbers[0]))
                 if sample.spec.scheduler_name in self._cache.options.scheduler_names:
-                    earlier = sequences.freed_for(sample, [peaks[name] for name in role.after if name in peaks])
+                    before = [peaks[name] for name in role.after if name in peaks]
+                    earlier = sequences.freed_for(self._cache.cluster_state, sample, len(numbers), before, limits)
                     beyond = sequences.beyond(sample, len(numbers), earlier)
                     found += [Slot(awaited, *each) for each in zip(numbers, beyond, strict=True)]
                     pods += [sample] * len(numbers)
             if pods and any(role.name in other.after for other in self._roles.values()):
-                peaks[role.name] = sequences.peak(role, pods, earlier)
+                nodes = [task.node for task in by_role[role.name] if task.node is not None]
+                peaks[role.name] = sequences.peak(role, pods, nodes, earlier)
         return found
 
     def pod(self, slot: Slot) -> Pod:
+        if slot.role.flaw:
+            raise Unforeseeable(slot.role.flaw)
         origin, sibling = self._origin, self._sibling.pod
         source, gang = kinds.BY_NAME[origin.source], sibling.metadata.labels.get(keys.LWS_GROUP_INDEX, "")
         try:
@@ -109,14 +84,16 @@ class FromTemplates:
         except (AttributeError, KeyError, TypeError, ValueError, msgspec.DecodeError) as error:
             raise Unforeseeable(f"the template of role {slot.role.name} cannot be read: {error}") from None
         name = "-".join(filter(None, (f"(future) {origin.metadata.name}", gang, slot.role.name, str(slot.number))))
-        of_kueue = {key: text for key, text in sibling.metadata.annotations.items() if key in _OF_KUEUE}
+        copied = {key: text for key, text in sibling.metadata.annotations.items() if key in _OF_KUEUE}
+        if has_podgroup(sibling.metadata):
+            copied[keys.GROUP_NAME] = sibling.metadata.annotations[keys.GROUP_NAME]
         meta = replace(
             pod.metadata,
             name=name,
             namespace=origin.metadata.namespace,
             uid=f"{origin.metadata.uid} {name}",
             creation_timestamp=sibling.metadata.creation_timestamp,
-            annotations=pod.metadata.annotations | of_kueue,
+            annotations=pod.metadata.annotations | copied,
             owner_references=(reference_to(origin),),
         )
         pod = replace(pod, metadata=meta, status=replace(pod.status, phase="Pending"))
@@ -152,7 +129,7 @@ class FromTemplates:
 
 def _missing(role: Role, tasks: list[Task]) -> list[int]:
     """Return the numbers of the late pods that a role needs besides these."""
-    taken = {_number_of(role, task) for task in tasks}
+    taken = {number_of(role, task) for task in tasks}
     free = [number for number in range(role.minimum) if number not in taken]
     succeeded = sum(task.status == SUCCEEDED for task in tasks)
     lacking = role.minimum - len(tasks) - max(0, role.finished - succeeded)

@@ -36,7 +36,7 @@ class LabelLayouts:
         """Return the layout that the annotations of the job's pods and group ask for."""
         group = job.obj.metadata.annotations if job.obj is not None else {}
         requests = {task: request_of(task.pod.metadata.annotations, group) for task in job.tasks.values()}
-        if job.derived is not None and job.derived.is_exclusive:
+        if job.stages is not None and job.stages.is_exclusive:
             requests = {task: _in_own_domain(task, request) for task, request in requests.items()}
         try:
             return GangLayout(self._gang(requests))

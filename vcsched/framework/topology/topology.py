@@ -94,7 +94,7 @@ class Topology:
         if has_network_topology(job):
             return self._of_group(job)
         is_annotated = job.obj is not None and not ANNOTATIONS.isdisjoint(job.obj.metadata.annotations)
-        is_annotated = is_annotated or (job.derived is not None and job.derived.is_exclusive)
+        is_annotated = is_annotated or (job.stages is not None and job.stages.is_exclusive)
         has_affinity = job.min_available > 1 and not self._ssn.compat.first_choice_stands
         for task in job.tasks.values():
             is_annotated = is_annotated or not ANNOTATIONS.isdisjoint(task.pod.metadata.annotations)

@@ -17,7 +17,7 @@ class Role(Wire, frozen=True, kw_only=True):
     the minimum once the role has started. A replica (a Job of a JobSet, the hosts of one Ray worker) has `replica_size`
     pods. With `exclusive`, a node label, each replica has a domain to itself, and gets its other pods when the first
     has a node. `finished` counts the pods of completed replicas. `template` is JSON, and is kept only for a role
-    with pods that come late.
+    with pods that come late; `flaw` says why such a role has none.
     """
 
     name: str = ""
@@ -29,6 +29,7 @@ class Role(Wire, frozen=True, kw_only=True):
     exclusive: str = ""
     finished: int = 0
     template: str = ""
+    flaw: str = ""
 
     @property
     def is_staged(self) -> bool:
@@ -77,3 +78,8 @@ class Workload(Object, frozen=True, kw_only=True):
     deadline: float = 0.0
     is_stopped: bool = False
     conditions: tuple[PodCondition, ...] = ()
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether its minimum depends on the pods that exist."""
+        return any(role.is_staged or role.finished for role in self.roles)

@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Pod, Workload
-from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, labelled_owner
+from vcsched.kube.workloads.references import Name, Ref, controller_of, group_of, has_podgroup, has_role, labelled_owner
 
 WAIT_S = 5.0
 
@@ -62,7 +62,7 @@ class OwnerGate:
         owner: Ref | None
         if isinstance(obj, Workload):
             owner = controller_of(meta) if meta.uid not in self._names else None
-        elif obj.spec.node_name or obj.status.conditions or has_podgroup(meta):
+        elif obj.spec.node_name or obj.status.conditions or (has_podgroup(meta) and not has_role(meta)):
             return None
         else:
             if (group := group_of(obj)) is not None:

@@ -6,7 +6,6 @@ A new kind is a line in `SOURCES`, a rule in `owners`, and a rule in `deploy/rba
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any, NamedTuple
 
 import msgspec
@@ -122,6 +121,8 @@ BY_KIND: dict[tuple[str, str], Source] = {}
 """By API version and kind, as an owner reference has them."""
 BY_LABEL: dict[str, Source] = {}
 """By the pod label that names the object, in order of precedence."""
+ROLE_LABELS = {keys.LWS_WORKER_INDEX}
+"""The pod labels that give a role."""
 
 
 def add(source: Source) -> None:
@@ -130,6 +131,8 @@ def add(source: Source) -> None:
     BY_KIND.update({(f"{source.group}/{version}", source.kind): source for version in source.versions})
     if source.label:
         BY_LABEL[source.label] = source
+    if source.role_label:
+        ROLE_LABELS.add(source.role_label)
 
 
 for _source in (*SOURCES, *REPLICATED):
@@ -185,12 +188,14 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
     does so for all of them. Otherwise one that names none is not ours."""
     roles = [pods.role() for pods in pod_sets]
     if any(role.is_staged for role in roles):
-        with suppress(TypeError, ValueError, OverflowError):  # the operator may understand what we cannot
+        try:
             templates = [template_of(source, obj, pods) for pods in pod_sets]
             names = [text(template, "spec.schedulerName") for template in templates]
-            for number, role in enumerate(roles):
-                if role.is_staged and (names[number] or not any(names)):
-                    roles[number] = replace(role, template=msgspec.json.encode(templates[number]).decode())
+        except (TypeError, ValueError, OverflowError) as error:  # the operator may understand what we cannot
+            return tuple(replace(role, flaw=str(error)) if role.is_staged else role for role in roles if role.name)
+        for number, role in enumerate(roles):
+            if role.is_staged and (names[number] or not any(names)):
+                roles[number] = replace(role, template=msgspec.json.encode(templates[number]).decode())
     return tuple(role for role in roles if role.name)
 
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from vcsched.kube import keys
 from vcsched.kube.objects import ObjectMeta, OwnerReference, Pod, Workload
-from vcsched.kube.workloads.kinds import BY_KIND, BY_LABEL, BY_NAME, PLUGINS_GROUP, POD_GROUP, WORKLOAD
+from vcsched.kube.workloads.kinds import BY_KIND, BY_LABEL, BY_NAME, PLUGINS_GROUP, POD_GROUP, ROLE_LABELS, WORKLOAD
 
 Name = tuple[str, str, str]
 """Of an object: the name of its source, its namespace and its name."""
@@ -29,6 +29,11 @@ def has_podgroup(meta: ObjectMeta) -> bool:
     """Whether a pod names a Volcano PodGroup that was made on purpose, which wins over every other source."""
     group = meta.annotations.get(keys.GROUP_NAME)
     return bool(group and not is_generated(group, meta))
+
+
+def has_role(meta: ObjectMeta) -> bool:
+    """Whether an operator has labelled a pod with its role. Its owner may then say more than its PodGroup."""
+    return not ROLE_LABELS.isdisjoint(meta.labels)
 
 
 def group_of(pod: Pod) -> Ref | None:

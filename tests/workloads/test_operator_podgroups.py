@@ -1,0 +1,82 @@
+"""Operators in their Volcano mode create a PodGroup that knows neither stages nor the owner's topology."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.workloads.operators import made, pod, template
+from tests.workloads.test_stages import KINDS, add_cpus, placed, pods_in, staged
+from vcsched.kube import keys
+from vcsched.simulator.minting import owner_reference
+
+
+def podgroup_for(obj, objects, **spec):
+    """Return the PodGroup of a workload's operator, and name it on the pods."""
+    group = made("scheduling.volcano.sh/v1beta1", "PodGroup", obj["metadata"]["name"], {"minMember": 1} | spec)
+    group["metadata"]["ownerReferences"] = [owner_reference(obj)]
+    for each in pods_in(objects):
+        each["metadata"]["annotations"] = each["metadata"].get("annotations", {}) | {
+            keys.GROUP_NAME: group["metadata"]["name"]
+        }
+    return group
+
+
+@KINDS
+@pytest.mark.parametrize("minimum", [1, 3])
+@pytest.mark.parametrize("comes_first", [True, False])
+def test_all_stages_start_or_none_in_the_queue_of_the_podgroup(world, kind, minimum, comes_first):
+    obj, first, second = staged(kind)
+    group = podgroup_for(obj, first + second, minMember=minimum, queue="team")
+    world.queue("team")
+    add_cpus(world, 2)
+    for objects in ([obj, group], first) if comes_first else ([obj, *first], [group]):
+        assert world.create(*objects) == 0
+
+    add_cpus(world, 1, "more")
+    world.create()
+    world.restart()
+    assert world.create(pod("other", template())) == len(pods_in(first))
+    world.create(*second)
+
+    assert placed(first + second) == 3
+    job = world.job("a")
+    assert (job.queue.name, job.phase, len(job.tasks)) == ("team", "Running", 3)
+
+
+def test_a_podgroup_that_a_user_wrote_is_followed_as_written(world):
+    obj, first, _ = staged("LeaderWorkerSet")
+    group = podgroup_for(obj, first)
+    del group["metadata"]["ownerReferences"]
+    add_cpus(world, 2)
+
+    assert world.create(obj, group, *first) == 1
+
+
+@pytest.mark.parametrize("deleted", ["pod", "PodGroup"])
+def test_nothing_stays_held_after_a_deletion(world, deleted):
+    obj, first, _ = staged("LeaderWorkerSet")
+    group = podgroup_for(obj, first)
+    add_cpus(world, 3)
+    world.create(obj, group, *first)
+
+    world.delete(group if deleted == "PodGroup" else pods_in(first)[0])
+    world.create(other := pod("other", template(2)))
+
+    assert placed([other]) == 1
+
+
+@pytest.mark.parametrize("policy", ["LeaderReady", "LeaderCreated"])
+def test_the_topology_of_the_owner_applies(world, policy):
+    obj, first, second = staged("LeaderWorkerSet")
+    obj["metadata"]["annotations"] = {keys.TOPOLOGY_REQUIRED: "rack"}
+    obj["spec"]["startupPolicy"] = policy
+    group = podgroup_for(obj, first + second, minMember=1 if policy == "LeaderReady" else 3)
+    for rack in "ab":
+        world.node(rack, cpu=2, labels={"rack": rack})
+    assert world.create(obj, group, *first, *second * (policy == "LeaderCreated")) == 0
+
+    world.node("b2", cpu=1, labels={"rack": "b"})
+    world.create()
+    world.create(*second)
+
+    assert {each["spec"]["nodeName"] for each in pods_in(first + second)} == {"b", "b2"}

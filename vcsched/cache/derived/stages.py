@@ -1,0 +1,68 @@
+"""Follows an owner's gang through its stages, whether its PodGroup is derived or made by its operator."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from vcsched.cache.derived.minima import roles_of
+from vcsched.cache.derived.podgroup import follows_roles
+from vcsched.cache.stages.placeholders import live_pods
+from vcsched.cache.stages.templates import FromTemplates, number_of
+from vcsched.kube.workloads import kinds
+from vcsched.model.derived import Stages
+from vcsched.model.status import PENDING, SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.derived.membership import Member
+    from vcsched.kube.objects import Workload
+    from vcsched.kube.objects.workload import Role
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[Task]) -> None:
+    """Bring `Job.stages` and the placeholders in line with these existing pods. Raises `Obstacle`."""
+    if member is None or (origin := member.origin) is None or not origin.is_staged:
+        job.stages = None
+        if not cache.rollouts.is_starting(job):
+            cache.placeholders.drop(job)
+        return
+    job.stages = stages = job.stages or Stages()
+    stages.is_exclusive = any(role.exclusive for role in origin.roles)
+    if follows_roles(origin, member.chain, tasks):
+        _await_roles(cache, job, stages, origin, roles_of(origin, tasks))
+    elif {task.role for task in tasks} <= {role.name for role in origin.roles}:
+        cache.placeholders.drop(job)
+    else:
+        label = kinds.BY_NAME[origin.source].role_label
+        cache.placeholders.give_up(job, f"the label {label} of a pod names none of its roles")
+
+
+def _await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workload, roles: list[Role]) -> None:
+    """Note which roles have started, and keep placeholders for the others."""
+    live = live_pods(job)
+    stages.started = started = _started(roles, live, stages.started)
+    awaited = [role for role in roles if (role.template or role.flaw) and role.name not in started]
+    # Only a JobSet goes on from pods that have ended.
+    goes_on = any(task.status != SUCCEEDED or origin.source == kinds.JOB_SET.name for task in live)
+    forecast = FromTemplates(cache, origin, awaited, live[0]) if awaited and goes_on and not origin.is_stopped else None
+    is_waiting = any(task.status == PENDING and task.role not in started for task in live)
+    cache.placeholders.update(job, forecast, is_waiting=is_waiting)
+
+
+def _started(roles: list[Role], live: list[Task], before: frozenset[str]) -> frozenset[str]:
+    """Return the roles that have had their minimum on nodes. A pending pod that others wait for begins a new run."""
+    by_name = {role.name: role for role in roles}
+    if any(task.status == PENDING and _comes_first(by_name[task.role], task) for task in live):
+        before = frozenset()
+    placed = Counter(task.role for task in live if task.node_name)
+    return before | {role.name for role in roles if placed[role.name] >= role.minimum}
+
+
+def _comes_first(role: Role, task: Task) -> bool:
+    """Return whether a pod is of the first stage, or the leader of a Job with exclusive placement."""
+    if role.exclusive and role.replica_size > 1:
+        return not (number_of(role, task) or 0) % role.replica_size
+    return not role.is_deferred

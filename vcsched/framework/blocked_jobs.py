@@ -14,11 +14,15 @@ from weakref import WeakValueDictionary
 from vcsched.columns.live import Line
 from vcsched.model.queue import Queues, rows_of
 from vcsched.model.waiting.blocked import RETRY_S, Blocked, RetryCondition, RetryHint
+from vcsched.search.size_classes import size_class_hint
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+
+MANY_CONDITIONS = 32
+"""From this number on, jobs are filed under size classes."""
 
 
 class Lines:
@@ -104,6 +108,7 @@ class BlockedJobs:
         self._waiting: dict[str, dict[RetryCondition, Lines]] = {}  # by action
         self._partial_gangs: dict[Job, None] = {}
         self._shared: WeakValueDictionary[Hashable, RetryCondition] = WeakValueDictionary()
+        self._in_size_class: set[RetryCondition] = set()  # one of whose jobs is filed under a size class
         self._sorted_by: object = None  # None: no line has been put in order yet
 
     def begin(self, configuration: object, now: float) -> None:
@@ -123,6 +128,7 @@ class BlockedJobs:
             self._waiting.clear()
             self._partial_gangs.clear()
             self._shared.clear()
+            self._in_size_class.clear()
             self._sorted_by = None
         self.changed(self._cluster_state.earlier[0].values())
         waiting = [job for job in untried if job.queue is not None and (job.placeable or job.pending_phase)]
@@ -142,15 +148,30 @@ class BlockedJobs:
         queue = job.queue
         assert queue is not None, "only attached jobs are tried"
         known = self._waiting.setdefault(action, {})
-        for condition in conditions:
+        filed_under = self._size_class(conditions) if len(known) >= MANY_CONDITIONS else conditions
+        for condition in filed_under:
             condition.refused()
             if condition not in known:
                 known[condition] = Lines()
             known[condition].add(queue, job)
         if job.partially_bound:
             self._partial_gangs[job] = None
-        job.blocked = Blocked(action, queue, tuple(conditions), may_be_bad_luck)
+        job.blocked = Blocked(action, queue, tuple(conditions), may_be_bad_luck, tuple(filed_under))
         self._cluster_state.untried.pop(job, None)
+
+    def _size_class(self, conditions: list[RetryCondition]) -> list[RetryCondition]:
+        """Return the size class under which to file a job that waits only for one node, or else its conditions.
+
+        While a class fits, its jobs are checked one by one. So it takes only one job of a condition, and none while it
+        fits already.
+        """
+        if len(conditions) != 1 or (request := conditions[0].request) is None or conditions[0] in self._in_size_class:
+            return conditions
+        size_class = self.shared(size_class_hint(self._cluster_state, request))
+        if size_class.measure() >= size_class.needed:
+            return conditions
+        self._in_size_class.add(conditions[0])
+        return [size_class]
 
     def lift(self, job: Job) -> None:
         """Unblock a job, so that it is tried again. Does nothing if it is not blocked."""
@@ -158,7 +179,9 @@ class BlockedJobs:
             return
         self._partial_gangs.pop(job, None)
         known, queue = self._waiting.get(job.blocked.action, {}), job.blocked.queue
-        for condition in job.blocked.conditions:
+        if job.blocked.filed_under != job.blocked.conditions:
+            self._in_size_class.discard(job.blocked.conditions[0])
+        for condition in job.blocked.filed_under:
             if (lines := known.get(condition)) is not None:
                 lines.discard(queue, job)
                 if not lines.of:
@@ -186,7 +209,7 @@ class BlockedJobs:
         for job in jobs:
             if job.blocked is not None:
                 known = self._waiting.get(job.blocked.action, {})
-                for condition in job.blocked.conditions:
+                for condition in job.blocked.filed_under:
                     if condition in known and (line := known[condition].of.get(job.blocked.queue)) is not None:
                         line.renew(job)
 

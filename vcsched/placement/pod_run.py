@@ -265,7 +265,7 @@ class PodRun:
             if not missing:
                 return RetryCondition(openings.freed)
             openings.none_left()
-            return blocked_jobs.shared(RetryHint(openings.room, 1.0, openings), missing)
+            return self._slots_condition(RetryHint(openings.room, 1.0, openings), ask, missing)
         if hint.measure() >= 1:
             openings.recount(search.state(ask))
         if not missing or not openings.is_same_for(map(search.ask, job.pending.values()), hint):
@@ -273,7 +273,13 @@ class PodRun:
         if hint.measure() >= 1:
             # Job filters refuse slots that the hints count. Without this the job would be retried in every session.
             hint = blocked_jobs.after_change(hint)
-        return blocked_jobs.shared(hint, missing)
+        return self._slots_condition(hint, ask, missing)
+
+    def _slots_condition(self, hint: RetryHint, ask: Ask, missing: int) -> RetryCondition:
+        condition = self._ssn.blocked_jobs.shared(hint, missing)
+        if missing == 1 and not ask.task.held:
+            condition.request = ask.shape.request
+        return condition
 
     def _failed(self, task: Task, record: FitRecord, reasons: Reasons) -> None:
         reasons.fits[task] = record

@@ -15,6 +15,7 @@ from mypy_extensions import mypyc_attr
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
+    from vcsched.model.task import Request
 
 RETRY_S = 10.0
 """Seconds after which a job is retried if its failure may be due to tie-breaking or to the order of unequal pods."""
@@ -25,13 +26,14 @@ Measure = Callable[[], float]
 @mypyc_attr(weakrefs=True)
 class RetryCondition:
     """A condition that is met when `measure()` reaches `needed`. Without `needed`, it is met when the measure exceeds
-    its value at the last refusal."""
+    its value at the last refusal. `request` is set if it waits for one node to have that free."""
 
-    __slots__ = ("__weakref__", "_grows", "measure", "needed")
+    __slots__ = ("__weakref__", "_grows", "measure", "needed", "request")
 
     def __init__(self, measure: Measure, needed: float | None = None) -> None:
         self.measure = measure
         self._grows = needed is None
+        self.request: Request | None = None
         self.needed = 0.0 if needed is None else needed
 
     def refused(self) -> None:
@@ -66,6 +68,7 @@ class Blocked:
     queue: Queue
     conditions: tuple[RetryCondition, ...]
     may_be_bad_luck: bool  # other tie-breaking among equal nodes might have succeeded
+    filed_under: tuple[RetryCondition, ...] = ()  # the conditions that have it in their lines: its own or a size class
 
     def stands(self) -> bool:
         """Return whether the refusal still holds, which is while no condition is met."""

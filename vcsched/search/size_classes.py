@@ -1,0 +1,64 @@
+"""Size classes: requests that are rounded down, so that jobs of thousands of similar sizes share few retry
+conditions. No pod fits while its class does not."""
+
+from __future__ import annotations
+
+from math import floor, frexp, ldexp
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.waiting.blocked import RetryHint
+from vcsched.search.openings import ONE_BY_ONE
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.model.task import Request
+
+_BITS: Final = 2  # significant bits of an amount
+
+
+def size_class_hint(state: ClusterState, request: Request) -> RetryHint:
+    """Return a hint that is met while some node has the amounts of a request's class free."""
+    amounts = tuple([(column, _rounded_down(amount) - EPSILON) for column, amount in request.items if amount])
+    return RetryHint(_SizeClass(state, amounts).nodes, 1.0, ("size class", amounts))
+
+
+def _rounded_down(amount: float) -> float:
+    fraction, exponent = frexp(amount)
+    return ldexp(floor(ldexp(fraction, _BITS)), exponent - _BITS)
+
+
+class _SizeClass:
+    """The rows of the nodes that have some amounts free, updated from the change log."""
+
+    def __init__(self, state: ClusterState, amounts: tuple[tuple[int, float], ...]) -> None:
+        self._state, self._amounts = state, amounts
+        self._position = -1
+        self._rows: set[int] = set()
+
+    def nodes(self) -> float:
+        log = self._state.room_log
+        if self._position != log.position:
+            if (changed := log.few_since(self._position, ONE_BY_ONE)) is None:
+                self._read_all()
+            else:
+                self._read(changed)
+            self._position = log.position
+        return float(len(self._rows))
+
+    def _read(self, rows: list[int]) -> None:
+        future = self._state.nodes.cells.future
+        for row in rows:
+            for column, amount in self._amounts:
+                if future[column][row] < amount:
+                    self._rows.discard(row)
+                    break
+            else:
+                self._rows.add(row)
+
+    def _read_all(self) -> None:
+        table = self._state.nodes
+        fits = table.alive[: table.n]
+        for column, amount in self._amounts:
+            fits = fits & (table.future[column, : table.n] >= amount)
+        self._rows = set(fits.nonzero()[0].tolist())

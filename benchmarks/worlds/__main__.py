@@ -12,65 +12,24 @@ It prints one line for each kind of session, in CPU seconds:
 from __future__ import annotations
 
 import argparse
-import os
-import signal
-import statistics
-import time
-from collections import Counter
 from pathlib import Path
-from typing import Any
 
+from benchmarks.sampler import Sampler
 from benchmarks.worlds.play import SHIPPED, Play, Played
 from benchmarks.worlds.scenes import WORLDS
 
 
 class Sampled(Play):
-    """Samples the stack during sessions, and ends the program when one takes more than `limit_s` of CPU."""
+    """A Play whose sessions are sampled."""
 
-    def watch(self, limit_s: float, *, profiles: bool) -> None:
-        self._limit_s, self._profiles = limit_s, profiles
-        self._samples: Counter[str] = Counter()
-        self._ticks, self._began = 0, 0.0
-        signal.signal(signal.SIGPROF, self._sample)
+    sampler: Sampler
 
     def decide(self) -> float:
-        self._began = time.thread_time()
-        signal.setitimer(signal.ITIMER_PROF, *[0.005 if self._profiles else 0.5] * 2)
-        seconds = super().decide()
-        signal.setitimer(signal.ITIMER_PROF, 0)
-        return seconds
+        with self.sampler.sampling():
+            return super().decide()
 
     def say(self, label: str, sessions: list[Played]) -> None:
-        seconds, bound, evicted, writes = zip(*sessions, strict=True)
-        waiting = sum("nodeName" not in pod["spec"] for pod in self.scene.pods.values())
-        print(
-            f"{label:7} median {statistics.median(seconds):7.3f} s  worst {max(seconds):7.3f} s"
-            f"  all {sum(seconds):7.2f} s"
-            f"  {sum(bound):6,} bound {sum(evicted):6,} evicted {sum(writes):7,} writes {waiting:6,} wait", flush=True,
-        )  # fmt: skip
-        self._say_profile()
-
-    def _say_profile(self) -> None:
-        for place, count in self._samples.most_common(45 if self._profiles and self._ticks > 20 else 0):
-            print(f"    {count / self._ticks:4.0%} {place}", flush=True)
-        self._samples.clear()
-        self._ticks = 0
-
-    def _sample(self, _: int, frame: Any) -> None:
-        places = set()
-        while frame is not None:
-            if "/vcsched/" in (file := frame.f_code.co_filename):
-                places.add(f"{file.rpartition('/vcsched/')[2]}:{frame.f_lineno} {frame.f_code.co_name}")
-            frame = frame.f_back
-        self._samples.update(places)
-        self._ticks += 1
-        if time.thread_time() - self._began > self._limit_s:
-            print(
-                f"given up after {self._limit_s:g} s in one session; {self.stage.cache.binder.sent:,} bound so far",
-                flush=True,
-            )
-            self._say_profile()
-            os._exit(1)
+        self.sampler.say(label, sessions, sum("nodeName" not in pod["spec"] for pod in self.scene.pods.values()))
 
 
 def main() -> None:
@@ -86,7 +45,7 @@ def main() -> None:
     scene = WORLDS[args.world](args.nodes)
     print(f"{args.world}{' with reclaim and preempt' * args.evict}: {args.nodes:,} nodes, {len(scene.pods):,} pods")
     play = Sampled(scene, args.conf, evict=args.evict)
-    play.watch(args.limit, profiles=args.profile)
+    play.sampler = Sampler(play.stage.cache, args.limit, profiles=args.profile)
     play.say("fill", play.fill())
     play.say("steady", play.steady(args.sessions))
     play.say("quiet", play.quiet())

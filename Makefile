@@ -11,7 +11,7 @@ NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak bench bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -90,6 +90,9 @@ soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 
 
 bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.json
 	$(BIN)/python -m benchmarks quick
+
+bench-check: $(READY) ## Fail above 1.3 times the CPU time of the last release, in under five minutes (ONLY=cloud)
+	$(BIN)/python -m benchmarks.check $(addprefix --only ,$(ONLY)) $(addprefix --baseline ,$(BASELINE))
 
 bench-full: $(READY) ## Measure at full size
 	$(BIN)/python -m benchmarks full

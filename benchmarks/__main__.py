@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from pathlib import Path
 
@@ -31,6 +32,7 @@ def main(
     unknown = set(names) - set(SUITES[suite])
     if unknown:
         raise click.BadParameter(f"{suite} has {', '.join(SUITES[suite])}", param_hint=f"--only {min(unknown)}")
+    os.environ.setdefault("PYTHONHASHSEED", "0")  # every process of a benchmark makes the same decisions
     tree = baseline.checkout(commit, OUT / "baselines") if commit else None
     console = Console(width=None if sys.stdout.isatty() else 160)
     results: list[runner.Result] = []

@@ -17,7 +17,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from benchmarks import runner
-from benchmarks.catalogue import SUITES, TARGET_COMMIT, TARGETS
+from benchmarks.catalogue import SUITES, TARGETS
 from benchmarks.figures import Figure, ratio
 
 HERE = Path(__file__).resolve().parent
@@ -32,7 +32,8 @@ from benchmarks.runner import SWITCH_INTERVAL_S
 benchmarks.__path__.append(ours)
 sys.setswitchinterval(SWITCH_INTERVAL_S)
 benchmark = SUITES.get(suite, {}).get(name) or getattr(importlib.import_module(module), function)
-pathlib.Path(result).write_text(json.dumps({figure.name: figure.cpu for figure in benchmark()}))
+figures = [(each.name, each.unit, each.values, each.more_is_better, each.cpu) for each in benchmark() if each.cpu]
+pathlib.Path(result).write_text(json.dumps(figures))
 """
 
 
@@ -68,14 +69,14 @@ def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
         if result.failure or not any(figure.cpu for figure in result.figures):
             return result
         try:
-            theirs = _cpu_times(suite, name, tree)
+            theirs = timed_figures(suite, name, tree)
         except subprocess.CalledProcessError as error:
             result.failure = f"the baseline cannot run this benchmark:\n{error.stderr}"
             return result
         for figure in result.figures:
-            if figure.cpu and theirs.get(figure.name):
-                ratios.setdefault(figure.name, []).append(time_ratio(figure, theirs[figure.name]))
-    targets = TARGETS.get((suite, name), {}) if tree.name.startswith(TARGET_COMMIT) else {}
+            if figure.cpu and figure.name in theirs:
+                ratios.setdefault(figure.name, []).append(time_ratio(figure, theirs[figure.name].cpu))
+    targets = TARGETS.get(tree.name[:7], {}).get((suite, name), {})
     for of, values in ratios.items():
         result.figures.append(ratio(f"{of}, to {tree.name[:7]}", values, at_most=targets.get(of, targets.get("*"))))
     return result
@@ -87,8 +88,8 @@ def time_ratio(figure: Figure, baseline: list[float]) -> float:
     return theirs / ours if figure.more_is_better else ours / theirs
 
 
-def _cpu_times(suite: str, name: str, tree: Path) -> dict[str, list[float]]:
-    """Run a benchmark in the baseline's tree, and return `Figure.cpu` by the name of each figure."""
+def timed_figures(suite: str, name: str, tree: Path) -> dict[str, Figure]:
+    """Run a benchmark in a checkout, and return the figures that have CPU times, by name."""
     benchmark = SUITES[suite][name]
     with TemporaryDirectory() as folder:
         result = Path(folder, "figures.json")
@@ -101,4 +102,4 @@ def _cpu_times(suite: str, name: str, tree: Path) -> dict[str, list[float]]:
             text=True,
             check=True,
         )
-        return json.loads(result.read_text())
+        return {fields[0]: Figure(*fields) for fields in json.loads(result.read_text())}

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from benchmarks import small
 from benchmarks.campus import measure as campus
 from benchmarks.campus import memory, questions, restricted
+from benchmarks.cloud import measure as cloud
 from benchmarks.figures import Figure
 from benchmarks.measures import (
     atonce,
@@ -81,6 +83,8 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "sized-evict": worlds.sized_evict,
         "churn": worlds.churn,
     },
+    "cloud": {"shipped": cloud.shipped, "evict-pods": cloud.evict_pods, "evict-gangs": cloud.evict_gangs},
+    "check": {"campus": campus.small_shipped, "cloud": small.cloud, "serving": small.serving, "backlog": small.backlog},
     "full": {
         "idle-large": idle.large,
         "queues": queues.tree,
@@ -115,14 +119,29 @@ SUITES: dict[str, dict[str, Benchmark]] = {
 }
 LONG = {"packing-all", "packing-shares", "vcjobs"}  # run only if asked for
 
-TARGET_COMMIT = "a5bf563"
-TARGETS: dict[tuple[str, str], dict[str, float]] = {
-    **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
-    ("quick", "campus"): {"*": 1.25},
-    ("quick", "shipped"): {"*": 1.25},
-    ("worlds", "backlog"): {"steady session": 1 / 20},
-    ("worlds", "spark"): {"fill": 1 / 3},
-    ("worlds", "churn"): {"steady session": 1 / 2},
-    ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
+LAST_RELEASE = "444572a"  # the baseline of `make bench-check`
+TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
+    "a5bf563": {
+        **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
+        ("quick", "campus"): {"*": 1.25},
+        ("quick", "shipped"): {"*": 1.25},
+        ("worlds", "backlog"): {"steady session": 1 / 20},
+        ("worlds", "spark"): {"fill": 1 / 3},
+        ("worlds", "churn"): {"steady session": 1 / 2},
+        ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
+    },
+    "444572a": {
+        ("cloud", "shipped"): {"steady session": 1 / 8},
+        ("cloud", "evict-pods"): {
+            "steady session": 1 / 10,
+            "slowest steady session": 1 / 25,
+            "quiet session, 200 nodes": 1 / 50,
+        },
+        ("cloud", "evict-gangs"): {
+            "steady session": 1 / 20,
+            "slowest steady session": 1 / 15,
+            "quiet session, 200 nodes": 1 / 50,
+        },
+    },
 }
-"""The most CPU time that a figure may take, as a ratio to `TARGET_COMMIT`, by benchmark and figure ("*": all)."""
+"""The most CPU time that a figure may take, as a ratio to a baseline, by commit, benchmark and figure ("*": all)."""

@@ -29,4 +29,4 @@ def test_a_ratio_to_the_baseline_compares_median_cpu_times(more_is_better: bool,
 
 
 def test_every_target_belongs_to_a_benchmark() -> None:
-    assert [(suite, name) for suite, name in TARGETS if name not in SUITES[suite]] == []
+    assert [(suite, name) for each in TARGETS.values() for suite, name in each if name not in SUITES[suite]] == []

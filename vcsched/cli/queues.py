@@ -19,7 +19,7 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
     """Show the tree of queues with their usage and shares of one resource.
 
     A queue lends the part of its share that it does not use, and borrows what it uses beyond its share.
-    With the plugin fairshare, AVERAGE is its recent average usage.
+    With the plugin fairshare, AVERAGE is its recent average usage. A queue that is not open has its state at the end.
     """
     show(ask(daemon, token, "/queues", {"resource": resource}), output, lines)
 
@@ -36,4 +36,5 @@ def lines(answer: dict[str, Any], _: bool = False) -> Iterator[str]:
         name = "  " * row["depth"] + row["name"]
         amounts = "".join(f"{row.get(column, '-'):>11}" for column in columns)
         said = next((f"  {word} {row[word]}" for word in ("lent", "borrowed") if word in row), "")
+        said += f"  {row['state']}" if "state" in row else ""
         yield f"{name:<{width}} {row['jobs']:>5} {row['waits']:>5}{amounts}{said}"

@@ -13,6 +13,7 @@ from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
 from vcsched.daemon.questions.waiting import all_waiting
+from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
 from vcsched.model.queue import ROOT
 
@@ -41,10 +42,13 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
                 depth,
                 waits[queue.name],
                 len(queue.jobs),
+                state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
                 **_amounts(scheduler, queue, name, column, written),
             )
             for queue, depth in _tree(cluster_state.queues)
         ],
+        offered=[each for each, amount in total.items() if amount],
+        ignored=ignored_fields(scheduler),
     )
 
 

@@ -272,7 +272,7 @@ class AboutNode(Versioned):
 
 
 class Share(Answer, omit_defaults=True):
-    """A queue, so deep in the tree; what it has none of is left out."""
+    """A queue, so deep in the tree; what it has none of is left out, and so is the `state` Open."""
 
     name: str
     depth: int
@@ -285,25 +285,31 @@ class Share(Answer, omit_defaults=True):
     lent: str = ""
     borrowed: str = ""
     average: str = ""
+    state: str = ""
 
 
 class Queues(Versioned):
-    """`queues`: each after its parent."""
+    """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
+    no plugin reads, each with the cause."""
 
     resource: str
     total: str
     queues: list[Share]
+    offered: list[str] = []
+    ignored: dict[str, str] = {}
 
 
 # ------------------------------------------------------------------ what if, and when
 
 
 class Planned(Prediction, tag_field="formatVersion", tag=ANSWER, kw_only=True):
-    """`plan -f`: what would become of one job of the manifest."""
+    """`plan -f`: what would become of one job of the manifest. `never`, for a manifest of one job: why it could not
+    start even if all other jobs had ended."""
 
     job: str
     queue: str
     note: str = ""
+    never: str = ""
 
 
 class Compared(Versioned):

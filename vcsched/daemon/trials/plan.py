@@ -20,6 +20,7 @@ from vcsched.daemon.trials.conf_check import as_meant
 from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
+from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import TRIAL_S, outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
 from vcsched.framework import reasons
@@ -70,12 +71,15 @@ def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
     keys = list(names)
     caveats = {f"{each.namespace}/{each.name}": caveat(each.given) for each in entries if each.is_workload}
     planned: list[Planned] = []
+    is_limited = "capability" not in ignored_fields(life.scheduler)
+    obstacle = never(life.scheduler, cluster_state.jobs[keys[0]], has_capabilities=is_limited) if len(keys) == 1 else ""
 
     def told(key: str, found: Prediction) -> Planned:
         job = cluster_state.jobs[key]
         name = names[key] or called(job)
         note = caveats.get(name, "") if found.starts and job.pending else ""
-        return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note)
+        lasting = "" if found.starts else obstacle
+        return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note, never=lasting)
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]] + idle)
     for key in keys:
@@ -142,8 +146,15 @@ def _check_is_read(cache: SchedulerCache, scheduler: Scheduler, field: str, reso
     offered = cache.cluster_state.space.index
     if field != "weight" and resource not in offered:
         raise UnusableError(f"no node offers {resource}; the resources are {', '.join(offered)}")
-    if {entry.name for entry in scheduler.configuration.entries()}.isdisjoint(READERS[field]):
-        raise UnusableError(f"{field} would be ignored: the configuration lacks plugin {' or '.join(READERS[field])}")
+    if cause := ignored_fields(scheduler).get(field):
+        raise UnusableError(f"{field} would be ignored: {cause}")
+
+
+def ignored_fields(scheduler: Scheduler) -> dict[str, str]:
+    """Return the fields of a queue that no configured plugin reads, each with the cause."""
+    plugins = {entry.name for entry in scheduler.configuration.entries()}
+    unread = {field: readers for field, readers in READERS.items() if plugins.isdisjoint(readers)}
+    return {field: f"the configuration lacks plugin {' or '.join(readers)}" for field, readers in unread.items()}
 
 
 def _compared(life: Life, change: Callable[[Life], None]) -> Compared:

@@ -1,0 +1,68 @@
+"""Why a job could not start even if all other jobs had ended. `submit` refuses such a job.
+
+The reason of a waiting job does not say that: in a full cluster it is "no room", also for a misspelt node label.
+Taints, cordons and affinities are not considered, so a job without such an obstacle may still wait for ever.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from vcsched.framework.notices import closed
+from vcsched.kube.keys import TOPOLOGY_REQUIRED
+from vcsched.model.amounts.resources import human
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+MOST_VALUES = 10
+
+
+def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
+    """Return the lasting obstacle of a job, or "". Amounts are checked only if all its pods are pending and equal."""
+    if job.denial or job.queue is None:
+        return job.denial or f"queue {job.queue_name} does not exist"
+    if not job.queue.is_open(scheduler.compat.stateless_queue_closed):
+        return closed(job.queue)
+    task = next(iter(job.pending.values()), None)
+    if task is None or len(job.pending) < len(job.tasks):
+        return ""
+    kind = task.request, task.pod.spec.node_selector
+    if any((each.request, each.pod.spec.node_selector) != kind for each in job.pending.values()):
+        return ""
+    state, pods = scheduler.cache.cluster_state, max(job.min_available, 1)
+    for name, amount in task.request.by_name.items() if has_capabilities else ():
+        limit = state.queue_table.cells.capability[state.space.index[name]][job.queue.row]
+        if 0 < limit < (needed := amount * pods):
+            return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
+    return _lack_of_nodes(state, task, pods)
+
+
+def _lack_of_nodes(state: ClusterState, task: Task, pods: int) -> str:
+    nodes, selector = list(state.nodes_by_name.values()), task.pod.spec.node_selector
+    rack = task.pod.metadata.annotations.get(TOPOLOGY_REQUIRED, "")
+    for key, value in selector.items():
+        values = sorted({node.labels[key] for node in nodes if key in node.labels})
+        if not (nodes := [node for node in nodes if node.labels.get(key) == value]):
+            others = f"; the values of {key} are {', '.join(values[:MOST_VALUES])}" if values else ""
+            return f"no node matches {','.join(map('='.join, selector.items()))}{others}"
+    which = "selected node" if selector else "node"
+    if not (nodes := [node for node in nodes if not rack or rack in node.labels]):
+        return f"no {which} has the label {rack}" if rack else "there is no node"
+    rows, fitting = [node.row for node in nodes], [pods] * len(nodes)
+    for name, amount in task.request.by_name.items():
+        offered = state.nodes.alloc[state.space.index[name], rows].tolist()
+        if amount > (most := max(offered)):
+            return f"each pod needs {name} {human(name, amount)}; the largest {which} has {human(name, most)}"
+        if amount:
+            fitting = [min(count, int(has // amount)) for count, has in zip(fitting, offered, strict=True)]
+    by_rack: Counter[str] = Counter()
+    for node, count in zip(nodes, fitting, strict=True):
+        by_rack[node.labels.get(rack, "")] += count
+    if (held := max(by_rack.values())) >= pods:
+        return ""
+    return f"the {which}s{f' of one {rack}' if rack else ''} hold at most {held:,} of its {pods:,} pods"

@@ -295,6 +295,23 @@ def test_a_grant_opens_the_questions_and_no_port_forward():
     assert {"ports": [{"port": 11251}]} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
 
 
+def test_a_grant_opens_the_page_and_a_shell():
+    objects = chart(user_access={"grants": [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]})
+    ports = objects["Service/vcsched-page"]["spec"]["ports"]
+
+    assert f"--page-address=:{ports[0]['port']}" in container(objects[SCHEDULER])["args"]
+    assert {"ports": ports} in objects["NetworkPolicy/vcsched-scheduler"]["spec"]["ingress"]
+    assert "pods/exec" in {resource for _, resource, *_ in rights(objects["ClusterRole/vcsched-user"])}
+
+
+def test_the_standard_roles_are_extended():
+    objects = chart()
+
+    for role in ("view", "edit"):
+        labels = objects[f"ClusterRole/vcsched-jobs-{role}"]["metadata"]["labels"]
+        assert labels[f"rbac.authorization.k8s.io/aggregate-to-{role}"] == "true"
+
+
 def test_without_the_admission_policies_a_grant_allows_no_commands():
     grants = [{"namespace": "vision", "subjects": [{"kind": "Group", "name": "team"}]}]
     objects = chart(user_access={"grants": grants}, custom={"admission_enable": False})

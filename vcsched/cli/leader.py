@@ -44,7 +44,7 @@ def send(login: Login, token: str, request: Request) -> tuple[int, bytes]:
     with connected(login) as cluster:
         pods = _replicas(cluster, home) if _may_forward(cluster, home) else None
     if pods is None:
-        return _proxied(login, home, token, request)
+        return proxied(login, home, token, request)
     if not pods:
         text = f"no scheduler pod runs in namespace {home} of {login.server}; give --scheduler-namespace or --daemon"
         raise NoSchedulerError(text)
@@ -101,15 +101,15 @@ def _forwarded(pod: Any, request: Request) -> tuple[int, bytes]:
         raise click.ClickException(text) from None
 
 
-def _proxied(login: Login, home: str, token: str, request: Request) -> tuple[int, bytes]:
-    """The API server removes the Authorization header, so the token travels in a header of its own."""
+def proxied(login: Login, home: str, token: str, request: Request, service: str = SERVICE) -> tuple[int, bytes]:
+    """Ask through a Service's proxy. That removes the Authorization header, so the token has a header of its own."""
     scheme, _, own = login.header.partition(" ")
     if not (token := token or (own if scheme == "Bearer" and not login.impersonation else "")):
         raise click.ClickException(
             f"you may not port-forward in namespace {home}, and your login has no bearer token to show the scheduler; "
             'give one, such as --token "$(kubectl create token SERVICEACCOUNT)"'
         )
-    path = f"/api/v1/namespaces/{home}/services/{SERVICE}/proxy{request.target}"
+    path = f"/api/v1/namespaces/{home}/services/{service}/proxy{request.target}"
     with connected(replace(login, impersonation=(*login.impersonation, (TOKEN_HEADER, token)))) as cluster:
         for left in reversed(range(_TRIES)):
             sending = cluster.client.request(request.method, path, request.body, "text/plain", None, request.timeout_s)

@@ -1,6 +1,7 @@
 """`vcsched ui`: the page of a scheduler in a cluster, on this machine.
 
-The leader is reached through the API server, as `kubectl port-forward` does, with the rights of whoever calls.
+The leader is reached through the API server, as `kubectl port-forward` does, with the rights of whoever calls. A user
+who may not read its lease gets `page_proxy` instead.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import socketserver
 import sys
 import threading
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +32,12 @@ CHUNK = 1 << 16
 @click.option("--lease", default="volcano", show_default=True, help="Name of the leader lease.")
 @click.option("--page-port", default=8090, show_default=True, help="Port of the scheduler's --page-address.")
 @click.option("--port", default=8090, show_default=True, help="Local port; 0 picks a free one.")
-def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str, page_port: int, port: int) -> None:
+@click.option(
+    "--token", default="", envvar="VCSCHED_TOKEN", help="Bearer token of a user of one namespace whose login has none."
+)
+def ui(
+    kubeconfig: Path | None, context: str | None, namespace: str, lease: str, page_port: int, port: int, token: str
+) -> None:
     """Serve the web page of a cluster's scheduler, until Ctrl-C. Each connection goes to the current leader.
 
     The scheduler must run with --page-address, as the one in deploy/ does.
@@ -41,7 +48,10 @@ def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str,
     from kubernetes.stream import portforward
     from urllib3.exceptions import HTTPError
 
+    from vcsched.cli.page_proxy import PageProxy
     from vcsched.kube.http.errors import LoginError
+    from vcsched.kube.http.kubeconfig import default_paths
+    from vcsched.kube.http.login import Login
     from vcsched.kube.http.official import api_client
 
     try:
@@ -49,6 +59,10 @@ def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str,
         leases = client.CoordinationV1Api(api)
         pod = leader(leases, namespace, lease)
     except (ApiException, ConfigException, HTTPError, LoginError) as error:
+        if isinstance(error, ApiException) and error.status == 403:
+            log_in = partial(Login.load, str(kubeconfig or default_paths()), context=context or "")
+            _serve(lambda address: PageProxy(address, log_in, namespace, token), port, "the jobs that you may list")
+            return
         raise click.ClickException(f"the leader cannot be found: {getattr(error, 'reason', '') or error}") from None
 
     def connect() -> socket.socket:
@@ -61,12 +75,16 @@ def ui(kubeconfig: Path | None, context: str | None, namespace: str, lease: str,
         found: socket.socket = portforward(forward, now, namespace, ports=str(page_port)).socket(page_port)
         return found
 
+    _serve(lambda address: Forwarder(address, connect), port, f"{namespace}/{pod}")
+
+
+def _serve(listen: Callable[[tuple[str, int]], socketserver.TCPServer], port: int, shown: str) -> None:
     try:
-        server = Forwarder(("127.0.0.1", port), connect)
+        server = listen(("127.0.0.1", port))
     except OSError as error:
         raise click.ClickException(f"cannot listen on port {port}: {error.strerror}; give another --port") from None
     with server:
-        click.echo(f"http://127.0.0.1:{server.server_address[1]} shows {namespace}/{pod}")
+        click.echo(f"http://127.0.0.1:{server.server_address[1]} shows {shown}")
         with contextlib.suppress(KeyboardInterrupt):
             server.serve_forever()
 

@@ -40,7 +40,7 @@ data:
             {{- if $custom.scheduler_pprof_enable }}
             - --enable-pprof=true
             {{- end }}
-            - --page-address=127.0.0.1:8090
+            - --page-address={{ empty .Values.user_access.grants | ternary "127.0.0.1" "" }}:8090
             - --leader-elect={{ $custom.leader_elect_enable }}
             - --leader-elect-resource-namespace={{ .Release.Namespace }}
             {{- if ne (include "vcsched.schedulerLease" .) "volcano" }}
@@ -94,7 +94,7 @@ data:
 {{- end }}
 {{- if .Values.user_access.grants }}
 {{- /* No selector names the API server. A question over the network needs a token that may list PodGroups. */}}
-{{- $ingress = list (dict "ports" (list (dict "port" 11251))) }}
+{{- $ingress = list (dict "ports" (list (dict "port" 11251))) (dict "ports" (list (dict "port" 8090))) }}
 {{- end }}
 {{ include "vcsched.surroundings" (merge (dict "port" 8080 "ingress" $ingress) $this) }}
 {{- end }}

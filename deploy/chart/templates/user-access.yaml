@@ -1,26 +1,29 @@
 {{- /* For users of `kubectl vcsched` with rights in one namespace. They reach the scheduler through the API server's
-proxy of one Service, and not by port-forward, which would show them every namespace. */}}
+proxy of two Services, and not by port-forward, which would show them every namespace. */}}
 {{- if and .Values.custom.scheduler_enable .Values.user_access.grants }}
 {{- $user := dict "root" . "component" "user" }}
 {{- $name := print .Release.Name "-user" }}
+{{- range $service, $port := dict "vcsched-questions" 11251 "vcsched-page" 8090 }}
+---
 apiVersion: v1
 kind: Service
 metadata:
-  name: vcsched-questions
-  namespace: {{ .Release.Namespace | quote }}
+  name: {{ $service }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "vcsched.labels" $user | nindent 4 }}
 spec:
   selector:
-    {{- include "vcsched.selector" (dict "root" . "component" "scheduler") | nindent 4 }}
+    {{- include "vcsched.selector" (dict "root" $ "component" "scheduler") | nindent 4 }}
   ports:
-    - { port: 11251, targetPort: healthz }
+    - { port: {{ $port }} }
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "vcsched.metadata" (merge (dict "suffix" "-questions") $user) }}
 rules:
-  - { apiGroups: [""], resources: [services/proxy], resourceNames: [vcsched-questions], verbs: [get, create] }
+  - { apiGroups: [""], resources: [services/proxy], resourceNames: [vcsched-questions, vcsched-page], verbs: [get, create] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -45,6 +48,10 @@ rules:
   - { apiGroups: [bus.volcano.sh], resources: [commands], verbs: [create] }
   {{- end }}
   - { apiGroups: [""], resources: [pods, pods/log, events], verbs: [get, list, watch] }
+  # submit checks that the claims of --volume exist.
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list] }
+  # shell
+  - { apiGroups: [""], resources: [pods/exec], verbs: [get, create] }
 {{- range .Values.user_access.grants }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

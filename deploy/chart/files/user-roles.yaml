@@ -1,0 +1,1 @@
+../../controllers/user-roles.yaml

@@ -1,0 +1,77 @@
+"""Serves the web page to a user of one namespace, through the API server's proxy and with the user's token."""
+
+from __future__ import annotations
+
+import mimetypes
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import click
+
+from vcsched.cli import leader
+from vcsched.cli.asking import TIMEOUT_S
+from vcsched.kube.http.errors import LoginError
+from vcsched.kube.http.login import Login
+
+SERVICE = "vcsched-page"
+_PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would lead to other paths of the API server
+
+
+class PageProxy(ThreadingHTTPServer):
+    """Passes requests on to the Service of the page in the namespace `home`."""
+
+    def __init__(self, address: tuple[str, int], log_in: Callable[[], Login], home: str, token: str) -> None:
+        self._log_in, self._login, self._home, self._token = log_in, log_in(), home, token
+        self.send(leader.Request("GET", "/", None, TIMEOUT_S))  # a missing grant ends the command at once
+        super().__init__(address, _Handler)
+
+    def send(self, request: leader.Request) -> tuple[int, bytes]:
+        """Return status and body of the answer. Raises `click.ClickException` or `LoginError`."""
+        status, body = leader.proxied(self._login, self._home, self._token, request, SERVICE)
+        if status in (401, 403):  # the token may have expired; the page asks again by itself
+            self._login = self._log_in()
+        return status, body
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: PageProxy
+
+    def do_GET(self) -> None:
+        path = self.path.partition("?")[0]
+        status, body = self._answer(path)
+        kind = "text/html" if path == "/" else mimetypes.guess_type(path)[0] or "application/json"
+        self.send_response(status)
+        self.send_header("Content-Type", f"{kind if status == 200 else 'text/plain'}; charset=utf-8")
+        self.send_header("Content-Security-Policy", "default-src 'self'; frame-ancestors 'none'")
+        self.send_header("X-Content-Type-Options", "nosniff")
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_POST(self) -> None:
+        self.do_GET()
+
+    def _answer(self, path: str) -> tuple[int, bytes]:
+        """The user's credentials are added here, so requests that other websites send are refused."""
+        host, length = self.headers.get("Host", ""), self.headers.get("Content-Length", "")
+        if (
+            host.partition(":")[0] not in ("127.0.0.1", "localhost")
+            or self.headers.get("Origin") not in (None, f"http://{host}")
+            or (path != "/" and self.headers.get("Sec-Fetch-Site") in ("cross-site", "same-site"))
+        ):
+            return 403, b"requests from pages of another origin are refused"
+        if not _PATH.fullmatch(path):
+            return 404, b"not found"
+        body = self.rfile.read(int(length)) if length.isdecimal() else None
+        try:
+            return self.server.send(leader.Request(self.command, self.path, body, TIMEOUT_S))
+        except (click.ClickException, LoginError) as error:
+            return 502, str(error).encode()
+
+    def handle(self) -> None:
+        with suppress(ConnectionError):  # the browser has left
+            super().handle()
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Log no requests."""

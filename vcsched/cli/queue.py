@@ -1,4 +1,4 @@
-"""`vcsched queue`: create, open and close queues."""
+"""`vcsched queue`: create, change, open, close and delete queues."""
 
 from __future__ import annotations
 
@@ -7,13 +7,15 @@ from typing import Any
 
 import click
 
-from vcsched.cli.asking import OUTPUT, show
-from vcsched.cli.cluster import connected
-from vcsched.cli.options import CLUSTER, checked_name
+from vcsched.cli.asking import OUTPUT, WrongUseError, ask, asks, show
+from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.options import CLUSTER, checked_name, together
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import COMMAND, send_command
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX
 from vcsched.kube.objects import KINDS, Queue
-from vcsched.kube.workloads.outline import at
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads.outline import Obj, at, items
 from vcsched.model.amounts.quantity import QuantityError, exact
 
 QUEUE = KINDS[Queue]
@@ -26,11 +28,14 @@ def _name(_: click.Context, __: click.Parameter, word: str) -> str:
     return checked_name(name if kind_of(kind) == "queue" else word, "queue name")
 
 
-def _amounts(_: click.Context, __: click.Parameter, text: str) -> dict[str, str]:
-    found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in text.split(",") if each)}
+def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str | None]:
+    """For `set`, RESOURCE- is None, which removes it in a merge patch."""
+    words = [each.strip() for each in text.split(",") if each]
+    removed = [each for each in words if ctx.command.name == "set" and each.endswith("-") and "=" not in each]
+    found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in words if each not in removed)}
     try:
         if all(name and exact(amount) >= 0 for name, amount in found.items()):
-            return found
+            return {**found, **{each[:-1]: None for each in removed}}
     except QuantityError:
         pass
     raise click.BadParameter(f"{text!r} is not {_AMOUNTS}, such as cpu=64,memory=1Ti")
@@ -38,38 +43,107 @@ def _amounts(_: click.Context, __: click.Parameter, text: str) -> dict[str, str]
 
 @click.group()
 def queue() -> None:
-    """Create, open and close queues. `vcsched queues` lists them."""
+    """Create, change, open, close and delete queues. `vcsched queues` lists them."""
+
+
+_FIELDS = together(
+    click.argument("name", callback=_name),
+    click.option("--weight", type=click.IntRange(1, 65535), help="Weight, for the proportion plugin; at first 1."),
+    click.option("--parent", default="", help="Parent queue."),
+    click.option(
+        "--capability", default="", callback=_amounts, metavar=_AMOUNTS, help="The most that the queue may use."
+    ),
+    click.option(
+        "--deserved", default="", callback=_amounts, metavar=_AMOUNTS, help="Deserved amount, for the capacity plugin."
+    ),
+    click.option(
+        "--guarantee", default="", callback=_amounts, metavar=_AMOUNTS, help="Amount that is kept free for the queue."
+    ),
+    click.option(
+        "--reclaimable/--no-reclaimable", default=None, help="Whether other queues may reclaim what it borrowed."
+    ),
+    click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
+    click.option(
+        "--force", is_flag=True, help="Accept what has no effect yet, such as a resource that no node offers."
+    ),
+    asks,
+)
 
 
 @queue.command(epilog="Example: vcsched queue create research --weight 2 --capability nvidia.com/gpu=64")
-@click.argument("name", callback=_name)
-@click.option(
-    "--weight",
-    default=1,
-    show_default=True,
-    type=click.IntRange(1, 65535),
-    help="Weight of the queue, for the proportion plugin.",
-)
-@click.option("--parent", default="", help="Parent queue.")
-@click.option("--capability", default="", callback=_amounts, metavar=_AMOUNTS, help="The most that the queue may use.")
-@click.option(
-    "--deserved", default="", callback=_amounts, metavar=_AMOUNTS, help="Deserved amount, for the capacity plugin."
-)
-@click.option(
-    "--guarantee", default="", callback=_amounts, metavar=_AMOUNTS, help="Amount that is kept free for the queue."
-)
-@click.option("--reclaimable/--no-reclaimable", default=True, help="Whether other queues may reclaim what it borrowed.")
-@click.option("--dry-run", is_flag=True, help="Have the API server check it, and create nothing.")
-@CLUSTER
-@OUTPUT
-def create(name: str, guarantee: dict[str, str], reclaimable: bool, dry_run: bool, output: str, **fields: Any) -> None:
-    """Create a queue."""
-    spec = {field: value for field, value in fields.items() if value} | {"reclaimable": reclaimable}
-    spec |= {"guarantee": {"resource": guarantee}} if guarantee else {}
+@_FIELDS
+def create(name: str, dry_run: bool, output: str, **fields: Any) -> None:
+    """Create a queue. A setting that the scheduler would ignore is refused."""
+    spec = {"weight": 1, "reclaimable": True} | _spec(**fields)
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name}, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
+
+
+@queue.command("set", epilog="Example: vcsched queue set research --capability nvidia.com/gpu=96,cpu-")
+@_FIELDS
+def set_queue(name: str, dry_run: bool, output: str, **fields: Any) -> None:
+    """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one."""
+    if not (spec := _spec(**fields)):
+        raise click.UsageError("give what is to change, such as --weight 2")
+    with connected() as cluster:
+        _existing(cluster, name)
+        made = cluster.request("PATCH", QUEUE.path(name=name), {"spec": spec}, {"dryRun": "All"} if dry_run else {})
+    show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
+
+
+def _spec(force: bool, daemon: str, token: str, **fields: Any) -> Obj:
+    """Return the given fields as a Queue's spec, after checking them."""
+    spec = {field: value for field, value in fields.items() if value or value is False}
+    if not force and (flaw := _without_effect(spec, daemon, token)):
+        raise WrongUseError(printable(f"{flaw} (--force sets it anyway)"))
+    return spec | ({"guarantee": {"resource": spec["guarantee"]}} if "guarantee" in spec else {})
+
+
+def _without_effect(fields: Obj, daemon: str, token: str) -> str:
+    """Return why the scheduler would ignore one of these fields, or "". Queues may be created before it runs."""
+    amounts = {field: value for field, value in fields.items() if isinstance(value, dict)}
+    settings = [(field, name) for field, value in amounts.items() for name in value if value[name] is not None]
+    settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
+    try:
+        answer = ask(daemon, token, "/queues", {}) if settings else {}
+    except click.ClickException as error:
+        click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
+        return ""
+    for field, name in settings:
+        # The scheduler may count a device class only once a pod claims it.
+        if name and DEVICE_CLASS_PREFIX not in name and name not in answer.get("offered", [name]):
+            return f"--{field}: no node offers {name}; the resources are {', '.join(answer['offered'])}"
+        if cause := answer.get("ignored", {}).get(field):
+            return f"--{field} would be ignored: {cause}"
+    return ""
+
+
+@queue.command()
+@click.argument("name", callback=_name)
+@click.option("--force", is_flag=True, help="Do not check for jobs. Pending ones then wait for a queue of this name.")
+@asks
+def delete(name: str, force: bool, daemon: str, token: str, output: str) -> None:
+    """Delete a queue that has no jobs and no queues below it."""
+    if name in ("root", "default"):
+        raise click.UsageError(f"the {name} queue cannot be deleted")
+    with connected() as cluster:
+        found = _existing(cluster, name)
+        for each in items(cluster.request("GET", QUEUE.path()), "items"):
+            if at(each, "spec.parent") == name != (child := each["metadata"]["name"]):
+                raise click.ClickException(f"queue {name} is the parent of {child}; delete or move that first")
+        if not force and ask(daemon, token, "/jobs", {"queue": name})["count"]:
+            step = "close it and let them end, or give --force"
+            raise click.ClickException(f"queue {name} has jobs, which `vcsched jobs -A -q {name}` lists; {step}")
+        cluster.request("DELETE", QUEUE.path(name=name))
+    show(found, output, lambda *_: [f"queue/{name} deleted"])
+
+
+def _existing(cluster: Cluster, name: str) -> Any:
+    if (found := cluster.find(QUEUE.path(name=name))) is None:
+        raise click.ClickException(f"there is no queue {name}; `vcsched queues` lists those that exist")
+    return found
 
 
 @queue.command("open")
@@ -94,8 +168,7 @@ def _set_state(name: str, action: str, states: tuple[str, ...], output: str) -> 
     """Ask the queue controller, which also changes the queues below. Where none runs, write the state."""
     path = QUEUE.path(name=name)
     with connected() as cluster:
-        if (found := cluster.find(path)) is None:
-            raise click.ClickException(f"there is no queue {name}; `vcsched queues` lists those that exist")
+        found = _existing(cluster, name)
         has_controller = at(cluster.find(QUEUE.path(name="root")), "status.state") is not None
         if name == "root" and action == "CloseQueue":
             raise click.UsageError("the root queue cannot be closed; close the queues below it")

@@ -125,7 +125,7 @@ def test_a_job_from_its_submission_to_its_end(stage, has_controllers):
     submit = "--context team submit --image torch --gpus 4 -q research --time 2h"
     assert (
         stage.run(f"{submit} --name first --pods 2 --label sweep=1 -- torchrun a.py").output
-        == "job.batch/first created\n"
+        == "job.batch/first created\nexpected start: now\n"
     )
     stage.until("jobs -n team", "job/first research Running 2/2 8")
     tried = stage.run(f"{submit} --pods 2 --dry-run")
@@ -415,18 +415,22 @@ def test_kubectl_finds_the_plugin_and_its_completion():
 
 
 def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage):
+    without_scheduler = f"submit --image a --daemon {asking.LOCAL}"
     stage.run("queue create shut")
     fine = stage.run("submit --image a --name fine -q shut --rack rack")
     stage.run("queue close shut")
-    waits = stage.run("submit --image a --name waits -q shut --rack rakc")
+    refused = stage.run(f"{without_scheduler} --name waits -q shut --rack rakc")
+    waits = stage.run(f"{without_scheduler} --name waits -q shut --rack rakc --force")
     stage.server.fault(verb="list", resource="nodes", code=403)
-    unchecked = stage.run("submit --image a --name unchecked --rack rakc")
+    unchecked = stage.run(f"{without_scheduler} --name unchecked --rack rakc")
     stage.run("cancel fine waits unchecked")
 
-    assert [(each.exit_code, each.stderr) for each in (fine, unchecked)] == [(0, "")] * 2
-    assert (waits.exit_code, waits.stdout) == (0, "job.batch/waits created\n")
-    assert "queue shut is Closed" in waits.stderr
-    assert "no node has the label rakc" in waits.stderr
+    assert (fine.exit_code, fine.stderr) == (0, "expected start: now\n")
+    assert (unchecked.exit_code, "has not checked the job" in unchecked.stderr) == (0, True)
+    assert (refused.exit_code, waits.exit_code, waits.stdout) == (1, 0, "job.batch/waits created\n")
+    for each in (refused, waits):
+        assert "queue shut is Closed" in each.stderr
+        assert "no node has the label rakc" in each.stderr
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from typing import Any
 import click
 import yaml
 
-from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, given
+from vcsched.cli.options import CLUSTER, SCHEDULER_NAMESPACE, default_namespace, given, together
 from vcsched.formats import ANSWER, too_new
 from vcsched.kube.http.errors import LoginError
 from vcsched.kube.printable import printable, printable_lines
@@ -50,7 +50,7 @@ OUTPUT = click.option(
     show_default=True,
     help="Output format; wide shows every detail.",
 )
-_OPTIONS = (
+SCHEDULER = together(
     CLUSTER,
     SCHEDULER_NAMESPACE,
     click.option(
@@ -65,15 +65,13 @@ _OPTIONS = (
         envvar="VCSCHED_TOKEN",
         help="Bearer token, for a daemon that is reached over the network; it must be allowed to list the PodGroups.",
     ),
-    OUTPUT,
 )
+"""The options that find the scheduler."""
 
 
 def asks(command: Callable[..., None]) -> Callable[..., None]:
     """Gives a command the options that find the scheduler, and `--output`."""
-    for option in reversed(_OPTIONS):
-        command = option(command)
-    return command
+    return SCHEDULER(OUTPUT(command))
 
 
 def show(answer: Any, output: str, lines: Callable[[Any, bool], Iterable[str]]) -> None:

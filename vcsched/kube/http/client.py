@@ -163,17 +163,18 @@ class Client:
         raise AssertionError("unreachable")
 
     async def lines(
-        self, path: str, params: Params, total_s: float, silence_s: float
+        self, path: str, params: Params, total_s: float, silence_s: float, *, keeps_rest: bool = False
     ) -> AsyncGenerator[list[bytes], None]:
         """The lines of a watch, in batches as they arrive, the first one empty: the server has agreed. Ends when the
         server ends the stream.
 
         Raises `ApiError` with status 0 when the stream is cut, stays silent for `silence_s` or lasts longer than
-        `total_s`. An unfinished last line is dropped, since the event is sent again after resuming.
+        `total_s`; 0 is no limit. An unfinished last line is dropped, since the event is sent again after resuming.
+        `keeps_rest` yields it, for a log.
         """
         self.fence.check()
         await self._bucket(path).take()
-        timeout = aiohttp.ClientTimeout(total=total_s, sock_connect=10, sock_read=silence_s)
+        timeout = aiohttp.ClientTimeout(total=total_s or None, sock_connect=10, sock_read=silence_s or None)
         used, began = self.login.credential, time.monotonic()
         try:
             async with asyncio.timeout(ANSWER_S):
@@ -201,6 +202,8 @@ class Client:
                     rest = parts.pop()
                     if parts:
                         yield parts
+                if rest and keeps_rest:
+                    yield [rest]
         except TimeoutError as error:
             raise ApiError(0, "Timeout", f"watch {path}: silent or too long") from error
         except (aiohttp.ClientError, OSError) as error:

@@ -1,0 +1,100 @@
+"""`logs` and `submit --follow` against scripted answers. tests/cluster has them on real kubelets."""
+
+import json
+from urllib.parse import parse_qsl, urlsplit
+
+import pytest
+from click.testing import CliRunner
+
+from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
+from vcsched.cli.logs import progress
+from vcsched.cli.main import main
+from vcsched.simulator.cluster import kubeconfig
+
+RUNS = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {"startedAt": "2026"}}}]}
+WAITS = {"phase": "Pending", "conditions": [{"type": "PodScheduled", "message": "no GPU is free"}]}
+
+
+def ended(code, **status):
+    containers = [{"name": "main", "state": {"terminated": {"exitCode": code}}}]
+    return {"phase": "Failed" if code else "Succeeded", "containerStatuses": containers, **status}
+
+
+class Script:
+    """The Job `t` of two pods. Each read of it is the next step: its condition, and the statuses of its pods."""
+
+    def __init__(self, steps, log):
+        self.steps, self.log, self.now = list(steps), log, steps[0]
+
+    def __call__(self, request):
+        url = urlsplit(request.path)
+        *_, name, last = url.path.split("/")
+        if last == "log":
+            return 200, self.log(name, dict(parse_qsl(url.query))).encode()
+        if last == "t" and self.steps:
+            self.now = self.steps.pop(0)
+        job = {
+            "metadata": {"name": "t", "namespace": "default", "uid": "u"},
+            "spec": {"completionMode": "Indexed", "completions": 2},
+            "status": {"conditions": [{"type": self.now[0], "status": "True"}]},
+        }
+        meta = {"creationTimestamp": "2026-01-01T00:00:00Z", "ownerReferences": [{"uid": "u"}]}
+        pods = [
+            {"metadata": meta | {"name": f"t-{n}", "uid": str(n)}, "status": each}
+            for n, each in enumerate(self.now[1:])
+        ]
+        answers = {
+            "apis": {"groups": [{"name": "batch", "versions": [{"version": "v1", "groupVersion": "batch/v1"}]}]},
+            "v1": {"resources": [{"name": "jobs"}]},
+            "jobs": job if request.command == "POST" else {"items": [job]},
+            "t": job,
+            "pods": {"items": pods},
+            "selfsubjectaccessreviews": {"status": {"allowed": False}},
+        }
+        return (200, json.dumps(answers[last]).encode()) if last in answers else (404, b"{}")
+
+
+@pytest.fixture
+def run(serve, tmp_path, monkeypatch):  # noqa: F811
+    def invoke(line, *steps, log=lambda pod, _: f"2026-01-01T00:00:01Z from {pod}"):
+        (tmp_path / "config").write_text(kubeconfig(serve(Script(steps, log))))
+        return CliRunner().invoke(main, [f"--kubeconfig={tmp_path / 'config'}", *line.split()])
+
+    monkeypatch.setattr(progress, "POLL_S", 0.02)
+    return invoke
+
+
+def test_logs_wait_for_the_start_and_name_the_rank_of_each_line(run):
+    done = run("logs job/t", ("", WAITS, WAITS), ("", WAITS, WAITS), ("", RUNS, RUNS))
+
+    assert (done.stdout, done.stderr) == ("[0] from t-0\n[1] from t-1\n", "job/t waits: no GPU is free\n")
+    assert run("logs job t --rank 1", ("", RUNS, RUNS)).stdout == "[1] from t-1\n"
+    assert "its ranks are 0 to 1" in run("logs job/t --rank 2", ("", RUNS, RUNS)).stderr
+
+
+def test_a_stream_that_is_closed_early_is_resumed_and_no_line_comes_twice(run):
+    def log(_, query):
+        return "2026-01-01T00:00:01Z one\n" + "2026-01-01T00:00:02Z two\n" * ("sinceTime" in query)
+
+    assert run("logs -f job/t", ("", RUNS), ("Complete", ended(0)), log=log).stdout == "[0] one\n[0] two\n"
+
+
+def test_a_log_cannot_move_the_cursor(run):
+    done = run("logs job/t", ("", RUNS), log=lambda *_: "2026-01-01T00:00:01Z 1%\r2% \x1b[2J\r\n")
+
+    assert done.stdout == "[0] 1%\n[0] 2% \\u001b[2J\n"
+
+
+@pytest.mark.parametrize(
+    ("last", "status", "said"),
+    [
+        (("Complete", ended(0)), 0, "completed"),
+        (("Failed", ended(0), ended(7)), 7, "failed: rank 1 exited with code 7"),
+        (("Failed", ended(137, reason="DeadlineExceeded")), 137, "failed: rank 0 reached its time limit"),
+    ],
+)
+def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
+    done = run("submit --image a --name t --follow", ("", WAITS), last)
+
+    assert (done.exit_code, done.stderr.splitlines()[-1]) == (status, f"job/t {said}")
+    assert "[0] from t-0" in done.stdout

@@ -1,0 +1,130 @@
+"""`submit`, `shell` and `queue` against the embedded API server, with the scheduler as the chart installs it."""
+
+# ruff: noqa: F811
+
+import json
+import signal
+
+import pytest
+import yaml
+
+from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
+from vcsched.kube import keys
+
+
+@pytest.fixture(scope="module")
+def has_controllers():
+    return True
+
+
+def job_of(stage, flags):
+    return next(yaml.safe_load_all(stage.run(f"submit --image a --dry-run {flags}").stdout))["spec"]
+
+
+@pytest.mark.slow
+def test_a_full_cluster_refuses_only_what_can_never_run_and_tells_when_the_rest_starts(stage):
+    stage.run("queue create small --capability nvidia.com/gpu=2")
+    assert stage.run("submit --image a --name full --pods 3 --gpus 4 --time 2h").stderr == "expected start: now\n"
+    stage.until("jobs", "job/full default Running 3/3")
+
+    for flags, said in {
+        "--gpus 5": "each pod needs nvidia.com/gpu 5; the largest node has 4",
+        "--gpus 1 --gpu-resource amd.com/gpu": "the largest node has 0",
+        "--gpus 3 --pods 4": "the nodes hold at most 3 of its 4 pods",
+        "--gpus 4 --pods 3 --rack rack": "the nodes of one rack hold at most 2 of its 3 pods",
+        "--gpus 4 --pods 2 --selector rack=b": "the selected nodes hold at most 1 of its 2 pods",
+        "--gpus 1 --gpu-type h100": f"the values of {keys.GPU_PRODUCT} are H100",
+        "--gpus 1 --rack rakc": "no node has the label rakc",
+        "--gpus 4 -q small": "queue small may use nvidia.com/gpu 2; the job needs 4",
+        "--priority-class hihg": "there is no PriorityClass hihg",
+        "--volume dta:/data": "there is no PersistentVolumeClaim dta",
+        "--secret tokn": "there is no Secret tokn",
+    }.items():
+        done = stage.run(f"submit --image a {flags}")
+        assert (done.exit_code, said in done.stderr) == (1, True), done.output
+    assert stage.names("Job", "batch/v1") == ["full"]
+
+    assert (
+        "expected start: in about"
+        in stage.run("submit --image a --name next --array 5 --gpus 4 --gpu-type H100").stderr
+    )
+    stage.run("cancel full")
+    stage.until("jobs", "job/next default Running 3/5")
+    stage.run("cancel next")
+    stage.until("jobs", "No jobs")
+
+
+def test_volumes_and_secrets_reach_the_container(stage):
+    pod = job_of(stage, "--volume d:/a --volume d:/b:ro --secret s --secret d:/c --workdir /a")["template"]["spec"]
+    (container,), (_, claim, secret) = pod["containers"], pod["volumes"]
+
+    assert (claim["persistentVolumeClaim"], secret["secret"]) == ({"claimName": "d"}, {"secretName": "d"})
+    assert [tuple(each.values()) for each in container["volumeMounts"][1:]] == [
+        (claim["name"], "/a"),
+        (claim["name"], "/b", True),
+        (secret["name"], "/c"),
+    ]
+    assert (container["workingDir"], container["envFrom"]) == ("/a", [{"secretRef": {"name": "s"}}])
+
+
+def test_a_failed_index_ends_a_gang_but_not_an_array(stage):
+    fields = "completions", "parallelism", "backoffLimitPerIndex", "maxFailedIndexes"
+
+    assert list(map(job_of(stage, "--pods 4 --retries 2").get, fields)) == [4, 4, 2, 0]
+    assert list(map(job_of(stage, "--array 0-9%2").get, fields)) == [10, 2, 3, None]
+
+
+def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    assert "kubectl is not on the PATH" in stage.run("shell --image a").stderr
+    (tmp_path / "kubectl").write_text('#!/bin/sh\necho "$@" >"$0.args"; exit 5')
+    (tmp_path / "kubectl").chmod(0o755)
+
+    done = stage.run("shell --image a --name mine nvidia-smi -L")
+
+    assert (done.exit_code, "mine" in stage.names("Job", "batch/v1")) == (5, False), done.output
+    assert (tmp_path / "kubectl.args").read_text().endswith(" -- nvidia-smi -L\n")
+
+
+def test_a_queue_is_changed_closed_and_deleted_once_it_is_empty(stage):
+    assert (
+        stage.run("queue create lab --capability cpu=1,amd.com/gpu=1,memory=1Gi --no-reclaimable --force").exit_code
+        == 0
+    )
+    spec = json.loads(stage.run("queue set lab --capability cpu=2,amd.com/gpu- -o json").stdout)["spec"]
+    assert (spec["capability"], spec["reclaimable"]) == ({"cpu": "2", "memory": "1Gi"}, False)
+    stage.run("submit --image a --name last -q lab --cpu 2")
+    stage.until("jobs", "job/last lab Running")
+
+    assert "queue lab has jobs" in stage.run("queue delete lab").stderr
+    stage.run("cancel last")
+    stage.run("queue close lab")
+    stage.until("queues", "Closed")
+    assert "cannot run: queue lab is Closed" in stage.run("submit --image a -q lab").stderr
+    stage.until("queue delete lab", "queue/lab deleted")
+    assert "there is no queue lab" in stage.run("queue set lab --weight 2").stderr
+
+
+@pytest.mark.parametrize(
+    ("line", "said"),
+    [
+        ("submit --image a --volume data", "with an absolute path"),
+        ("submit --image a --volume a:/x --secret b:/x/", "two volumes are mounted"),
+        ("submit --image a --workdir src", "no absolute path"),
+        ("submit --image a --selector a!=b", "not the key of a node label"),
+        ("submit --image a --gpu-type H100", "add --gpus"),
+        ("submit --image a --array 1-10", "from index 0"),
+        ("submit --image a --array 4 --pods 2", "independent single pods"),
+        ("submit --image a -f --dry-run", "leave out --dry-run"),
+        ("logs job/a job/b", "give one name"),
+        ("queue create q --capability gpu=4", "no node offers gpu; the resources are cpu"),
+        ("queue set default --deserved cpu=4", "lacks plugin capacity"),
+        ("queue set default", "give what is to change"),
+        ("queue delete default", "cannot be deleted"),
+    ],
+)
+def test_wrong_use_is_named(stage, line, said):
+    done = stage.run(line)
+
+    assert (done.exit_code, said in done.stderr) == (2, True), done.output

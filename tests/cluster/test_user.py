@@ -1,0 +1,172 @@
+"""A user with the chart's grant for one namespace runs jobs from start to end."""
+
+import json
+import os
+import pty
+import signal
+import subprocess
+import urllib.request
+
+import pytest
+
+from tests.cluster.kubectl import (
+    IMAGE,
+    JOBS,
+    SLEEP,
+    VCSCHED,
+    apply,
+    container,
+    forwarded,
+    get,
+    kubectl,
+    leader,
+    name_of,
+    running,
+    wait,
+)
+from tests.cluster.test_helm import helm, install, phase, vcjob
+
+GPU = "vcsched.io/test-gpu"
+POD = f"--image {IMAGE} --cpu 10m --gpu-resource {GPU}"
+TRAIN = """
+import os, signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+print(os.getcwd(), os.path.ismount("."), os.environ["WORD"], open("/keys/WORD").read())
+while not os.path.exists("/dev/shm/done"):
+    time.sleep(0.2)
+print("no newline", end="")
+"""
+
+
+class User:
+    def __init__(self, kubeconfig):
+        self.command = [VCSCHED, f"--kubeconfig={kubeconfig}"]
+
+    def run(self, line, *more, given=""):
+        return subprocess.run([*self.command, *line.split(), *more], input=given, capture_output=True, text=True)
+
+    def start(self, out, line, *more, stdin=subprocess.DEVNULL):
+        with out.open("w") as file:
+            return subprocess.Popen([*self.command, *line.split(), *more], stdin=stdin, stdout=file, stderr=file)
+
+
+@pytest.fixture(scope="module")
+def user(empty_cluster, tmp_path_factory):
+    """Two nodes have one GPU each."""
+
+    def offer(count):
+        patch = json.dumps({"status": {"capacity": {GPU: count}, "allocatable": {GPU: count}}})
+        for node in [node for node in get("nodes") if not node["spec"].get("taints")][:2]:
+            kubectl("patch", "node", name_of(node), "--subresource=status", "--type=merge", "-p", patch)
+
+    offer("1")
+    grant = {"namespace": JOBS, "subjects": [{"kind": "ServiceAccount", "name": "user", "namespace": JOBS}]}
+    install("--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1")
+    leader()
+    kubectl("create", "serviceaccount", "user")
+    config = json.loads(kubectl("config", "view", "--minify", "--flatten", "-o", "json"))
+    config["users"][0]["user"] = {"token": kubectl("create", "token", "user").strip()}
+    config["contexts"][0]["context"]["namespace"] = JOBS
+    path = tmp_path_factory.mktemp("user") / "kubeconfig"
+    path.write_text(json.dumps(config))
+    yield User(path)
+    helm("uninstall", "vcsched")
+    kubectl("delete", "pv", JOBS, "--ignore-not-found", "--wait=false")
+    offer(None)
+
+
+def test_a_job_on_two_nodes_with_a_volume_is_followed_through_an_eviction(user, tmp_path):
+    both, size = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}, {"storage": "1Mi"}
+    volume = both | {"capacity": size, "hostPath": {"path": "/tmp"}}
+    claim = both | {"resources": {"requests": size}, "volumeName": JOBS}
+    for kind, spec in ("PersistentVolume", volume), ("PersistentVolumeClaim", claim):
+        apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": JOBS}, "spec": spec})
+    kubectl("create", "secret", "generic", "words", "--from-literal=WORD=hello")
+    data, out = f"--volume {JOBS}:/data:ro --workdir /data --secret words --secret words:/keys", tmp_path / "out"
+
+    submit = user.start(out, f"submit {POD} {data} --name train --pods 2 --gpus 1 --time 1h -f python -uc", TRAIN)
+    wait(lambda: out.read_text().count("] /data True hello hello\n") == 2 or submit.poll())
+    assert len({pod["spec"]["nodeName"] for pod in running("train")}) == 2, out.read_text()
+    evicted = name_of(running("train")[1])
+    eviction = json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": evicted}})
+    kubectl("create", "--raw", f"/api/v1/namespaces/{JOBS}/pods/{evicted}/eviction", "-f", "-", given=eviction)
+    wait(lambda: out.read_text().count("[1] /data") == 2 or submit.poll())
+    for pod in running("train"):
+        kubectl("exec", name_of(pod), "--", "touch", "/dev/shm/done", ok=False)
+
+    assert submit.wait() == 0, out.read_text()
+    assert [out.read_text().count(each) for each in ("[0] /data", "] no newline\n", "train completed")] == [1, 2, 1]
+    assert user.run("logs train --rank 0").stdout == "[0] /data True hello hello\n[0] no newline\n"
+    assert user.run("logs -f job/train --tail 0 --rank 0").returncode == 0
+
+
+def test_a_gang_ends_when_one_rank_has_used_its_retries(user):
+    program = f"import os; print('up'); os.environ['NODE_RANK'] == '1' and os._exit(7); {SLEEP}"
+
+    done = user.run(f"submit {POD} --name bad --pods 2 --gpus 1 --retries 1 -f python -uc", program)
+
+    assert (done.returncode, done.stdout.count("[1] up")) == (7, 2), done
+    assert "job/bad failed: rank 1 exited with code 7" in done.stderr
+    assert not running("bad")
+
+
+def test_the_tasks_of_an_array_go_on_after_one_fails(user):
+    program = "echo task $JOB_COMPLETION_INDEX; [ $JOB_COMPLETION_INDEX != 0 ]"
+
+    done = user.run(f"submit {POD} --array 3 --gpus 1 --retries 0 -f sh -c", program)
+
+    assert (done.returncode, sorted(done.stdout.splitlines()[1:])) == (1, [f"[{n}] task {n}" for n in range(3)]), done
+
+
+def test_what_can_never_run_is_refused(user):
+    for flags in ("--gpus 2", "--rack rakc", "--priority-class none", "-q none", "--volume none:/data"):
+        assert "Error: the job cannot run" in user.run(f"submit {POD} {flags}").stderr
+    assert not get("jobs.batch")
+
+
+def test_a_shell_says_why_it_waits_has_a_terminal_and_frees_its_gpu(user, tmp_path):
+    user.run(f"submit {POD} --name full --pods 2 --gpus 1 --time 1h python -c", SLEEP)
+    wait(lambda: len(running("full")) == 2)
+    (keyboard, terminal), out = pty.openpty(), tmp_path / "out"
+
+    shell = user.start(out, f"shell {POD} --name mine --gpus 1", stdin=terminal)
+    wait(lambda: "job/mine waits" in out.read_text() or shell.poll())
+    user.run("cancel full")
+    wait(lambda: "$ " in out.read_text() or shell.poll())
+    os.write(keyboard, b"tty; exit 5\n")
+
+    assert shell.wait() == 5, out.read_text()
+    for said in ("expected start: in about", "full uses 2 of 2", "/dev/pts/"):
+        assert said in out.read_text()
+    wait(lambda: not get("jobs.batch,pods"))
+
+
+def test_a_shell_ends_at_its_time_and_when_its_terminal_closes(user, tmp_path):
+    shell = user.start(out := tmp_path / "out", f"shell {POD} sh -c", "echo inside; sleep 3600")
+    timed = user.run(f"shell {POD} --time 15s", given="echo inside; sleep 3600\n")
+    assert (timed.stdout, "reached its time limit" in timed.stderr) == ("inside\n", True), timed
+    wait(lambda: "inside" in out.read_text())
+    shell.send_signal(signal.SIGHUP)
+
+    assert shell.wait() == 129
+    wait(lambda: not get("jobs.batch,pods"))
+
+
+def test_the_user_reads_and_suspends_a_vcjob_and_finds_it_on_the_page(user):
+    apply(vcjob("mine", container(f"print('up'); {SLEEP}")))
+
+    wait(lambda: "[worker-1] up" in user.run("logs mine").stdout)
+    with forwarded(*user.command, "ui", "--port=0") as url:
+        for path, text in ("/", b"<title>"), ("/js/app.js", b"import"), ("/api/jobs?state=runs", b"mine"):
+            assert text in urllib.request.urlopen(url + path).read()
+    assert user.run("suspend mine").stdout == "vcjob/mine suspended\n"
+    wait(lambda: phase("mine") == "Aborted")
+
+
+@pytest.mark.usefixtures("user")
+def test_the_standard_roles_cover_vcjobs_and_podgroups():
+    for role, expected in ("view", ["yes", "no"]), ("edit", ["yes", "yes"]):
+        kubectl("create", "rolebinding", role, f"--clusterrole={role}", f"--user={role}")
+        for kind in ("jobs.batch.volcano.sh", "podgroups.scheduling.volcano.sh"):
+            said = [kubectl("auth", "can-i", verb, kind, f"--as={role}", ok=False) for verb in ("list", "create")]
+            assert [each.strip() for each in said] == expected

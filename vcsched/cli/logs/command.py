@@ -1,0 +1,32 @@
+"""`vcsched logs`: the logs of all pods of a job. It needs the API server only, and not the scheduler."""
+
+from __future__ import annotations
+
+import click
+
+from vcsched.cli.cluster import connected
+from vcsched.cli.logs.progress import Progress, find
+from vcsched.cli.logs.streams import Logs
+from vcsched.cli.options import CLUSTER, NAMESPACE, checked_name, default_namespace
+from vcsched.cli.targets import kind_of
+
+
+@click.command(epilog="Example: vcsched logs -f job/train --rank 0")
+@click.argument("words", nargs=-1, required=True, metavar="KIND/NAME | [KIND] NAME")
+@click.option("-f", "--follow", is_flag=True, help="Stream the logs until the job ends, also of pods that start later.")
+@click.option("--rank", type=click.IntRange(0), help="Only the pods with this index.")
+@click.option("--tail", type=click.IntRange(0), help="Begin with only so many recent lines of each pod.")
+@NAMESPACE
+@CLUSTER
+def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | None, namespace: str) -> None:
+    """Print the logs of all pods of a job, each line after its rank or pod.
+
+    It waits until the job has started, and says on stderr why the job waits.
+    """
+    kind, _, name = "/".join(words).rpartition("/")
+    if "/" in kind:
+        raise click.UsageError("give one name, such as job/train, and its namespace with -n")
+    namespace = checked_name(namespace or default_namespace(), "namespace")
+    with connected() as cluster:
+        found = find(cluster, kind_of(kind) or kind.lower(), namespace, checked_name(name, "name"))
+        cluster.run(Logs(Progress(cluster.client, found, rank), follow=follow, tail=tail).print())

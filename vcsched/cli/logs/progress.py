@@ -1,0 +1,180 @@
+"""The pods of a job, why they wait, and how the job ended, as the API server reports them."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from contextlib import suppress
+from typing import Any
+
+import click
+import msgspec
+
+from vcsched.cli import workloads
+from vcsched.cli.cluster import Cluster
+from vcsched.cli.workloads import VCJOB, Found
+from vcsched.kube import keys
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import KINDS, ObjectMeta, Pod, PodGroup, Resource
+from vcsched.kube.printable import printable
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.discovery import served
+from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
+from vcsched.model.topology.ranks import rank_of
+
+POLL_S = 1.0
+"""The time between two lists of up to 100 pods. It grows with their number."""
+OUTAGE_S = 120.0
+"""Requests are retried for so long."""
+
+_PLAIN = {"pod": KINDS[Pod], "podgroup": KINDS[PodGroup]} | {
+    kind.lower(): Resource("apps", "v1", f"{kind.lower()}s", True, kind)
+    for kind in ("Deployment", "ReplicaSet", "StatefulSet")
+}
+_NAME_LABELS = {
+    "job": keys.BATCH_JOB_NAME,
+    "vcjob": keys.JOB_NAME,
+    "jobset": keys.JOBSET_NAME,
+    "trainjob": keys.JOBSET_NAME,
+    "mpijob": keys.KUBEFLOW_JOB_NAME,
+}
+_PHASES = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
+_ENDS = {"complete": "completed", "completed": "completed", "succeeded": "completed"}
+_ENDS |= {"failed": "failed", "terminated": "failed"}
+
+
+def find(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
+    """Return the job of a name that `jobs` prints; `kind` may be "". Raises `click.ClickException` or `ApiError`."""
+    if kind in ("cronjob", "rayservice", "pipelinerun", "queue", "node"):
+        raise click.UsageError(f"a {kind} has no pods of its own; name one of its jobs")
+    if (resource := _PLAIN.get(kind)) is not None:
+        source = kinds.Source(kind, resource.kind, resource.group, (resource.version,), resource.plural)
+        return Found(source, resource, cluster.request("GET", resource.path(namespace, name)))
+    versions = cluster.run(served(cluster.client.get, workloads._SOURCES.values()))
+    return workloads._one(cluster, versions, kind, namespace, name)
+
+
+def rank(pod: Obj) -> int | None:
+    """Return the index that a pod has in its Job or role, or None."""
+    found = rank_of(msgspec.convert(pod["metadata"], ObjectMeta))
+    return found[1] if found else None
+
+
+def say(message: str) -> None:
+    """Print a line about the job on stderr, apart from its logs."""
+    click.echo(printable(message), err=True)
+
+
+class Progress:
+    """A job as of the last `refresh`. `end` is "" until it is "completed", "failed" or "was deleted"."""
+
+    def __init__(self, client: Client, found: Found, only_rank: int | None = None) -> None:
+        self.client, self.found, self.only_rank = client, found, only_rank
+        self.namespace: str = found.obj["metadata"]["namespace"]
+        self.obj: Obj = found.obj
+        self.pods: list[Obj] = []
+        self.end = ""
+        self._said = ""
+        self._pause_s = 0.0
+        self._ranks: int | None = at(found.obj, "spec.completions") if self.is_indexed else None
+        if only_rank is not None and self._ranks and only_rank >= self._ranks:
+            raise click.UsageError(f"{found} has no rank {only_rank}; its ranks are 0 to {self._ranks - 1}")
+
+    @property
+    def is_indexed(self) -> bool:
+        return text(self.obj, "spec.completionMode") == "Indexed"
+
+    async def refresh(self) -> None:
+        """After a pause, read the job and then its pods, so that the pods of an ended job are final."""
+        await asyncio.sleep(self._pause_s)
+        try:
+            obj = await self._get(self.found.path)
+        except ApiError as error:
+            if error.status != 404:
+                raise
+            obj = {}
+        if at(obj, "metadata.uid") != self.obj["metadata"]["uid"]:
+            self.end = "was deleted"
+            return
+        states = [text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"]
+        states += [text(obj, path) for path in _PHASES]
+        self.obj, self.end = obj, next((_ENDS[each.lower()] for each in states if each.lower() in _ENDS), "")
+        pods = [obj] if self.found.source.name == "pod" else await self._list_pods()
+        self.pods = [pod for pod in pods if self.only_rank is None or rank(pod) == self.only_rank]
+        self.pods.sort(key=lambda pod: (rank(pod) or 0, pod["metadata"]["creationTimestamp"]))
+        self._pause_s = POLL_S * max(1, len(pods) / 100)
+
+    async def say_why_it_waits(self) -> None:
+        """Print why a pod has not started or none exists, whenever that changes."""
+        if not self.end and (why := await self._why()) and why != self._said:
+            say(f"{self.found} waits: {why}")
+            self._said = why
+
+    async def _why(self) -> str:
+        if at(self.obj, self.found.source.suspend) or at(self.obj, "status.state.phase") == "Aborted":
+            return "it is suspended"
+        if not self.pods:
+            which = "" if self.only_rank is None else f" of rank {self.only_rank}"
+            return await self._last_warning(self.obj) or f"it has no pod{which} yet"
+        if (pod := next((pod for pod in self.pods if at(pod, "status.phase") == "Pending"), None)) is None:
+            return ""
+        if not at(pod, "spec.nodeName"):
+            return next((each["message"] for each in items(pod, "status.conditions") if each.get("message")), "")
+        messages = (text(each, "state.waiting.message") for each in items(pod, "status.containerStatuses"))
+        return next(filter(None, messages), "") or await self._last_warning(pod) or "its containers are starting"
+
+    async def _last_warning(self, obj: Obj) -> str:
+        with suppress(ApiError):  # the user may have no right to list events
+            fields = f"involvedObject.uid={obj['metadata']['uid']},type=Warning,reason!=FailedScheduling"
+            events = items(
+                await self._get(f"/api/v1/namespaces/{self.namespace}/events", fieldSelector=fields), "items"
+            )
+            return text(events[-1], "message") if events else ""
+        return ""
+
+    async def _list_pods(self) -> list[Obj]:
+        """List by label where the kind has one. Pods that a deleted job of the same name has left are skipped."""
+        source, meta = self.found.source, self.obj["metadata"]
+        key = _NAME_LABELS.get(source.name, source.label)
+        labels = mapping(self.obj, "spec.selector.matchLabels") or ({key: meta["name"]} if key else {})
+        if self.found.replica is not None:
+            labels = labels | {keys.LWS_GROUP_INDEX: str(self.found.replica)}
+        selector = ",".join(map("=".join, labels.items()))
+        pods = items(await self._get(KINDS[Pod].path(self.namespace), labelSelector=selector), "items")
+        if source.name == "podgroup":
+            return [pod for pod in pods if mapping(pod, "metadata.annotations").get(keys.GROUP_NAME) == meta["name"]]
+        if labels and source not in (kinds.JOB, VCJOB):
+            return pods
+        field, owners = "uid", [meta["uid"]]
+        if source.name == "rayjob":  # its submitter Job and its cluster own the pods
+            field, owners = "name", [meta["name"], at(self.obj, "status.rayClusterName")]
+        return [pod for pod in pods if any(each[field] in owners for each in items(pod, "metadata.ownerReferences"))]
+
+    async def _get(self, path: str, **query: str) -> Any:
+        give_up = time.monotonic() + OUTAGE_S
+        while True:
+            try:
+                return json.loads(await self.client.get(path, query))
+            except ApiError as error:
+                if not error.worth_a_retry or time.monotonic() > give_up:
+                    raise
+            await asyncio.sleep(POLL_S)
+
+    def outcome(self) -> tuple[int, str]:
+        """Return the exit status for a Job that has ended, and a sentence. A failed one has that of its failed pod."""
+        said = f"{self.found} {self.end}"
+        if self.end != "failed":
+            return int(self.end != "completed"), said
+        first = text(self.obj, "status.failedIndexes").replace("-", ",").partition(",")[0]
+        for pod in reversed(self.pods):
+            if at(pod, "status.phase") == "Failed" and first in ("", str(rank(pod))):
+                ends = (mapping(each, "state.terminated") for each in items(pod, "status.containerStatuses"))
+                end = next((each for each in ends if each.get("exitCode")), {})
+                code, reason = end.get("exitCode", 1), text(pod, "status.reason") or end.get("reason", "")
+                causes = {"DeadlineExceeded": "reached its time limit", "OOMKilled": "ran out of memory"}
+                cause = causes.get(reason, f"exited with code {code}" if end else f"was stopped ({reason})")
+                detail = f": {end['message']}" if end.get("message") else ""
+                return code, f"{said}: rank {rank(pod)} {cause}{detail}"
+        return 1, said

@@ -1,0 +1,84 @@
+"""Refuses a job that can never run, and tells when another is expected to start."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+import click
+
+from vcsched.cli.asking import ask
+from vcsched.cli.cluster import Cluster
+from vcsched.cli.explain.words import age
+from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.objects import KINDS, Node, Queue
+from vcsched.kube.workloads.outline import Obj, at
+
+PODS_S = 5.0
+"""So long the estimate waits for the Job's pods to reach the scheduler."""
+
+
+def try_out(job: Obj, wanted: Obj) -> Obj:
+    """Return the scheduler's plan for a Job. If it gives none, the key `unchecked` says why."""
+    try:
+        query = {"namespace": wanted["namespace"]}
+        return dict(ask(wanted["daemon"], wanted["token"], "/plan", query, json.dumps(job, ensure_ascii=False))[0])
+    except click.ClickException as error:
+        unknown = f"there is no PriorityClass {wanted['priority_class']}"
+        return {"never": unknown} if unknown in error.message else {"unchecked": error.message}
+
+
+def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:
+    """Yield why the job can never run. What the scheduler has not checked is read with the user's own rights."""
+    for plural, kind, names in (
+        ("persistentvolumeclaims", "PersistentVolumeClaim", {each.name for each in wanted["volumes"]}),
+        ("secrets", "Secret", {each.name for each in wanted["secrets"]}),
+    ):
+        with _if_permitted():
+            for name in sorted(names):
+                if cluster.find(f"/api/v1/namespaces/{wanted['namespace']}/{plural}/{name}") is None:
+                    yield f"there is no {kind} {name} in namespace {wanted['namespace']}"
+    if "never" in planned:
+        yield from filter(None, [planned["never"]])
+        return
+    with _if_permitted():
+        if queue := wanted["queue"]:
+            if (found := cluster.find(KINDS[Queue].path(name=queue))) is None:
+                yield f"queue {queue} does not exist"
+            elif (state := at(found, "status.state")) in ("Closed", "Closing"):
+                yield f"queue {queue} is {state}; open it"
+    with _if_permitted():
+        query = {"labelSelector": wanted["rack"], "limit": "1"}
+        if wanted["rack"] and not cluster.request("GET", KINDS[Node].path(), query=query).get("items"):
+            yield f"no node has the label {wanted['rack']}"
+
+
+def expected_start(wanted: Obj, planned: Obj) -> str:
+    """Return a sentence about the start of a job that has just been created."""
+    if planned["starts"]:
+        return "expected start: " + ("as soon as other pods are evicted" if planned["evicts"] else "now")
+    query = {"namespace": wanted["namespace"], "selector": f"{keys.BATCH_JOB_NAME}={wanted['name']}", "start": "yes"}
+    give_up, row = time.monotonic() + PODS_S, planned
+    with suppress(click.ClickException):  # the job exists, so the command must not fail
+        while row is planned and time.monotonic() < give_up:
+            time.sleep(0.3)
+            for each in ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]:
+                if each["placed"] or each["startsInSeconds"] == 0:
+                    return "expected start: now"
+                if at(each, "why.stage") not in (None, "gang incomplete"):
+                    row = each
+    when = f"in about {age(row['startsInSeconds'])}" if row.get("startsInSeconds") else "unknown"
+    return f"expected start: {when}" + (f"; {row['why']['sentence']}" if row["why"] else "")
+
+
+@contextmanager
+def _if_permitted() -> Iterator[None]:
+    """Skip a check that the user has no right to make."""
+    try:
+        yield
+    except ApiError as error:
+        if error.status != 403:
+            raise

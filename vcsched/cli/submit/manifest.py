@@ -1,0 +1,121 @@
+"""The objects of a job: a plain Indexed Job, and the headless Service that gives its pods names."""
+
+from __future__ import annotations
+
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import Obj
+
+CONTAINER = "main"
+PORT = "29500"
+RETRIES = 3
+
+
+def objects(wanted: Obj) -> list[Obj]:
+    """Return the Job for the options of `submit`, and its Service if it needs one."""
+    return [_job(wanted), *([_service(wanted)] if wanted["pods"] > 1 else [])]
+
+
+def interactive_job(wanted: Obj) -> Obj:
+    """Return the Job of `shell`. It does not restart after an eviction, and is removed even if its client is gone."""
+    job = _job(wanted)
+    del job["spec"]["podFailurePolicy"]
+    job["spec"]["ttlSecondsAfterFinished"] = 60
+    job["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 1  # as process 1, `sleep` ignores SIGTERM
+    return job
+
+
+def _job(wanted: Obj) -> Obj:
+    """The gang is said on the pod template, so that it holds whatever the scheduler's --gangs-from is."""
+    name, pods, time_s = wanted["name"], wanted["pods"], wanted["time_s"]
+    annotations = {
+        keys.GROUP_MIN_MEMBER: str(pods),
+        keys.QUEUE_NAME: wanted["queue"],
+        keys.TOPOLOGY_REQUIRED: wanted["rack"],
+        keys.RUNNING_ESTIMATE: f"{time_s}s" if time_s else "",
+    }
+    resources = {
+        "requests": _set({keys.CPU: wanted["cpu"], keys.MEMORY: wanted["memory"]}),
+        "limits": _set({wanted["gpu_resource"]: wanted["gpus"]}),
+    }
+    volumes, mounts = _volumes(wanted)
+    container = {
+        "name": CONTAINER,
+        "image": wanted["image"],
+        "command": [word.replace("$", "$$") for word in wanted["command"]],  # Kubernetes would expand $(NAME) and $$
+        "env": _environment(wanted),
+        "resources": _set(resources),
+        "envFrom": [{"secretRef": {"name": each.name}} for each in wanted["secrets"] if not each.path],
+        "workingDir": wanted["workdir"],
+        "volumeMounts": mounts,
+    }
+    pod = {
+        "schedulerName": wanted["scheduler_name"],
+        "restartPolicy": "Never",
+        "subdomain": name if pods > 1 else "",
+        "priorityClassName": wanted["priority_class"],
+        "activeDeadlineSeconds": time_s,  # that of the Job would count the time in the queue
+        "tolerations": [{"key": wanted["gpu_resource"], "operator": "Exists", "effect": "NoSchedule"}]
+        * bool(wanted["gpus"]),
+        "containers": [_set(container)],
+        "nodeSelector": wanted["selector"],
+        "volumes": volumes,
+    }
+    retries = wanted["retries"] if wanted["retries"] is not None else 0 if time_s else RETRIES
+    disrupted = {"action": "Ignore", "onPodConditions": [{"type": keys.DISRUPTION_TARGET, "status": "True"}]}
+    completions, parallelism = wanted["array"] or (pods, pods)
+    limits = {"backoffLimit": retries * pods}
+    if wanted["array"]:
+        limits = {"backoffLimitPerIndex": retries}
+    elif pods > 1:  # the other ranks would hold their resources and wait for the failed one
+        limits |= {"backoffLimitPerIndex": retries, "maxFailedIndexes": 0}
+    spec = {
+        "completionMode": "Indexed",
+        "completions": completions,
+        "parallelism": parallelism,
+        **limits,
+        "podFailurePolicy": {"rules": [disrupted]},
+        "template": {
+            "metadata": _set({"labels": dict(wanted["labels"]), "annotations": _set(annotations)}),
+            "spec": _set(pod),
+        },
+    }
+    meta = _set({"name": name, "namespace": wanted["namespace"], "labels": wanted["labels"]})
+    return {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": spec}
+
+
+def _volumes(wanted: Obj) -> tuple[list[Obj], list[Obj]]:
+    """Return the volumes and their mounts. A claim is one volume however often it is mounted, as kubelets require."""
+    volumes: dict[str, Obj] = {"": {"name": "shm", "emptyDir": {"medium": "Memory"}}}
+    mounts = [{"name": "shm", "mountPath": "/dev/shm"}]  # the default of 64 MiB is too small for NCCL
+    for option, kind, field in ("volumes", "persistentVolumeClaim", "claimName"), ("secrets", "secret", "secretName"):
+        for name, path, is_read_only in wanted[option]:
+            if path:
+                volume = volumes.setdefault(f"{kind}/{name}", {"name": f"volume-{len(volumes)}", kind: {field: name}})
+                mounts.append(_set({"name": volume["name"], "mountPath": path, "readOnly": is_read_only}))
+    return list(volumes.values()), mounts
+
+
+def _environment(wanted: Obj) -> list[Obj]:
+    """torchrun takes the default of each option --x from PET_X. The other names are for programs that do without it."""
+    name = wanted["name"]
+    first = f"{name}-0.{name}" if wanted["pods"] > 1 else "localhost"
+    values = {"PET_NNODES": str(wanted["pods"]), "PET_NPROC_PER_NODE": str(wanted["gpus"] or 1)}
+    values |= {"PET_MASTER_ADDR": first, "PET_MASTER_PORT": PORT, "MASTER_ADDR": first, "MASTER_PORT": PORT}
+    index = f"metadata.annotations['{keys.COMPLETION_INDEX}']"
+    ranks = [each for each in ("PET_NODE_RANK", "NODE_RANK") if each not in wanted["env"]]
+    if wanted["array"]:  # each task is the only node of its own run
+        values, ranks = values | dict.fromkeys(ranks, "0"), []
+    return [
+        *({"name": each, "valueFrom": {"fieldRef": {"fieldPath": index}}} for each in ranks),
+        *({"name": each, "value": value.replace("$", "$$")} for each, value in (values | wanted["env"]).items()),
+    ]
+
+
+def _service(wanted: Obj) -> Obj:
+    spec = {"clusterIP": "None", "publishNotReadyAddresses": True, "selector": {keys.BATCH_JOB_NAME: wanted["name"]}}
+    meta = {"name": wanted["name"], "namespace": wanted["namespace"]}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}
+
+
+def _set(fields: Obj) -> Obj:
+    return {name: value for name, value in fields.items() if value}

@@ -1,0 +1,182 @@
+"""The options that describe a job's pods, and the checks of their values."""
+
+from __future__ import annotations
+
+import math
+import random
+import re
+from pathlib import PurePosixPath
+from typing import NamedTuple
+
+import click
+
+from vcsched.cli.asking import SCHEDULER
+from vcsched.cli.options import NAMESPACE, checked_name, default_namespace, together
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import Obj
+from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.gotext import parse_duration
+
+MOST_PODS = 100_000
+_NAME = re.compile(r"[a-z]([-a-z0-9]{0,55}[a-z0-9])?")  # of a Service, and with "-<index>" of a host
+_LABEL_KEY = re.compile(r"([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?")
+
+
+class Mount(NamedTuple):
+    """A claim or Secret. A Secret without a path becomes environment variables."""
+
+    name: str
+    path: str
+    is_read_only: bool
+
+
+def _quantity(_: click.Context, __: click.Parameter, text: str) -> str:
+    try:
+        if not text or exact(text) > 0:
+            return text
+    except QuantityError:
+        pass
+    raise click.BadParameter(f"{text!r} is no amount above 0; write 4, 500m or 16Gi")
+
+
+def _memory(ctx: click.Context, option: click.Parameter, text: str) -> str:
+    if _quantity(ctx, option, text) and exact(text) < 10**6:
+        raise click.BadParameter(f"{text!r} is less than a megabyte; write it with a unit such as Mi or Gi")
+    return text
+
+
+def label_key(_: click.Context, __: click.Parameter, text: str) -> str:
+    if text and not _LABEL_KEY.fullmatch(text):
+        raise click.BadParameter(f"{text!r} is not the key of a node label, such as nvidia.com/gpu.clique")
+    return text
+
+
+def _pairs(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> dict[str, str]:
+    if wrong := [text for text in texts if "=" not in text[1:]]:
+        raise click.BadParameter(f"{wrong[0]!r} is not KEY=VALUE")
+    return {name: value for name, _, value in (text.partition("=") for text in texts)}
+
+
+def seconds(_: click.Context, __: click.Parameter, text: str) -> int:
+    if text and not 1 <= (parse_duration(text) or 0) < 2**31:
+        raise click.BadParameter(f"{text!r} is no length of time; write 90s, 30m or 24h")
+    return math.ceil(parse_duration(text) or 0) if text else 0
+
+
+def array(_: click.Context, __: click.Parameter, text: str | None) -> tuple[int, int] | None:
+    """Return the number of tasks, and how many of them may run at once."""
+    if text is None:
+        return None
+    found = re.fullmatch(r"(0-)?([0-9]{1,6})(?:%([1-9][0-9]{0,5}))?", text)
+    if not found or not 1 <= (count := int(found[2]) + bool(found[1])) <= MOST_PODS:
+        raise click.BadParameter(f"{text!r} is not 1 to {MOST_PODS:,} tasks from index 0; write 100, 0-99 or 100%10")
+    return count, min(count, int(found[3] or count))
+
+
+def _mounts(_: click.Context, option: click.Parameter, texts: tuple[str, ...]) -> list[Mount]:
+    mounts = []
+    for text in texts:
+        found = re.fullmatch("([^:]+)(?::(/[^:]+)(:ro)?)?", text)
+        if not found or (option.name == "volumes" and not found[2]):
+            raise click.BadParameter(f"{text!r} is not {option.metavar} with an absolute path, such as data:/data")
+        mounts.append(Mount(checked_name(found[1], "name of a claim or Secret"), found[2] or "", bool(found[3])))
+    return mounts
+
+
+def _directory(_: click.Context, __: click.Parameter, text: str) -> str:
+    if text and not text.startswith("/"):
+        raise click.BadParameter(f"{text!r} is no absolute path in the container, such as /data")
+    return text
+
+
+def _node_labels(ctx: click.Context, option: click.Parameter, texts: tuple[str, ...]) -> dict[str, str]:
+    pairs = _pairs(ctx, option, tuple(each for text in texts for each in text.split(",")))
+    return {label_key(ctx, option, key): value for key, value in pairs.items()}
+
+
+POD = together(
+    click.argument("command", nargs=-1),
+    click.option("--image", required=True, help="The container image."),
+    click.option("--name", default="", help="Job name. Default: the image's name with a random suffix."),
+    click.option("--gpus", default=0, type=click.IntRange(0), help="GPUs of each pod."),
+    click.option(
+        "--gpu-resource", default=keys.NVIDIA_GPU, show_default=True, help="Resource name that --gpus requests."
+    ),
+    click.option("--cpu", default="1", show_default=True, callback=_quantity, help="CPUs of each pod."),
+    click.option("--memory", default="", callback=_memory, help="Memory of each pod, such as 64Gi."),
+    click.option("-q", "--queue", default="", help="Default: the namespace's queue, or the default queue."),
+    click.option("--priority-class", default="", help="The name of a PriorityClass."),
+    click.option("--gpu-type", default="", help="Only nodes with this GPU-TYPE of `vcsched nodes`."),
+    click.option(
+        "--selector",
+        multiple=True,
+        callback=_node_labels,
+        metavar="KEY=VALUE",
+        help="Only nodes with this label. Repeatable.",
+    ),
+    click.option(
+        "--volume",
+        "volumes",
+        multiple=True,
+        callback=_mounts,
+        metavar="CLAIM:PATH[:ro]",
+        help="Mount a PersistentVolumeClaim. Repeatable.",
+    ),
+    click.option(
+        "--secret",
+        "secrets",
+        multiple=True,
+        callback=_mounts,
+        metavar="NAME[:PATH]",
+        help="A Secret's keys as environment variables, or as files in PATH. Repeatable.",
+    ),
+    click.option("--workdir", default="", callback=_directory, metavar="PATH", help="Working directory of COMMAND."),
+    click.option(
+        "-e",
+        "--env",
+        multiple=True,
+        callback=_pairs,
+        metavar="KEY=VALUE",
+        help="Environment variable of the pods. Repeatable.",
+    ),
+    click.option(
+        "--label",
+        "labels",
+        multiple=True,
+        callback=_pairs,
+        metavar="KEY=VALUE",
+        help="Label of the Job and its pods. Repeatable.",
+    ),
+    click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name."),
+    click.option("--force", is_flag=True, help="Create a job that cannot run yet, as in a cluster that scales up."),
+    NAMESPACE,
+    SCHEDULER,
+)
+"""The arguments that `submit` and `shell` share."""
+
+
+def complete(wanted: Obj) -> None:
+    """Fill in the defaults of the options, and check those that depend on each other. Raises `click.UsageError`."""
+    wanted["namespace"] = checked_name(wanted["namespace"] or default_namespace(), "namespace")
+    wanted["name"] = wanted["name"] or _name_after(wanted["image"])
+    if not _NAME.fullmatch(wanted["name"]):
+        raise click.BadParameter(
+            "write at most 57 lower-case letters, digits and -, a letter first", param_hint="--name"
+        )
+    if wanted["queue"]:
+        checked_name(wanted["queue"], "queue name")
+    if wanted["array"] and (wanted["pods"] > 1 or wanted["rack"]):
+        raise click.UsageError("the tasks of --array are independent single pods; leave out --pods and --rack")
+    if gpu_type := wanted["gpu_type"]:
+        if not wanted["gpus"]:
+            raise click.UsageError("--gpu-type requests no GPU by itself; add --gpus")
+        if wanted["selector"].setdefault(keys.GPU_PRODUCT, gpu_type) != gpu_type:
+            raise click.UsageError(f"--gpu-type and --selector give different values of {keys.GPU_PRODUCT}")
+    paths = [PurePosixPath(each.path) for each in (*wanted["volumes"], *wanted["secrets"]) if each.path]
+    if twice := [path for path in paths if paths.count(path) > 1]:
+        raise click.UsageError(f"two volumes are mounted at {str(twice[0])!r}; give each its own path")
+
+
+def _name_after(image: str) -> str:
+    stem = re.sub("[^a-z0-9]+", "-", re.split("[:@]", PurePosixPath(image).name)[0].lower())
+    return f"{stem.lstrip('-0123456789')[:40].rstrip('-') or 'job'}-{random.randbytes(3).hex()}"

@@ -18,7 +18,7 @@ from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Constraint
+    from vcsched.framework.topology.layout import Constraint, GangPart
     from vcsched.model.task import Request, Task
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import EqualPods
@@ -26,10 +26,12 @@ if TYPE_CHECKING:
     from vcsched.placement.reasons import Reasons
 
 
-def explain_miss(ssn: Session, reasons: Reasons, tasks: list[Task], miss: Miss | None) -> None:
+def explain_miss(ssn: Session, reasons: Reasons, gang: GangPart, tasks: list[Task], miss: Miss | None) -> None:
     """Say why the domain search has failed for these tasks, and when to try again. Without a `miss`, or if the queue
     has refused the job, the reasons of the last domain stay."""
-    reasons.conditions.append(_retry_condition(ssn, miss))
+    # Pods that were tried on all nodes, or that only their queue refused, have left the conditions that count.
+    if gang.parts or not (miss is None or (reasons.is_of_queue and not reasons.fits)):
+        reasons.conditions.append(_retry_condition(ssn, miss))
     if miss is None or reasons.is_of_queue:
         return
     reasons.clear()

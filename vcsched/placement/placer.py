@@ -64,7 +64,7 @@ class GangPlacer:
         self.parts.begin(job, pending, nodes, reasons)
         statement = self.parts.place_part(layout.gang, pending, pods_wanted(ssn, job), None, None)
         if statement is None and layout.constrains and self._mode.explains:
-            explain_miss(ssn, reasons, pending, self.parts.miss)
+            explain_miss(ssn, reasons, layout.gang, pending, self.parts.miss)
         elif statement is not None:
             reasons.clear()  # they are of other domains
             tasks.clear()

@@ -100,6 +100,7 @@ class PodRun:
         statement = ssn.trial()
         pipelined: set[Shape] = set()
         full: set[Shape] = set()
+        bounded: set[tuple[Shape, int]] = set()
         errors = RoleErrors() if self._keeps_errors else None
         refused_share: set[Form] = set()
         is_scored = sub.topology is not None and ssn.topology.follows_gradients
@@ -136,7 +137,10 @@ class PodRun:
                 if not self._explains:
                     full.add(ask.shape)
                     continue
-                record = self._no_node(job, ask, nodes, given, placed, reasons)
+                if (ask.shape, placed) not in bounded:  # one condition covers all equal pods of the job
+                    bounded.add((ask.shape, placed))
+                    reasons.conditions.append(self._capacity_condition(job, ask, nodes, placed))
+                record = self._no_node(ask, nodes, given, reasons)
                 self._failed(task, record.within(hypernode) if hypernode else record, reasons)
             if not self._goes_on(job, sub, wanted, placed + len(tasks)):
                 break
@@ -232,10 +236,9 @@ class PodRun:
             reasons.is_over_share = True
             reasons.share_speaker = ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue)
 
-    def _no_node(self, job: Job, ask: Ask, nodes: NodeSet, given: NodeSet, placed: int, reasons: Reasons) -> FitRecord:
+    def _no_node(self, ask: Ask, nodes: NodeSet, given: NodeSet, reasons: Reasons) -> FitRecord:
         """Return why none of `nodes` takes a task. They are those of `given` that do not refuse binds."""
         ssn = self._ssn
-        reasons.conditions.append(self._capacity_condition(job, ask, nodes, placed))
         record = ssn.search.failure_in(ask, nodes, room=True)
         if not record.is_for_room or nodes.rows is not None:  # a changed node may also join the set
             reasons.conditions.append(ssn.blocked_jobs.other_nodes())

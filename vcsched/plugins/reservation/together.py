@@ -82,8 +82,9 @@ class ReservationTable:
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
         self._beside: dict[tuple[ReservationQuery, Queue, Request], Beside | None] = {}
-        # as of when, and of which rows
-        self._withheld: dict[Openings, tuple[int, object, list[tuple[ActiveReservation, int]]]] = {}
+        # With the `Openings.rows` that were counted. It is cleared when the table or a reserved node changes.
+        self._withheld: dict[Openings, tuple[object, dict[ActiveReservation, int]]] = {}
+        self._withheld_at = -1  # the position in `room_log`
 
     # ------------------------------------------------------------------ upkeep
 
@@ -99,11 +100,13 @@ class ReservationTable:
             self._made_for, rows = made_for, None
             self._terms = np.full((SPARE + ssn.space.width, ssn.node_table.n), inf)
             self._at_row.clear()
+            self._withheld.clear()
         if rows is None or changed is None:
             due = dict.fromkeys(self.all.values())
         else:
             due = self._due(rows.tolist() + changed.tolist())
-        self._changed()
+        self.changes += 1  # the time has advanced
+        self._beside.clear()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
 
     def _due(self, rows: list[int]) -> dict[ActiveReservation, None]:
@@ -121,8 +124,11 @@ class ReservationTable:
 
     def _refresh(self, ssn: Session, kept: ActiveReservation) -> bool:
         self._clear(kept)
+        spare = kept.spare
         if not kept.refresh(ssn):
             return False
+        if kept.spare != spare:
+            self._withheld.clear()
         self._write(kept)
         return True
 
@@ -137,8 +143,9 @@ class ReservationTable:
         self._write(kept)
         self._changed()
 
-    def remove(self, key: str) -> ActiveReservation:
-        """Remove and return the reservation of the job with this key."""
+    def remove(self, key: str, *, is_renewed: bool = False) -> ActiveReservation:
+        """Remove and return the reservation of the job with this key. One that `is_renewed` comes back at once under
+        its number, so the reasons that name it stay true."""
         kept = self.all.pop(key)
         del self._keys[kept.number]
         self._sensitive.pop(kept, None)
@@ -146,7 +153,7 @@ class ReservationTable:
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
             del self._in_queue[kept.queue]
-        if kept.number in self._named or not self.all:
+        if not is_renewed and (kept.number in self._named or not self.all):
             self._named.discard(kept.number)
             self.outdated += 1
         self._clear(kept)
@@ -285,29 +292,33 @@ class ReservationTable:
     def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
         """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
         task."""
-        position = ssn.cluster.room_log.position
-        seen, rows, by_gang = self._withheld.get(openings, (-1, None, []))
-        if seen != position or rows is not openings.rows:
+        log = ssn.cluster.room_log
+        if self._withheld_at != log.position:
+            changed, self._withheld_at = log.since(self._withheld_at, ssn.node_table.n), log.position
+            if changed is None or not self._at_row.keys().isdisjoint(changed):
+                self._withheld.clear()
+        rows, by_gang = self._withheld.get(openings, (None, {}))
+        if rows is not openings.rows:
             by_gang = self._by_gang(ssn.node_table.cells.idle, openings.rows, request)
-            self._withheld[openings] = position, openings.rows, by_gang
+            self._withheld[openings] = openings.rows, by_gang
         pods = 0
-        for kept, count in by_gang:
+        for kept, count in by_gang.items():
             if _respects(asker, kept):
                 pods += count
         return pods
 
-    def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> list[tuple[ActiveReservation, int]]:
-        """Return for each reserved node its reservation and how many of its free slots in `takes` that needs.
+    def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
+        """Return for each reservation how many of the free slots in `takes` it needs.
 
         Resources of pipelined pods still count as idle, so nothing is withheld where all idle resources may be used.
         """
-        found: list[tuple[ActiveReservation, int]] = []
+        found: dict[ActiveReservation, int] = {}
         nothing = [0.0] * len(idle)
         for row, count in takes.items():
             if (there := self._at_row.get(row)) is not None:
                 beside = _fit(idle, row, request, there[1])
-                if beside < count and beside <= _fit(idle, row, request, nothing):
-                    found.append((there[0], count - beside))
+                if beside < count and (not beside or beside <= _fit(idle, row, request, nothing)):
+                    found[there[0]] = found.get(there[0], 0) + count - beside
         return found
 
 
@@ -317,7 +328,9 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
     for column, amount in request.items:
         if amount > 0:
             most = min(most, (idle[column][row] + more[column] + EPSILON) / amount)
-    return max(0, int(most))
+            if most < 1:
+                return 0
+    return int(most)
 
 
 def _respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:

@@ -183,9 +183,9 @@ class Upkeep:
             self._queue_versions.setdefault(job.queue, _version_of(job.queue))
         ssn.reconsider(job)  # later reservations no longer apply to it
 
-    def _end(self, kept: ActiveReservation) -> None:
+    def _end(self, kept: ActiveReservation, *, is_renewed: bool = False) -> None:
         """End a reservation, and have the jobs that it blocked retried."""
-        job = self._table.remove(kept.job.key).job
+        job = self._table.remove(kept.job.key, is_renewed=is_renewed).job
         job.reserved = None
         if job.placeable:
             self._ssn.reconsider(job)
@@ -254,9 +254,10 @@ class Upkeep:
             plan = None
         if plan is not None and not renew and plan.parts.keys() == kept.plan.parts.keys() and not plan.is_free():
             return
-        self._end(kept)
+        keeps_number = not ssn.compat.fixed_reservations
+        self._end(kept, is_renewed=plan is not None and keeps_number)
         if plan is not None:
-            self.reserve(job, plan, None if ssn.compat.fixed_reservations else kept.number)
+            self.reserve(job, plan, kept.number if keeps_number else None)
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.

@@ -49,6 +49,11 @@ class Configuration:
     findings: tuple[Finding, ...] = field(default=(), compare=False)
     places: Mapping[str, Place] = field(default_factory=dict, compare=False, repr=False)
 
+    @property
+    def may_evict(self) -> bool:
+        """Whether some action does more than admit and place."""
+        return not {"enqueue", "allocate", "backfill"}.issuperset(self.actions)
+
     def entries(self) -> Iterator[PluginEntry]:
         """All plugin entries in tier order."""
         return (entry for tier in self.tiers for entry in tier.plugins)

@@ -55,7 +55,9 @@ class Openable:
 def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
     """Return the rows where eviction could help. The columns of `state` must be up to date."""
     rows = np.flatnonzero(tolerable(cluster_state, state, room=False))
-    follows = not state.live.looks_far and not any((kept.codes > UNSCHEDULABLE).any() for kept in state.room.filters)
+    accepted = ~state.node.refused
+    is_closed_by_room = any(((kept.codes > UNSCHEDULABLE) & accepted).any() for kept in state.room.filters)
+    follows = not (state.live.looks_far or is_closed_by_room)
     return Openable(rows, state.node.changed if follows else -1)
 
 

@@ -28,6 +28,7 @@ from vcsched.search.rules import Ask, Choice, Rules
 from vcsched.search.sampling import Sampling, SamplingFlags
 from vcsched.search.scalar import by_score, reduced
 from vcsched.search.shape_state import ShapeState
+from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -183,7 +184,10 @@ class NodeSearch:
         if rows is None and self._sampling.is_on and self.full.stays(ask):
             return None  # a failed search does not move the sampling cursor
         began = perf_counter()
-        few = rows.tolist() if rows is not None and len(rows) <= FEW_ROWS else None
+        few = None
+        if rows is not None and len(rows) <= FEW_ROWS:
+            rows = rows if self._sampling.is_on else self._with_amounts(ask, rows)  # sampling counts the full ones too
+            few = rows.tolist()
         state = self.state(ask) if few is None else self.state_at(ask, few)
         self.filtered_s.append(perf_counter() - began)
         if rows is None and self._plain and not state.live.looks_far and not state.needs_candidates:
@@ -204,6 +208,12 @@ class NodeSearch:
                 if row is not None:
                     return Choice(row, idle)
         return None
+
+    def _with_amounts(self, ask: Ask, rows: IntArray) -> IntArray:
+        """Return those of the rows that will have the amounts of the task's request free."""
+        for column, amount in ask.request.items:
+            rows = rows[self.cluster_state.nodes.future[column, rows] > amount - EPSILON]
+        return rows
 
     def choose_in(self, ask: Ask, nodes: NodeSet) -> Choice | None:
         """Return the best node of a node set for a task, or None. Unlike `choose` with rows, a search that has failed

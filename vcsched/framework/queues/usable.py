@@ -229,16 +229,20 @@ class Usable:
         self._is_summed, self._unmet_rows = True, set()
         self._unmet = np.zeros((width, self._cluster_state.queue_table.n))
         self._for_pool, self._for_any_pool = np.zeros((width, len(pools.out_of_service))), np.zeros(width)
+        asked: dict[tuple[int, tuple[int, ...]], float] = {}  # by resource and the pools that the pods may use
         for demand, pods in self._pods.items():
             reach = pools.reach(demand.form, self._groups.get(demand.row))
             met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
             if met < pods:
                 self._unmet_rows.add(demand.row)
             for column, amount in (demand.form.request.most or demand.form.request).items:
-                self._unmet[column, demand.row] += (pods - met) * amount
+                if met < pods:
+                    self._unmet[column, demand.row] += (pods - met) * amount
                 if met and reach.pools:
-                    self._for_pool[column, list(reach.pools)] += met * amount
-                    self._for_any_pool[column] += met * amount
+                    asked[column, reach.pools] = asked.get((column, reach.pools), 0.0) + met * amount
+        for (column, some), amount in asked.items():
+            self._for_pool[column, list(some)] += amount
+            self._for_any_pool[column] += amount
 
     # ------------------------------------------------------------------ capacity
 

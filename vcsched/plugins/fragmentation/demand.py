@@ -7,7 +7,7 @@ cluster were empty; a device on which more falls than on others costs more.
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -44,10 +44,10 @@ class Demand:
         self._demand: FloatArray = np.zeros(0)
         self._epoch = self._position = -1
         self._prices: dict[Form, float] = {}
-        for form, part in asked.forms.items():
-            usable = devices[self._suits(form, nodes)].sum()
+        for form, suits in self._suitable(asked.forms, nodes):
+            usable = devices[suits].sum()
             if usable:
-                self._prices[form] = part * devices.sum() / usable
+                self._prices[form] = asked.forms[form] * devices.sum() / usable
 
     @shared_by(devices_of)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
@@ -74,28 +74,36 @@ class Demand:
 
     def _falls_on(self, nodes: Nodes) -> FloatArray:
         total = np.zeros(nodes.k)
-        for form, price in self._prices.items():
-            total += price * self._suits(form, nodes)
+        for form, suits in self._suitable(self._prices, nodes):
+            total += self._prices[form] * suits
         return total
 
-    def _suits(self, form: Form, nodes: Nodes) -> BoolArray:
-        """Whether a pod of the form could run on a node if it were empty."""
+    def _suitable(self, forms: Iterable[Form], nodes: Nodes) -> Iterator[tuple[Form, BoolArray]]:
+        """Yield for each form whether such a pod could run on a node if it were empty."""
+        cpu, memory = nodes.alloc[CPU], nodes.alloc[MEMORY]
+        allowed: dict[Hashable, BoolArray] = {}  # most forms differ only in cpu and memory
+        for form in forms:
+            key = rule_of(form), tolerations_of(form), self._device.need(form)
+            if (mask := allowed.get(key)) is None:
+                mask = allowed[key] = _allowed(form, nodes) & self._device.suffice(form, nodes)
+            yield form, mask & (cpu >= form.request.get(CPU)) & (memory >= form.request.get(MEMORY))
 
-        def label(part: Requirement) -> BoolArray:
-            return nodes.label(part.key).where(part.accepts)
 
-        def name(part: Requirement) -> BoolArray:
-            return nodes.attribute(_name).where(part.accepts)
+def _allowed(form: Form, nodes: Nodes) -> BoolArray:
+    """Whether the taints and labels of a node allow a pod of the form."""
 
-        def is_open(taints: tuple[Taint, ...] | None) -> bool:
-            return untolerated(taints or (), tolerations_of(form)) is None
+    def label(part: Requirement) -> BoolArray:
+        return nodes.label(part.key).where(part.accepts)
 
-        suits: BoolArray = nodes.attribute(_taints).where(is_open)
-        suits &= self._device.suffice(form, nodes)
-        for resource in (CPU, MEMORY):
-            suits &= nodes.alloc[resource] >= form.request.get(resource)
-        rule = rule_of(form)
-        return evaluate(rule, suits, label, name) if rule.restricts else suits
+    def name(part: Requirement) -> BoolArray:
+        return nodes.attribute(_name).where(part.accepts)
+
+    def is_open(taints: tuple[Taint, ...] | None) -> bool:
+        return untolerated(taints or (), tolerations_of(form)) is None
+
+    tolerated: BoolArray = nodes.attribute(_taints).where(is_open)
+    rule = rule_of(form)
+    return evaluate(rule, tolerated, label, name) if rule.restricts else tolerated
 
 
 def _name(node: Node) -> str:

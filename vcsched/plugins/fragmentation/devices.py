@@ -37,6 +37,10 @@ class Devices:
         """Return the thousandths of devices that each node has."""
         return nodes.alloc[self.name]
 
+    def need(self, form: Form) -> Hashable:
+        """Return all that `suffice` reads of a form."""
+        return self.requested(form)
+
     def suffice(self, form: Form, nodes: Nodes) -> Any:
         """Return for each node whether its devices could serve a pod if they were free."""
         return self.installed(nodes) >= self.requested(form)
@@ -87,6 +91,9 @@ class SharedCards(Devices):
     def installed(self, nodes: Nodes) -> Any:
         boards, of_rows = self._boards_of(nodes)
         return np.array([0.0 if board is None else ONE * len(board.cards) for board in boards])[of_rows]
+
+    def need(self, form: Form) -> Hashable:
+        return self.request(form)
 
     def suffice(self, form: Form, nodes: Nodes) -> Any:
         request, (boards, of_rows) = self.request(form), self._boards_of(nodes)

@@ -100,7 +100,8 @@ class Proportion(Plugin):
         self._deserved, self._allowance = _cells(self._due), _cells(self.allowance)
         self._limit = _cells(self.limit)
         self._lasting = self._deserved, self._allowance
-        lasting = self._look_ahead(ssn) if ssn.eviction_policy.keeps_nominations else self._due
+        looks_ahead = ssn.eviction_policy.keeps_nominations and ssn.configuration.may_evict
+        lasting = self._look_ahead(ssn) if looks_ahead else self._due
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))

@@ -34,6 +34,7 @@ from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.signatures import job_signature, standing, task_signature
+from vcsched.model.status import PIPELINED
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.fit import free_node, has_room
 from vcsched.search.summary import EPSILON
@@ -100,14 +101,21 @@ class VictimSearch:
         ssn = self.ssn
         signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
         before = job.deferral
-        if not self._failed.stands(ssn, signature):
+        search = self.rules.action, signature
+        if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search):
+            start = self._steps()
             self._for_job(job, signature)
+            if not job.counts[PIPELINED] and ssn.cluster_state.uses_caches:
+                ssn.search_budget.failed(search, self._steps() - start)
             self._failed.deferrals[signature] = job.deferral
         job.deferral = self._failed.deferrals.get(signature) or job.deferral
         if job.deferral is not None and job.deferral.holds(ssn.now):
             ssn.wake_at(job.deferral.until)
             if before is None or not before.holds(ssn.now):
                 ssn.accounting.touch(job)
+
+    def _steps(self) -> int:
+        return self.ssn.cluster_state.room_log.position + (self._planner.considered if self._planner else 0)
 
     def _for_job(self, job: Job, signature: Hashable) -> None:
         ssn = self.ssn

@@ -26,6 +26,7 @@ from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
 from vcsched.framework.reporting.node_requests import NodeRequests
+from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session import Session
 from vcsched.framework.shard_rules import ShardRules
 from vcsched.metrics.metrics import Metrics
@@ -78,6 +79,7 @@ class Scheduler:
         self.sampling = sampling
         self.reminders = Reminders()
         self.queue_statuses = QueueStatuses()
+        self.search_budget = SearchBudget()
         self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
@@ -189,6 +191,7 @@ class Scheduler:
             self._usable,
             self._admitted_jobs,
             self._node_requests,
+            self.search_budget,
         )
         ssn.open()
         self.metrics.set_plugins_work(self._all_built and not self.faults.left_out)

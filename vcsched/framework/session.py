@@ -25,6 +25,7 @@ from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.reporting.conditions import Conditions
 from vcsched.framework.reporting.refusals import Refusals
+from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
 from vcsched.framework.topology.topology import Topology
@@ -79,6 +80,7 @@ class Session(SessionAliases):
         usable: Usable,
         admitted_jobs: AdmittedJobs,
         node_requests: NodeRequests,
+        search_budget: SearchBudget | None = None,
     ) -> None:
         compat: Compatibility = configuration.compatibility
         super().__init__(victim_restart=compat.victim_restart)
@@ -90,6 +92,7 @@ class Session(SessionAliases):
         self.metrics = metrics
         self.rng = rng
         self.search = search
+        self.search_budget = search_budget or SearchBudget()
         self.uid = uid
         self.now = cache.clock()  # unix seconds, to compare with what objects say
         self.steady = cache.steady()  # seconds that only go forward, to measure waits
@@ -165,6 +168,7 @@ class Session(SessionAliases):
         self.turn.opening = None
         self.touched = self.cluster_state.touched
         self.search.begin(self)
+        self.search_budget.begin(self.steady)
         self.reminders.collect(self)
         self.blocked_jobs.begin(self.search, self.steady)
         self.accounting.tentative = True

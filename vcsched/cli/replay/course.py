@@ -28,9 +28,6 @@ if TYPE_CHECKING:
 
 PATIENCE = 1000
 """So many sessions may come to nothing while nothing else can happen; some plugins ask to be asked again for ever."""
-ONLY_PLACE = {"enqueue", "allocate", "backfill"}
-"""Actions that have nothing to do while nobody waits. What the others decide also follows from what queues asked in the
-sessions of the last minutes."""
 KEPT_S = 60.0
 """For so long the pods of a job that has ended stay."""
 MANY = 50_000
@@ -144,8 +141,9 @@ class Course:
     # ------------------------------------------------------------------ parts
 
     def _is_worth_it(self) -> bool:
-        """Whether a session could decide anything, learn how long a job ran, or free what was reserved for one."""
-        return self._is_owed or self._waits() or not ONLY_PLACE.issuperset(self.scheduler.configuration.actions)
+        """Whether a session could decide anything, learn how long a job ran, or free what was reserved for one.
+        Evictions also follow from what queues asked in the sessions of the last minutes."""
+        return self._is_owed or self._waits() or self.scheduler.configuration.may_evict
 
     def _waits(self) -> bool:
         """Whether anybody waits for admission or for a node."""
@@ -155,7 +153,8 @@ class Course:
     def _has_changed(self, before: int) -> bool:
         """Whether another session may decide otherwise, though nothing has happened since."""
         cluster_state = self.cache.cluster_state
-        return cluster_state.changes != before or bool(cluster_state.stale_contributions)
+        is_unfinished = bool(cluster_state.stale_contributions) or self.scheduler.search_budget.has_skipped
+        return cluster_state.changes != before or is_unfinished
 
     def _session(self) -> list[Bind | Evict]:
         """One session, and what it did to pods."""

@@ -9,12 +9,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Container, Iterable
 from datetime import UTC, datetime
+from math import inf
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
 from vcsched.framework.blocked_jobs import BlockedJobs
+from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.pod import PodStatus
@@ -70,6 +72,7 @@ class Life:
 
     def session(self) -> None:
         """One session, and what the cluster does then."""
+        self.scheduler.search_budget = SearchBudget(inf)  # an answer must not depend on whose turn it is
         self.scheduler.run_once()
         self.cache.come_true()
         news: list[Inbound] = []

@@ -80,7 +80,8 @@ class Prospects:
 
 
 class GangPlanner:
-    """The planner of one action in one session. `evictions` counts those of the dry runs for the last job."""
+    """The planner of one action in one session. `evictions` counts those of the dry runs for the last job, and
+    `considered` the possible victims of all jobs."""
 
     def __init__(self, rules: VictimRules) -> None:
         ssn = self._ssn = rules.ssn
@@ -89,7 +90,7 @@ class GangPlanner:
         self._most_domains = arguments.int("maxDomains", 8, least=1)
         self._allows_whole = arguments.bool("allowWholeBundle", True)
         self._budget = SESSION_BUDGET
-        self.evictions = 0
+        self.evictions = self.considered = 0
 
     def plan(self, job: Job, tasks: list[Task]) -> Statement:
         """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
@@ -162,10 +163,14 @@ class GangPlanner:
         def among(rows: IntArray) -> GangPlan | None:
             on_rows = [node for row in rows.tolist() if (node := ssn.cluster_state.node_at[row]) is not None]
             victims = [task for node in on_rows for task, _ in prospects.index.victims_on(node)]
+            self.considered += len(victims)
             offers = offers_of(ctx, victims, allows_whole=self._allows_whole)
             return search.cheapest(offers, self._enumeration, highest)
 
         rows = nodes.among(prospects.rows)
+        usable = rows[np.any([pods.usable[rows] for pods in prospects.shapes], axis=0)]
+        if len(usable) < len(rows) and self._are_local(prospects.shapes) and not self._is_at_limit(tasks, minimum):
+            rows = usable
         levels = prospects.opening_level(rows)
         size, index = max(SAMPLE, 2 * minimum), prospects.index
         keys: list[FloatArray | IntArray] = [rows, index.smallest_gangs(rows), levels]
@@ -180,6 +185,14 @@ class GangPlanner:
             plan = among(prospects.rows) if self._is_at_limit(tasks, minimum) else None
         self.evictions += search.evictions
         return plan
+
+    def _are_local(self, shapes: list[PendingPods]) -> bool:
+        """Return whether only the pods on a node can keep these pods off it."""
+        ssn = self._ssn
+        return not any(
+            ssn.search.state(pods.ask).live.looks_far or any(is_so(pods.ask.task) for is_so in ssn.limited_by_node)
+            for pods in shapes
+        )
 
     def _is_at_limit(self, tasks: list[Task], minimum: int) -> bool:
         """Return whether the job's queue may not hold its minimum. Pods outside the domain are then victims too."""

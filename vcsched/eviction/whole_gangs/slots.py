@@ -38,6 +38,9 @@ class PendingPods:
             self.usable[ssn.search.openable(ask)] = True
         else:  # its pod affinity may be met by the gang's other pods
             self.usable = ~ssn.search.state(ask).node.refused
+        if ssn.reserved_against is not None and ssn.pre_predicate(ask.task) is None:
+            rows = self.usable.nonzero()[0]
+            self.usable[rows[ssn.reserved_against(ask, rows)]] = False
 
     def slots(self, free: FloatArray) -> FloatArray:
         """Return how many such pods fit each node, given its free amounts."""

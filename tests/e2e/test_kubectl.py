@@ -61,7 +61,8 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
         ) as reply:
             assert [job["name"] for job in json.load(reply)["jobs"]] == ["mine"]
 
-        assert run("queue create q --guarantee cpu=1 --weight 2", installed.admin).exit_code == 0
+        create = f"queue create q --guarantee cpu=1 --weight 2 --daemon {scheduler.healthz}"
+        assert run(create, installed.admin).exit_code == 0
         assert run("queue close q", installed.admin).output == "queue/q is Closed\n"
     finally:
         kubectl("delete", "--ignore-not-found", "-f", str(tmp_path / "grant.yaml"))

@@ -94,6 +94,7 @@ def test_a_queue_is_changed_closed_and_deleted_once_it_is_empty(stage):
     )
     spec = json.loads(stage.run("queue set lab --capability cpu=2,amd.com/gpu- -o json").stdout)["spec"]
     assert (spec["capability"], spec["reclaimable"]) == ({"cpu": "2", "memory": "1Gi"}, False)
+    assert stage.run("queue set lab --guarantee cpu=1 --deserved cpu=1").output == "queue/lab changed\n"
     stage.run("submit --image a --name last -q lab --cpu 2")
     stage.until("jobs", "job/last lab Running")
 

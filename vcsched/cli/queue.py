@@ -115,7 +115,8 @@ def _without_effect(fields: Obj, daemon: str, token: str) -> str:
         # The scheduler may count a device class only once a pod claims it.
         if name and DEVICE_CLASS_PREFIX not in name and name not in answer.get("offered", [name]):
             return f"--{field}: no node offers {name}; the resources are {', '.join(answer['offered'])}"
-        if cause := answer.get("ignored", {}).get(field):
+        is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
+        if not is_required and (cause := answer.get("ignored", {}).get(field)):
             return f"--{field} would be ignored: {cause}"
     return ""
 

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from benchmarks.figures import Figure, amount
 from benchmarks.replay.waiting import SHIPPED
-from vcsched.cli.replay.course import ONLY_PLACE, Course
+from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import HOUR_S, History
 from vcsched.cli.replay.sources import read
 from vcsched.cli.replay.workload import Workload
@@ -60,7 +60,7 @@ def teams() -> list[Figure]:
     for name, configuration in configurations.items():
         jobs, history = _play(whole._replace(cluster=[*nodes, *queues]), configuration)
         later = fmean(job.delay_h > alone[key].delay_h + 1 for key, job in jobs.items())
-        evicts, numbers = not ONLY_PLACE.issuperset(configuration.actions), range(len(jobs))
+        evicts, numbers = configuration.may_evict, range(len(jobs))
         figures += _delays(name, jobs, mean_h=3.5) if evicts else _delays(name, jobs, mean_h=3.0, large_h=10.0)
         figures += [
             amount(f"{name}: jobs over 1 h later than alone", "%", [100 * later], at_most=3 if evicts else None),

@@ -444,3 +444,15 @@ def test_all_stages_pass_the_gate_of_their_queue_as_one(monkeypatch):
     own = workers[:2] if placed(leaders[:1]) else workers[2:]
     assert pass_gates(*own, pod("other", template())) == (3, 3)
     assert placed(own) == 2
+
+
+@pytest.mark.parametrize(("tiny_nodes", "text"), [(0, "keeps room for default/set,"), (20, "kept for default/set")])
+def test_a_reservation_is_named_after_its_workload(tiny_nodes, text):
+    world, obj = WorkloadWorld(configuration()), in_sequence((2, 4))
+    world.nodes(2, cpu=4)
+    world.nodes(tiny_nodes, cpu=1, prefix="tiny")
+    world.running("busy", on="n-0", cpu=4)
+    world.create(*everything(obj))
+    world.create(pod("small", template(2)))
+
+    assert text in world.reason()

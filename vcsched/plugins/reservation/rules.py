@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
+    from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
@@ -62,7 +63,7 @@ class Rules:
         self._guests = guests
         self._learns = learns
         self._is_asking = False  # the other plugins are being asked about an enlarged request
-        self._share_for: dict[str, str] = {}  # by queue name, the job key that `why_not` names
+        self._share_for: dict[str, Job] = {}  # by queue name, the gang that `why_not` names
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
@@ -236,7 +237,7 @@ class Rules:
         if task.job is None or task.job.partially_bound or not self._ssn.allocatable.all_give_hints:
             return None
         task = copy(task)  # the pod's request can change while the hint lasts
-        standing, gang = self.standing(task), self._share_for[queue.name]
+        standing, gang = self.standing(task), self._share_for[queue.name].key
 
         def room() -> float:
             """Return infinity if such a task may start, otherwise 0."""

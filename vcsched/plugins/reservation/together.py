@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
+from vcsched.model.job_names import called
 from vcsched.plugins.reservation.kept import with_all
 from vcsched.plugins.reservation.owners import NO_OWNER
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.plugin import Nodes
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
     from vcsched.plugins.reservation.kept import ActiveReservation
@@ -49,15 +51,15 @@ class ReservationQuery(NamedTuple):
 
 
 class Beside(NamedTuple):
-    """The job key of the oldest reservation that a task must respect, and the request of the task plus all of them."""
+    """The job of the oldest reservation that a task must respect, and the request of the task plus all of them."""
 
-    gang: str
+    gang: Job
     request: Request
 
 
-def named(key: str, namespace: str) -> str:
+def named(gang: Job, namespace: str) -> str:
     """Return a gang's name for a message to this namespace. Events must not name jobs of other namespaces."""
-    return key if key.startswith(f"{namespace}/") else "a gang of another namespace"
+    return called(gang) if gang.namespace == namespace else "a gang of another namespace"
 
 
 class ReservationTable:
@@ -203,7 +205,7 @@ class ReservationTable:
         key = asker, queue, request
         if key not in self._beside:
             before = self.before(asker, queue)
-            self._beside[key] = Beside(before[0].job.key, with_all(request, before)) if before else None
+            self._beside[key] = Beside(before[0].job, with_all(request, before)) if before else None
         return self._beside[key]
 
     # ------------------------------------------------------------------ nodes
@@ -244,7 +246,7 @@ class ReservationTable:
             whom = "gangs that have waited longer"
             # Asked node by node, each gang would get its own reason, and a filter can have only 255.
             if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
-                whom = named(self._keys[int(numbers[0])], namespace)
+                whom = named(self.all[self._keys[int(numbers[0])]].job, namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 

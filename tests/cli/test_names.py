@@ -33,6 +33,8 @@ def server():
     kinds = [definition(each["apiVersion"], each["kind"]) for each in (solver, served)]
     pods = [pod("a-0", template(), solver), pod("solo", template())]
     pods.append(pod("plain-0", template(), labels={keys.KUEUE_GROUP: "plain"}))
+    agent = made("apps/v1", "DaemonSet", "agent", {})
+    pods.append(pod("agent-0", template(schedulerName="default-scheduler"), agent))
     with ApiServer([*kinds, solver, *pods, *everything(served)]) as server:
         yield server
 
@@ -57,6 +59,7 @@ def test_explain_and_when_take_every_name_that_jobs_prints(run, tmp_path):
 
 def test_cancel_takes_a_kind_that_is_not_built_in_only_if_it_controls_pods(run, server):
     assert run("cancel secret/a solver/a").exit_code == 2
+    assert run("cancel daemonset/agent").exit_code == 2
     assert "did you mean jobset?" in run("cancel jobsett/a").stderr
     assert run("cancel solver/a").output == "solver/a cancelled\n"
     assert not server.objects("Solver", "example.com/v1")

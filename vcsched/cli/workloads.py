@@ -155,7 +155,8 @@ def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Fo
     for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
         for owner in items(pod, "metadata.ownerReferences"):
             group, _, version = owner["apiVersion"].rpartition("/")
-            if not (group and owner.get("controller")) or (owner["kind"].lower(), owner["name"]) != (kind, name):
+            is_custom = "." in group  # unlike a DaemonSet
+            if not (is_custom and owner.get("controller")) or (owner["kind"].lower(), owner["name"]) != (kind, name):
                 continue
             api = f"/apis/{checked_name(group, 'group')}/{checked_name(version, 'version')}"
             for each in items(cluster.find(api), "resources"):
@@ -163,7 +164,7 @@ def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Fo
                     source = kinds.Source(kind, owner["kind"], group, (version,), each["name"])
                     resource = source.resource(version)
                     return Found(source, resource, cluster.request("GET", resource.path(namespace, name)))
-    raise click.UsageError(f"{kind}/{name} controls no pod in namespace {namespace}{suggested_kind(kind)}")
+    raise click.UsageError(f"{kind}/{name} is no job with pods in namespace {namespace}{suggested_kind(kind)}")
 
 
 def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, query: dict[str, str]) -> Any:

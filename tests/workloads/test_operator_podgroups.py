@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.matrix.configuration import configuration
+from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, pod, template
 from tests.workloads.test_stages import KINDS, add_cpus, placed, pods_in, staged
 from vcsched.kube import keys
@@ -80,3 +82,20 @@ def test_the_topology_of_the_owner_applies(world, policy):
     world.create(*second)
 
     assert {each["spec"]["nodeName"] for each in pods_in(first + second)} == {"b", "b2"}
+
+
+@pytest.mark.parametrize("policy", ["LeaderReady", "LeaderCreated"])
+def test_a_leader_worker_set_preempts_with_the_priority_of_its_pods(policy):
+    world = WorkloadWorld(configuration(evicts="preempt"))
+    world.priority_class("high", 100)
+    add_cpus(world, 3)
+    world.create(pod("low", template(3)))
+    obj, first, second = staged("LeaderWorkerSet")
+    obj["spec"]["startupPolicy"] = policy
+    objects = first + second * (policy == "LeaderCreated")
+    for each in pods_in(objects):
+        each["spec"] |= {"priority": 100, "priorityClassName": "high"}
+
+    world.create(obj, podgroup_for(obj, objects, minMember=len(pods_in(objects))), *objects)
+
+    assert len(world.evicted()) == 1

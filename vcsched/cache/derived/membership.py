@@ -120,7 +120,11 @@ class Workloads:
 
     def _of_podgroup(self, pod: Pod) -> Member | None:
         found = None if keys.GROUP_MIN_MEMBER in pod.metadata.annotations else self._of_owner(pod)
-        if found is None or found.origin is None or not (found.origin.is_staged or topology_of(found.chain)):
+        if found is None or found.origin is None:
+            return None
+        if not (
+            found.origin.is_staged or found.origin.source == kinds.LEADER_WORKER_SET.name or topology_of(found.chain)
+        ):
             return None
         role = podflags.role(pod) or found.role
         return Member(podflags.job_key(pod), role, found.name, found.origin, found.chain, has_podgroup=True)

@@ -102,7 +102,7 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
             min_task_member=roles if len({*roles, *(task.role for task in tasks)}) > 1 else {},
             queue=own or _queue_of_pods(tasks) or inherited.get(keys.QUEUE_NAME) or default_queue,
             priority_class_name=next((each.priority_class for each in chain if each.priority_class), "")
-            or max(tasks, key=lambda task: task.pod.spec.priority or 0).pod.spec.priority_class_name,
+            or _priority_class_of(tasks),
             min_resources=stated or _min_resources(job, max(1, minimum), roles),
             network_topology=next(filter(None, asking), None),
             sub_group_policy=replica_policies(origin, tasks) if origin is not None else (),
@@ -122,7 +122,13 @@ def completed(group: PodGroup, job: Job, tasks: list[Task], member: Member) -> P
     if origin is not None and origin.is_staged and follows_roles(origin, member.chain, tasks):
         minimum, roles = _of_owner(job, origin, member.chain, {}, tasks)
         spec = replace(spec, min_member=max(1, minimum), min_task_member=roles)
+    if origin is not None and origin.source == kinds.LEADER_WORKER_SET.name:  # its operator has no field for one
+        spec = replace(spec, priority_class_name=spec.priority_class_name or _priority_class_of(tasks))
     return replace(group, metadata=replace(meta, annotations=topology_of(member.chain) | meta.annotations), spec=spec)
+
+
+def _priority_class_of(tasks: list[Task]) -> str:
+    return max(tasks, key=lambda task: task.pod.spec.priority or 0).pod.spec.priority_class_name
 
 
 def _number(meta: ObjectMeta, annotation: str, kind: str) -> int:

@@ -31,10 +31,23 @@ def owned_by(cluster_state: ClusterState, key: str, kind: str = "") -> Job | Non
     found = [
         ((each.lower() != kind, not job.is_waiting(), -job.min_available, job.key), job)
         for job in cluster_state.jobs.values()
-        if job.namespace == namespace
+        if job.namespace == namespace and _may_have_owner(job, name)
         for each in _kinds_of_owners(job, name)
     ]
     return min(found, key=lambda pair: pair[0])[1] if found else None
+
+
+def _may_have_owner(job: Job, name: str) -> bool:
+    """Rule out most jobs quickly, because the next session waits for the search."""
+    if job.derived is not None and name in job.derived.names:
+        return True
+    owners = job.obj.metadata.owner_references if job.obj is not None else ()
+    for task in job.tasks.values():
+        if task.name == name:
+            return True
+        owners += task.pod.metadata.owner_references
+        break
+    return bool(owners) and any(owner.name.startswith(name) for owner in owners)
 
 
 def _kinds_of_owners(job: Job, name: str) -> Iterator[str]:

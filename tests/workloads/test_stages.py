@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from functools import partial
 
 import pytest
@@ -219,7 +220,16 @@ def in_sequence(*stages):
 
 @pytest.mark.parametrize(
     "stages",
-    [[(1, 8), (4, 8)], [(1, 1), (4, 8)], [(4, 7), (8, 3)], [(1, 4), (4, 8), (1, 8)], [(1, 2), (1, 6), (4, 8), (2, 1)]],
+    [
+        [(1, 8), (4, 8)],
+        [(8, 4), (4, 8)],
+        [(5, 3), (4, 8)],
+        [(2, 3), (2, 6), (32, 1)],
+        [(1, 1), (4, 8)],
+        [(4, 7), (8, 3)],
+        [(1, 4), (4, 8), (1, 8)],
+        [(1, 2), (1, 6), (4, 8), (2, 1)],
+    ],
     ids=str,
 )
 def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
@@ -234,6 +244,35 @@ def test_stages_that_follow_each_other_count_by_the_largest(world, stages):
         assert placed(stage) == len(pods_in(stage))
         end(world, stage)
     assert not world.cache.placeholders.held()
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_a_sequence_starts_on_empty_nodes_exactly_if_each_stage_fits(world, seed):
+    rng = random.Random(seed)
+    sizes = [rng.randint(1, 8) for _ in range(rng.randint(2, 4))]
+    stages = [(rng.randint(1, 4 * (8 // cpu) + 1), cpu) for cpu in sizes]
+    obj = in_sequence(*stages)
+    obj["metadata"]["annotations"] = {keys.QUEUE_NAME: "team"}
+    world.queue("team", capability={"cpu": max(pods * cpu for pods, cpu in stages)})
+    world.nodes(4, cpu=8)
+    fits = all(pods <= 4 * (8 // cpu) for pods, cpu in stages)
+
+    for stage in list(operate(obj))[: None if fits else 1]:
+        world.create(obj, *stage)
+        assert placed(stage) == fits * len(pods_in(stage)), (stages, world.reason())
+        end(world, stage)
+
+
+def test_a_sequence_says_that_a_stage_never_fits_rather_than_that_its_queue_is_too_small(world):
+    obj = in_sequence((4, 8), (3, 8))
+    obj["metadata"]["annotations"] = {keys.QUEUE_NAME: "team"}
+    pod_spec(obj, 1)["nodeSelector"] = {"rack": "a"}
+    world.queue("team", capability={"cpu": 32})
+    for rack in "ab":
+        world.nodes(2, cpu=8, prefix=rack, labels={"rack": rack})
+
+    assert world.create(obj, *next(operate(obj))) == 0
+    assert "even the empty nodes fit 2 of the 3 pods of its later stage s1" in world.reason()
 
 
 def test_a_suspended_workload_holds_nothing(world):

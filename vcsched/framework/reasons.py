@@ -105,6 +105,8 @@ def with_later_pods(cache: SchedulerCache, job: Job, found: Why | None) -> Why |
     count, _ = cache.placeholders.awaited(job)
     if not count:
         return found
+    if obstacle := cache.placeholders.obstacle(job):
+        return Why(UNFIT, f"{obstacle}: it can never start as it is", "size", found.text, found.context)
     later = f"with {_pods(count)} that its operator creates later"
     return Why(found.stage, f"{later}: {found.sentence}", found.cause, found.text, found.context)
 

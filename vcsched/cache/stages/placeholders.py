@@ -51,6 +51,7 @@ class Forecast(Protocol):
     """Says which pods one gang still gets; `most` is an upper bound. Both methods may raise `Unforeseeable`."""
 
     most: int
+    obstacle: str  # after `slots`: why some of them can never fit, or ""
 
     def slots(self, present: list[Task]) -> list[Slot]:
         """Return the pods that the gang needs besides these."""
@@ -77,6 +78,7 @@ class StagedGang:
     bound_at: float = 0.0
     until: float = inf
     warning: str = ""
+    obstacle: str = ""
 
 
 class Placeholders:
@@ -143,6 +145,10 @@ class Placeholders:
         gang = self._gangs.get(job)
         return "" if gang is None else gang.warning
 
+    def obstacle(self, job: Job) -> str:
+        """Return why the placeholders of a gang that has some can never fit, or ""."""
+        return self._gangs[job].obstacle
+
     def come_true(self) -> list[Task]:
         """Turn the placeholders that have a node into pods, and return them. This is for trials."""
         tasks = self.held()
@@ -202,9 +208,13 @@ class Placeholders:
         # An unprepared pod keeps its placeholder for as long as that holds something.
         present = [task for task in live if not (is_holding and _is_unprepared(task))]
         slots = dict.fromkeys(forecast.slots(present))
+        gang.obstacle = forecast.obstacle
         if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
             raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
-        self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, is_holding)])
+        # Stages that follow a pending one are placed anew with it, or they might be in its way.
+        pending = {task.role for task in present if task.status == PENDING}
+        holds = {slot: is_holding and pending.isdisjoint(slot.role.after) for slot in gang.placeholders}
+        self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, holds[slot])])
         replaced = {slot: task for slot, task in gang.placeholders.items() if slot not in slots}
         self._remove(gang, list(replaced))
         for slot in [slot for slot in slots if slot not in gang.placeholders]:

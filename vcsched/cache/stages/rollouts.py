@@ -108,7 +108,7 @@ class _Copies:
     """The `Forecast` of a revision: copies of one of its pods, until it has `most`."""
 
     def __init__(self, like: Task, most: int) -> None:
-        self._like, self.most = like, most
+        self._like, self.most, self.obstacle = like, most, ""
 
     def slots(self, present: list[Task]) -> list[Slot]:
         return [Slot(Role(name=self._like.role), number) for number in range(len(present), self.most)]

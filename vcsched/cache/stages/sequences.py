@@ -3,8 +3,9 @@ pods, so that a sequence counts by its largest stage."""
 
 from __future__ import annotations
 
+import heapq
 from collections import defaultdict
-from itertools import islice, zip_longest
+from itertools import accumulate
 from math import ceil, inf
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -29,8 +30,9 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
 
 Taken = dict[str, list[float]]
-"""By resource, the amounts that some pods take, the largest first."""
-
+"""By resource, the amounts that some pods take."""
+Beyond = tuple[tuple[str, float], ...]
+"""What a placeholder takes, by resource."""
 
 _CLAIMS = "claims/"  # begins a resource name that stands for the device claims of one pod
 
@@ -45,14 +47,13 @@ class Peak(NamedTuple):
     taken: Taken
 
 
-def peak(role: Role, pods: list[Pod], nodes: list[Node], earlier: Taken) -> Peak:
-    """Return the `Peak` of a role with these equal pods, which reuse `earlier`."""
-    request = _asked_by(pods[0])
-    taken = {
-        name: list(map(max, zip_longest([request.get(name, 0.0)] * len(pods), earlier.get(name, ()), fillvalue=0.0)))
-        for name in {*request, *earlier}
-    }
-    return Peak(role, pods[0], nodes, taken)
+def taken_by(pods: list[Pod], placeholders: list[Beyond], earlier: Taken) -> Taken:
+    """Return what some pods and placeholders take together with `earlier`."""
+    taken: Taken = defaultdict(list, {name: list(amounts) for name, amounts in earlier.items()})
+    for amounts in [*map(_asked_by, pods), *map(dict, placeholders)]:
+        for name, amount in amounts.items():
+            taken[name] += [amount] if amount else []
+    return taken
 
 
 def _asked_by(pod: Pod) -> Amounts:
@@ -76,11 +77,9 @@ def limits_of(state: ClusterState, job: Job | None) -> Amounts:
 def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limits: Amounts) -> Taken:
     """Return what earlier roles leave to `count` such pods when they end. Those on nodes that the pod cannot use leave
     only their part of a limit which both stages together would exceed."""
-    if not peaks:
-        return {}
-    usable, request = _usable_by(state, pod), pod_request(pod)
+    usable, request = _capacity_for(state, pod), pod_request(pod)
     nodes = state.nodes_by_name.values()
-    shared = [each for each in peaks if any(map(usable, each.nodes or filter(_usable_by(state, each.pod), nodes)))]
+    shared = [each for each in peaks if any(map(usable, each.nodes or filter(_capacity_for(state, each.pod), nodes)))]
     return _together(shared) | {
         name: amounts
         for name, amounts in _together(peaks).items()
@@ -88,18 +87,27 @@ def freed_for(state: ClusterState, pod: Pod, count: int, peaks: list[Peak], limi
     }
 
 
-def _usable_by(state: ClusterState, pod: Pod) -> Callable[[Node], bool]:
-    """Return a test of whether a pod could run on a node if that were empty."""
+def shortage(state: ClusterState, role: Role, pod: Pod, count: int) -> str:
+    """Return that `count` such pods would not fit even if all nodes were empty, or ""."""
+    fitting = 0
+    for fitting in accumulate(map(_capacity_for(state, pod), state.nodes_by_name.values())):
+        if fitting >= count:
+            return ""
+    return f"even the empty nodes fit {fitting:,} of the {count:,} pods of its later stage {role.name}"
+
+
+def _capacity_for(state: ClusterState, pod: Pod) -> Callable[[Node], int]:
+    """Return a function that counts how many such pods could run on a node if that were empty."""
     rule, request, alloc = node_rule(pod.spec), pod_request(pod), state.nodes.alloc
     # What no node reports may be a fraction of a shared device.
-    asked = [
-        (alloc[at], request[name]) for at, name in enumerate(state.space.names) if name in request and alloc[at].any()
-    ]
-    return lambda node: (
-        all(amount <= column[node.row] for column, amount in asked)
-        and rule.matches(node.labels, node.name)
-        and untolerated(node.obj.spec.taints, pod.spec.tolerations) is None
-    )
+    asked = [(at, request[name]) for at, name in enumerate(state.space.names) if request.get(name) and alloc[at].any()]
+
+    def capacity(node: Node) -> int:
+        if not rule.matches(node.labels, node.name) or untolerated(node.obj.spec.taints, pod.spec.tolerations):
+            return 0
+        return int(min([alloc.item(at, node.row) // amount for at, amount in asked], default=0.0))
+
+    return capacity
 
 
 def _together(peaks: list[Peak]) -> Taken:
@@ -107,30 +115,36 @@ def _together(peaks: list[Peak]) -> Taken:
     freed: Taken = defaultdict(list)
     for each in [each for each in peaks if each.role.name not in included]:
         for name, amounts in each.taken.items():
-            freed[name] = sorted(freed[name] + amounts, reverse=True)
+            freed[name] += amounts
     return freed
 
 
-def beyond(pod: Pod, count: int, earlier: Taken) -> list[tuple[tuple[str, float], ...] | None]:
-    """Return `Slot.beyond` for `count` such pods.
-
-    Each earlier pod lowers the request of one later pod. A larger one cancels the requests of as many as cover it,
-    since a remainder might fit on no node although each stage does.
-    """
-    if not earlier:
-        return [None] * count
+def beyond(pod: Pod, count: int, earlier: Taken) -> list[Beyond]:
+    """Return what each of `count` such pods needs beyond `earlier`."""
     request = _asked_by(pod)
     new = [name for name in request if "/" in name and name not in earlier]
     old = [name for name in earlier if "/" in name and name not in request]
     if old and any(name.startswith(_CLAIMS) for name in old + new):  # they may be the same devices
         request |= dict.fromkeys(new, 0.0)
-    own = [dict(request) for _ in range(count)]
-    for name, asked in request.items():
-        later = iter(own)
-        for used in earlier.get(name, ()) if asked else ():
-            for amounts in islice(later, ceil(used / asked)):
-                amounts[name] = max(0.0, asked - used)
-    return [tuple(amounts.items()) for amounts in own]
+    by_resource = [_remainders(asked, count, earlier.get(name, [])) for name, asked in request.items()]
+    return [tuple(zip(request, amounts, strict=True)) for amounts in zip(*by_resource, strict=True)]
+
+
+def _remainders(asked: float, count: int, earlier: list[float]) -> list[float]:
+    """Deal out the earlier amounts to equal pods, and return what each then lacks, the least first.
+
+    A pod's amounts and its remainder fit wherever the pod would. An amount that is larger than a pod cancels as many
+    pods as cover it, since their remainder might fit on no node although each stage does.
+    """
+    dealt = [0.0] * count
+    for used in sorted(earlier, reverse=True) if asked else ():
+        for _ in range(min(count, ceil(used / asked))):
+            heapq.heapreplace(dealt, dealt[0] + used)
+    left, remainders = count * asked - sum(earlier), []
+    for amount in sorted(dealt):
+        remainders.append(max(0.0, min(asked - amount, left)))
+        left -= remainders[-1]
+    return remainders[::-1]
 
 
 def reduced(pod: Pod, amounts: Amounts) -> Pod:

@@ -46,6 +46,7 @@ class FromTemplates:
         self._cache, self._origin, self._sibling = cache, origin, sibling
         self._roles = {role.name: role for role in roles}
         self.most = sum(role.minimum for role in roles)
+        self.obstacle = ""
 
     def slots(self, present: list[Task]) -> list[Slot]:
         found: list[Slot] = []
@@ -53,22 +54,33 @@ class FromTemplates:
         for task in present:
             by_role[task.role].append(task)
         peaks: dict[str, sequences.Peak] = {}
-        limits = sequences.limits_of(self._cache.cluster_state, self._sibling.job)
         for role in self._origin.roles:
             pods = [task.pod for task in by_role[role.name] if task.status != SUCCEEDED]
-            earlier: dict[str, list[float]] = {}
+            earlier: sequences.Taken = {}
+            beyond: list[sequences.Beyond] = []
+            sample = pods[0] if pods else None
             if (awaited := self._roles.get(role.name)) and (numbers := _missing(awaited, by_role[role.name])):
                 sample = self.pod(Slot(awaited, numbers[0]))
                 if sample.spec.scheduler_name in self._cache.options.scheduler_names:
-                    before = [peaks[name] for name in role.after if name in peaks]
-                    earlier = sequences.freed_for(self._cache.cluster_state, sample, len(numbers), before, limits)
+                    earlier = self._freed_for(role, sample, len(numbers), peaks)
                     beyond = sequences.beyond(sample, len(numbers), earlier)
-                    found += [Slot(awaited, *each) for each in zip(numbers, beyond, strict=True)]
-                    pods += [sample] * len(numbers)
-            if pods and any(role.name in other.after for other in self._roles.values()):
+                    found += [
+                        Slot(awaited, n, own if earlier else None) for n, own in zip(numbers, beyond, strict=True)
+                    ]
+            if sample is not None and any(role.name in other.after for other in self._roles.values()):
                 nodes = [task.node for task in by_role[role.name] if task.node is not None]
-                peaks[role.name] = sequences.peak(role, pods, nodes, earlier)
+                peaks[role.name] = sequences.Peak(role, sample, nodes, sequences.taken_by(pods, beyond, earlier))
         return found
+
+    def _freed_for(self, role: Role, pod: Pod, count: int, peaks: dict[str, sequences.Peak]) -> sequences.Taken:
+        """Return what the stages before a role leave to it; nothing if it can never fit, so that its gang waits."""
+        state, before = self._cache.cluster_state, [peaks[name] for name in role.after if name in peaks]
+        if not before:
+            return {}
+        if shortage := sequences.shortage(state, role, pod, count):
+            self.obstacle = shortage
+            return {}
+        return sequences.freed_for(state, pod, count, before, sequences.limits_of(state, self._sibling.job))
 
     def pod(self, slot: Slot) -> Pod:
         if slot.role.flaw:

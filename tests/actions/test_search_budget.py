@@ -47,7 +47,7 @@ def test_hopeless_searches_are_spread_over_sessions(world):
     spread = [steps_of_session(world) for _ in range(2 * HOPELESS)]
     world.scheduler.search_budget = SearchBudget()
 
-    assert 0 < max(spread) * HOPELESS <= steps_of_session(world)
+    assert 0 < max(spread) <= 2 * steps_of_session(world) / HOPELESS  # a new search and a repeated one
     assert not world.evicted()
 
 
@@ -68,3 +68,15 @@ def test_a_new_job_does_not_wait_for_those_that_have_failed_before(world):
     world.session()
 
     assert len(world.evicted()) == 3
+
+
+def test_a_failed_search_is_repeated_although_new_ones_keep_exceeding_the_budget():
+    budget, turns = SearchBudget(1), []
+    for session in range(6):
+        budget.begin(0.0)
+        for search in ("old", (session, 1), (session, 2)):
+            if budget.allows(search):
+                budget.failed(search, 1)
+                turns.append(search)
+
+    assert turns.count("old") == 6

@@ -25,33 +25,32 @@ class SearchBudget:
     def __init__(self, least: float = LEAST_STEPS) -> None:
         self._least = self._steps = least
         self._began = inf
-        self._has_postponed = False
         self._last_round: set[Hashable] = set()
         self._round: set[Hashable] = set()  # those that have failed in earlier sessions of this round
         self._session: set[Hashable] = set()
         self._spent = [0, 0]  # on first searches, and on repeated ones
+        self._postponed = [False, False]  # likewise
 
     @property
     def has_skipped(self) -> bool:
         """Whether the last session may have left out a search."""
-        return self._has_postponed or bool(self._round)
+        return any(self._postponed) or bool(self._round)
 
     def begin(self, steady: float) -> None:
         """Start a session, and a new round if the last one is complete."""
         self._steps, self._began = max(self._least, STEPS_PER_S * (steady - self._began)), steady
         self._round |= self._session
-        if not self._has_postponed and self._round:
+        if not self._postponed[True] and self._round:  # a stream of new jobs must not prolong it
             self._last_round, self._round = self._round, set()
-        self._has_postponed, self._session, self._spent = False, set(), [0, 0]
+        self._postponed, self._session, self._spent = [False, False], set(), [0, 0]
 
     def allows(self, search: Hashable) -> bool:
         """Return whether it is the turn of a search."""
         if search in self._round:
             return False
-        if self._spent[search in self._last_round] < self._steps:
-            return True
-        self._has_postponed = True
-        return False
+        is_repeated = search in self._last_round
+        self._postponed[is_repeated] = self._spent[is_repeated] >= self._steps
+        return not self._postponed[is_repeated]
 
     def failed(self, search: Hashable, steps: int) -> None:
         """Charge a search that has not placed its job."""

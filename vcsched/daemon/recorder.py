@@ -135,11 +135,16 @@ class Recorder:
         self._append(Line(now, KINDS[type(obj)].kind, key_of(obj), obj=encoded))
 
     def _write_gangs(self, cache: SchedulerCache) -> None:
-        """Append the derived gangs of the pods that were written since the last call."""
+        """Append the derived or staged gangs of the pods that were written since the last call."""
         gangs: dict[str, Gang] = {}
         for uid in self._changed if cache.options.gangs_from else ():
             task = cache.cluster_state.tasks.get(uid)
-            if task is not None and (job := task.job) is not None and job.derived is not None and job.obj is not None:
+            if (
+                task is not None
+                and (job := task.job) is not None
+                and (job.derived or job.stages)
+                and job.obj is not None
+            ):
                 gangs.setdefault(job.key, Gang(job.obj, {})).roles[uid] = task.role
         self._changed = []
         for key, gang in gangs.items():

@@ -14,6 +14,7 @@ from tests.matrix.configuration import configuration
 from tests.topology import racks
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
+from tests.workloads.test_operator_podgroups import podgroup_for
 from tests.workloads.test_stages import staged
 from vcsched import formats
 from vcsched.cache.dumper.dump import dump_json
@@ -88,11 +89,12 @@ def test_the_samples_open_whole(path):
     check(path)
 
 
-def test_a_gang_that_is_recorded_or_dumped_between_its_stages_is_replayed_whole(tmp_path):
+@pytest.mark.parametrize("volcano_mode", [False, True])
+def test_a_gang_that_is_recorded_or_dumped_between_its_stages_is_replayed_whole(tmp_path, volcano_mode):
     world, recorder = WorkloadWorld(CONF), Recorder(str(tmp_path))
     world.node("n", cpu=3)
     obj, first, second = staged("LeaderWorkerSet")
-    world.create(obj, *first)
+    world.create(obj, *first, *[podgroup_for(obj, first + second)] if volcano_mode else ())
     paths = Path(recorder.begin(world.cache, world.scheduler, {"seconds": "60"})), dump_json(world.cache, tmp_path)
     world.create(*second)
     world.now += 60

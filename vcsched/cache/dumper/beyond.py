@@ -36,7 +36,7 @@ def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
         "DerivedGangs": {
             key: {task.uid: task.role for task in job.tasks.values()}
             for key, job in cluster_state.jobs.items()
-            if job.derived is not None and (job.attached or job.denial)
+            if (job.derived or job.stages) and (job.attached or job.denial)
         },
         "Queues": {name: _queue(cluster_state, queue, resources) for name, queue in cluster_state.queues.items()},
         "JobsWithoutQueueOrPodGroup": {

@@ -138,6 +138,7 @@ def _with_gangs(there: dict[tuple[type, str], Object], gangs: dict[str, Gang]) -
     found: list[Object] = []
     for gang in reversed(gangs.values()):  # a pod that changed its gang belongs to the later one
         pods = [pod for uid in gang.roles if isinstance(pod := there.pop((Pod, uid), None), Pod)]
+        there.pop((PodGroup, gang.group.metadata.uid), None)  # that of an operator, which lacks the stages
         found += as_podgroup(gang.group, pods, gang.roles) if pods else ()
     return [*there.values(), *found]
 

@@ -1,6 +1,6 @@
 """`vcsched ui`: the page of a scheduler in a cluster, on this machine.
 
-The leader is reached through the API server, as `kubectl port-forward` does, with the rights of whoever calls. A user
+The leader is reached through the API server, as `kubectl port-forward` does, with the caller's permissions. A user
 who may not read its lease gets `page_proxy` instead.
 """
 

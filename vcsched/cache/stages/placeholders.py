@@ -211,7 +211,7 @@ class Placeholders:
         gang.obstacle = forecast.obstacle
         if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
             raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
-        # Stages that follow a pending one are placed anew with it, or they might be in its way.
+        # Stages that follow a pending one are placed again with it, or they might be in its way.
         pending = {task.role for task in present if task.status == PENDING}
         holds = {slot: is_holding and pending.isdisjoint(slot.role.after) for slot in gang.placeholders}
         self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, holds[slot])])

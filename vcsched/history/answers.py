@@ -1,0 +1,203 @@
+"""The answers of the history, with their routes and query parameters.
+
+The scheduler serves the routes beside `/jobs`, and on the page's port below `/api`. It refuses as it does for `/jobs`,
+and answers 400 for a bad parameter, 501 if it has no `--history-url`, and 503 if the history or its database is down.
+
+Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
+`namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of namespaces
+that the caller may see are listed or summed.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from vcsched.formats import ANSWER
+
+PENDING, RUNNING, SUSPENDED = "Pending", "Running", "Suspended"
+COMPLETED, FAILED, CANCELLED = "Completed", "Failed", "Cancelled"
+UNKNOWN = "Unknown"
+"""The state of a job that disappeared during a gap."""
+ENDED = (COMPLETED, FAILED, CANCELLED, UNKNOWN)
+STATES = (PENDING, RUNNING, SUSPENDED, *ENDED)
+
+
+class Part(msgspec.Struct, rename="camel", kw_only=True):
+    """Fields are written in camel case."""
+
+
+class Gap(Part, kw_only=True):
+    """A period in which jobs may have come and gone unrecorded. `until` is None while it lasts. `cause` is a clause,
+    such as "the history was not running"."""
+
+    since: float
+    until: float | None
+    cause: str
+
+
+class Answer(Part, tag_field="formatVersion", tag=ANSWER, kw_only=True):
+    """`gaps` are those that overlap the period. Nothing is complete before `recorded_since`."""
+
+    gaps: list[Gap]
+    recorded_since: float
+
+
+class Job(Part, kw_only=True):
+    """One job, with `kind` and `name` as `vcsched jobs` prints them.
+
+    `reason` is why it waits or how it ended, in a word or two (OOMKilled, DeadlineExceeded, Error), and `message` the
+    same as a sentence. `pods`, `gpus` and `cpus` are its size; the hours cover its whole life. `user` may be "".
+    """
+
+    uid: str
+    namespace: str
+    kind: str
+    name: str
+    queue: str
+    user: str
+    priority: int
+    state: str
+    reason: str
+    message: str
+    exit_code: int | None
+    submitted: float
+    started: float | None
+    ended: float | None
+    pods: int
+    gpus: float
+    cpus: float
+    gpu_hours: float
+    cpu_hours: float
+    evictions: int
+
+
+class JobPage(Answer, kw_only=True):
+    """`/history/jobs`: the jobs that had been submitted and had not ended at some time of the period.
+
+    Those that have not ended come first, then the others by their end, latest first. Parameters: the period, the
+    filters, `state` (some of `STATES`, with commas), `search` (a part of the name), `limit` (default 200, at most
+    2,000) and `after` (the `next` of the page before, which is "" on the last page).
+    """
+
+    jobs: list[Job]
+    next: str
+
+
+class Run(Part, kw_only=True):
+    """One pod's time on a node. `reason` is "" while it runs, and then Completed, Evicted, Deleted, Unknown or the
+    kubelet's, such as OOMKilled."""
+
+    pod: str
+    role: str
+    node: str
+    started: float
+    ended: float | None
+    gpus: float
+    cpus: float
+    reason: str
+    exit_code: int | None
+
+
+class Entry(Part, kw_only=True):
+    """One step of a timeline: `what` is submitted, waiting, started, evicted, suspended or ended.
+
+    `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in `beneficiary`
+    "namespace/name", "another job" if the caller may not see it, or "" if it was for no job.
+    """
+
+    at: float
+    what: str
+    reason: str = ""
+    message: str = ""
+    beneficiary: str = ""
+
+
+class Timeline(Answer, kw_only=True):
+    """`/history/job?namespace=…&name=…`: the latest job of that name, or 404. `kind` (in any case) narrows the choice,
+    and `uid` can replace `name`. `runs` has the first 1,000 of `run_count`."""
+
+    job: Job
+    labels: dict[str, str]
+    entries: list[Entry]
+    runs: list[Run]
+    run_count: int
+
+
+class Bucket(Part, kw_only=True):
+    since: float
+    gpu_hours: float
+    cpu_hours: float
+
+
+class UsageRow(Part, kw_only=True):
+    """The sums of one group; `key` is "" for jobs without a user or the label.
+
+    Hours are clipped to the period, and lost hours are the part of them that evictions discarded. `jobs` counts as
+    `JobPage` does. The waits, from submission to first start, are those of the `started` jobs that first started in
+    the period.
+    """
+
+    key: str
+    jobs: int = 0
+    gpu_hours: float = 0.0
+    cpu_hours: float = 0.0
+    lost_gpu_hours: float = 0.0
+    lost_cpu_hours: float = 0.0
+    evictions: int = 0
+    started: int = 0
+    mean_wait_seconds: float = 0.0
+    max_wait_seconds: float = 0.0
+    buckets: list[Bucket] = []
+
+
+class Usage(Answer, kw_only=True):
+    """`/history/usage`: sums by group, most GPU-hours first, running jobs included.
+
+    Parameters: the period, the filters, `by` (queue, the default; namespace; user; or label:KEY) and `step`. With
+    `step`, every row has a bucket for each `step` seconds from `since`, at most 400.
+    """
+
+    by: str
+    since: float
+    until: float
+    rows: list[UsageRow]
+
+
+class Role(Part, kw_only=True):
+    """Pods of a job that request the same. `requests` has the quantities of one pod."""
+
+    name: str
+    pods: int
+    requests: dict[str, str]
+    node_selector: dict[str, str] = {}
+
+
+class ExportedJob(Part, kw_only=True):
+    """`run_seconds` is the time from its last start to its end, or to now; None if it never started."""
+
+    uid: str
+    namespace: str
+    name: str
+    queue: str
+    state: str
+    priority: int
+    submitted: float
+    min_member: int
+    roles: list[Role]
+    run_seconds: float | None
+    limit_seconds: float | None
+
+
+class Export(Answer, kw_only=True):
+    """`/history/export`: what `replay` needs. Parameters, order and paging are those of `JobPage`.
+
+    The first page has the cluster's present Nodes and Queues, for `msgspec.convert` to those of `kube.objects`. Jobs
+    have no tolerations, so nodes have no taints, and the tainted nodes of the control plane are left out.
+    """
+
+    jobs: list[ExportedJob]
+    next: str
+    nodes: list[dict[str, Any]]
+    queues: list[dict[str, Any]]

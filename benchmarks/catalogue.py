@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from benchmarks import small
+from benchmarks import small, startup
 from benchmarks.campus import measure as campus
 from benchmarks.campus import memory, questions, restricted
 from benchmarks.cloud import measure as cloud
@@ -19,6 +19,7 @@ from benchmarks.measures import (
     endtoend,
     hopeless,
     idle,
+    lone_pod,
     numa,
     owners,
     packing,
@@ -109,6 +110,8 @@ SUITES: dict[str, dict[str, Benchmark]] = {
     "trace": {"waiting": waiting.waiting, "teams": teams.teams},
     "replay": {"openb": replay.openb, "month": replay.month},
     "e2e": {
+        "startup": startup.startup,
+        "lone-pod": lone_pod.lone_pod,
         "at-once": atonce.at_once,
         "vcjobs": vcjobs.vcjobs,
         "beside": beside.plain,
@@ -131,6 +134,7 @@ TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
         ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
     },
     "444572a": {
+        ("e2e", "startup"): {"CPU to the first bind": 1 / 2, "CPU of jobs": 1 / 5},
         ("cloud", "shipped"): {"steady session": 1 / 8},
         ("cloud", "evict-pods"): {
             "steady session": 1 / 10,

@@ -1,42 +1,39 @@
 """The daemon beside kube-scheduler, on 1,000 nodes of the real API server.
 
 Each scheduler gets a control plane of its own with the same nodes and pods. Its CPU time runs from its start to the
-last bind, so it includes the first lists, and for vcsched the I/O process. `BESIDE_PODS` sets the number of pods.
+last write, so it includes the first lists and the Events, and for vcsched the I/O process. `BESIDE_PODS` sets the
+number of pods; `schedulers` has the other settings.
 """
 
 from __future__ import annotations
 
-import contextlib
 import os
-import tempfile
 import time
-from collections.abc import Callable, Iterator
-from pathlib import Path
+from collections.abc import Callable
 from typing import NamedTuple
 
 from benchmarks import clusters, machine
-from benchmarks.figures import Figure, amount, ratio
-from benchmarks.measures.start import MeasuredDaemon
-from tests.controlplane.beside import kube_scheduler
-from tests.controlplane.kubectl import install
-from tests.controlplane.launch import ControlPlane
+from benchmarks.figures import Figure, amount
+from benchmarks.measures.schedulers import OURS, ROUNDS, Scheduler, schedulers, side_by_side
+from benchmarks.startup import real_cluster
 from tests.e2e.api import Api
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.simulator.world import World
 
-OURS, THEIRS = "volcano", "upstream"
 NODES, PODS = 1_000, int(os.environ.get("BESIDE_PODS", "10000"))
 PATIENCE_S = 1_800.0
+QUIET_S = 5.0  # without a new Event, after which the writes count as finished
 RACK = "example.com/rack"
 GROUP_GATES = "--feature-gates=GenericWorkload=true,GangScheduling=true,TopologyAwareWorkloadScheduling=true"
 GROUPS = "scheduling.k8s.io/v1alpha2"
 
 
 class Cost(NamedTuple):
-    """What one scheduler took: CPU milliseconds a pod, and its peak resident megabytes."""
+    """What one scheduler took: CPU milliseconds a pod, its peak resident megabytes, and the Events that it wrote."""
 
     cpu_ms: float
     memory_mb: float
+    events: int
 
 
 def plain() -> list[Figure]:
@@ -49,7 +46,7 @@ def plain() -> list[Figure]:
             world.pod(f"p{number}", cpu=1, memory="1Gi")
         api.create(world.objects())
 
-    return compared(cost_of(OURS, fill, PODS), cost_of(THEIRS, fill, PODS))
+    return compared(fill, PODS, cpu_at_most=1 / 5)
 
 
 def in_racks() -> list[Figure]:
@@ -73,48 +70,47 @@ def in_racks() -> list[Figure]:
                 world.pod(f"{name}-{index}", cpu=1, memory="1Gi", spec={"schedulingGroup": {"podGroupName": name}})
         api.create(world.objects())
 
-    return compared(cost_of(OURS, fill, PODS), cost_of(THEIRS, fill, PODS, has_groups=True), cpu_at_most=1 / 3)
+    return compared(fill, PODS, has_groups=True, cpu_at_most=1 / 3)
 
 
 def compared(
-    ours: Cost, theirs: Cost, *, cpu_at_most: float | None = None, memory_at_most: float | None = None
+    fill: Callable[[Api, str], None],
+    pods: int,
+    *,
+    has_groups: bool = False,
+    cpu_at_most: float,
+    memory_at_most: float | None = None,
 ) -> list[Figure]:
-    """Return the figures of both schedulers and their ratios."""
+    """Let each scheduler bind the pods that `fill` creates. `has_groups` gives kube-scheduler its PodGroups."""
+    costs: dict[Scheduler, list[Cost]] = {scheduler: [] for scheduler in schedulers()}
+    for scheduler in [*costs] * ROUNDS:
+        gates = (GROUP_GATES,) if has_groups and scheduler.name != OURS else ()
+        served = (*gates, f"--runtime-config={GROUPS}=true") if gates else ()
+        with real_cluster(*served) as (plane, api):
+            fill(api, scheduler.name)
+            with scheduler.started(plane, *gates) as pid:
+                costs[scheduler].append(_until_the_last_write(api, pid, pods))
+    cpu = {scheduler: [cost.cpu_ms for cost in own] for scheduler, own in costs.items()}
+    memory = {scheduler: [cost.memory_mb for cost in own] for scheduler, own in costs.items()}
     return [
-        amount("vcsched, CPU a pod", "ms", [ours.cpu_ms], note=f"kube-scheduler {theirs.cpu_ms:.2f}"),
-        amount("vcsched, memory", "MB", [ours.memory_mb], note=f"kube-scheduler {theirs.memory_mb:.0f}"),
-        ratio("… CPU to kube-scheduler", [ours.cpu_ms / theirs.cpu_ms], at_most=cpu_at_most),
-        ratio("… memory to kube-scheduler", [ours.memory_mb / theirs.memory_mb], at_most=memory_at_most),
+        *side_by_side("CPU a pod", "ms", cpu, cpu_at_most),
+        *side_by_side("memory", "MB", memory, memory_at_most),
+        *(amount(f"written, {each.title}", "Events", [cost.events for cost in own]) for each, own in costs.items()),
     ]
 
 
-def cost_of(scheduler: str, fill: Callable[[Api, str], None], pods: int, *, has_groups: bool = False) -> Cost:
-    """Let one scheduler bind the pods that `fill` creates. `has_groups` turns on the PodGroups of Kubernetes."""
-    gates = (GROUP_GATES,) if has_groups else ()
-    served = (*gates, f"--runtime-config={GROUPS}=true") if has_groups else ()
-    with (
-        tempfile.TemporaryDirectory(prefix="vcsched-bench-") as folder,
-        ControlPlane(Path(folder), flags=served) as plane,
-    ):
-        install(plane.admin)
-        with contextlib.closing(Api(plane.admin)) as api:
-            fill(api, scheduler)
-            with _started(scheduler, plane, Path(folder), gates) as pid:
-                give_up, peak_mb = time.monotonic() + PATIENCE_S, 0.0
-                while api.list("Pod", fieldSelector="spec.nodeName=", limit="1"):
-                    if time.monotonic() > give_up:
-                        raise RuntimeError(f"{scheduler} has not bound all pods within {PATIENCE_S:.0f} s")
-                    time.sleep(1.0)
-                    peak_mb = max(peak_mb, machine.resident_mb(pid))
-                return Cost(1e3 * machine.cpu_s(pid) / pods, peak_mb)
-
-
-@contextlib.contextmanager
-def _started(scheduler: str, plane: ControlPlane, folder: Path, gates: tuple[str, ...]) -> Iterator[int]:
-    if scheduler == OURS:
-        account = plane.service_account_kubeconfig("volcano-system", "vcsched-scheduler")
-        with contextlib.closing(MeasuredDaemon(account)) as daemon:
-            yield daemon.pid
-    else:
-        with kube_scheduler(folder, plane.admin, scheduler, *gates, percent=0) as pid:
-            yield pid
+def _until_the_last_write(api: Api, pid: int, pods: int) -> Cost:
+    """Wait until all pods are bound and no more Events come. Their number is not known, since some may be dropped."""
+    began = wrote = time.monotonic()
+    cost, is_binding = Cost(0.0, 0.0, 0), True
+    while time.monotonic() < wrote + QUIET_S:
+        if time.monotonic() > began + PATIENCE_S:
+            raise RuntimeError(f"the scheduler has not finished within {PATIENCE_S:.0f} s")
+        time.sleep(1.0)
+        page = api.call(api.request("GET", "api/v1/namespaces/default/events", query={"limit": "1"}))
+        events = len(page["items"]) + page["metadata"].get("remainingItemCount", 0)
+        if is_binding or events != cost.events:
+            is_binding = is_binding and bool(api.list("Pod", fieldSelector="spec.nodeName=", limit="1"))
+            cost = Cost(1e3 * machine.cpu_s(pid) / pods, max(cost.memory_mb, machine.resident_mb(pid)), events)
+            wrote = time.monotonic()
+    return cost

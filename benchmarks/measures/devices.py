@@ -66,8 +66,7 @@ def _publish(world: World, nodes: int) -> None:
 def beside_kube_scheduler() -> list[Figure]:
     """8,000 pods (100 × DEVICE_GANGS) with a claim each on 1,000 nodes of the real API server, beside
     kube-scheduler."""
-    ours, theirs = (beside.cost_of(name, _with_claims, REAL_GANGS * PODS) for name in (beside.OURS, beside.THEIRS))
-    return beside.compared(ours, theirs, cpu_at_most=1 / 3, memory_at_most=2.0)
+    return beside.compared(_with_claims, REAL_GANGS * PODS, cpu_at_most=1 / 3, memory_at_most=2.0)
 
 
 def _with_claims(api: Api, scheduler: str) -> None:

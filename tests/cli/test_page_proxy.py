@@ -22,10 +22,11 @@ def test_only_the_page_s_own_requests_are_sent_with_the_user_s_token(serve, tmp_
 
     api_server = serve(lambda request: (200, f"{request.path} {request.headers[keys.TOKEN_HEADER]}".encode()))
     (config := tmp_path / "config").write_text(kubeconfig(api_server))
-    with PageProxy(("127.0.0.1", 0), partial(Login.load, str(config)), "home", "mine") as proxy:
+    with PageProxy(("127.0.0.1", 0), partial(Login.load, str(config)), "home", "mine", "team") as proxy:
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
 
-        assert get("/api/jobs?a=b").read() == b"/api/v1/namespaces/home/services/vcsched-page/proxy/api/jobs?a=b mine"
+        sent = get("/api/jobs?a=b").read()
+        assert sent == b"/api/v1/namespaces/home/services/vcsched-page/proxy/api/jobs?a=b&own=team mine"
         assert "javascript" in get("/js/app.js").headers["Content-Type"]
         for path, headers in ("/../x", {}), ("/", {"Host": "a.invalid"}), ("/api/jobs", {"Origin": "http://a.invalid"}):
             with pytest.raises(urllib.error.HTTPError):

@@ -97,6 +97,8 @@ def namespace_or_default(namespace: str, daemon: str) -> str:
 def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str = "", method: str | None = None) -> Any:
     """What the scheduler answers at `path`: the one at `daemon`, or without that the leader in the cluster.
     ClickException with the next step if there is no answer; it ends with status 2 for what cannot be asked."""
+    if not query.get("namespace"):  # the scheduler knows only namespaces that have jobs
+        query = {**query, "own": namespace_or_default("", daemon)}
     target, data = f"{path}?{urllib.parse.urlencode(query)}", body.encode() if body else None
     method = method or ("POST" if data else "GET")
     status, raw = _direct(daemon, token, method, target, data) if daemon else _found(token, method, target, data)

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import quote
 
 import click
 
@@ -20,9 +21,12 @@ _PATH = re.compile(r"/|(/[-\w]+)+(\.\w+)?", re.ASCII)  # no "..", which would le
 
 
 class PageProxy(ThreadingHTTPServer):
-    """Passes requests on to the Service of the page in the namespace `home`."""
+    """Passes requests on to the Service of the page in the namespace `home`. `own` is the user's namespace."""
 
-    def __init__(self, address: tuple[str, int], log_in: Callable[[], Login], home: str, token: str) -> None:
+    def __init__(
+        self, address: tuple[str, int], log_in: Callable[[], Login], home: str, token: str, own: str = ""
+    ) -> None:
+        self.own = own
         self._log_in, self._login, self._home, self._token = log_in, log_in(), home, token
         self.send(leader.Request("GET", "/", None, TIMEOUT_S))  # a missing grant ends the command at once
         super().__init__(address, _Handler)
@@ -64,8 +68,9 @@ class _Handler(BaseHTTPRequestHandler):
         if not _PATH.fullmatch(path):
             return 404, b"not found"
         body = self.rfile.read(int(length)) if length.isdecimal() else None
+        hint = f"{'&' if '?' in self.path else '?'}own={quote(self.server.own)}" if self.server.own else ""
         try:
-            return self.server.send(leader.Request(self.command, self.path, body, TIMEOUT_S))
+            return self.server.send(leader.Request(self.command, self.path + hint, body, TIMEOUT_S))
         except (click.ClickException, LoginError) as error:
             return 502, str(error).encode()
 

@@ -50,7 +50,7 @@ def ui(
 
     from vcsched.cli.page_proxy import PageProxy
     from vcsched.kube.http.errors import LoginError
-    from vcsched.kube.http.kubeconfig import default_paths
+    from vcsched.kube.http.kubeconfig import default_paths, select
     from vcsched.kube.http.login import Login
     from vcsched.kube.http.official import api_client
 
@@ -60,8 +60,10 @@ def ui(
         pod = leader(leases, namespace, lease)
     except (ApiException, ConfigException, HTTPError, LoginError) as error:
         if isinstance(error, ApiException) and error.status == 403:
-            log_in = partial(Login.load, str(kubeconfig or default_paths()), context=context or "")
-            _serve(lambda address: PageProxy(address, log_in, namespace, token), port, "the jobs that you may list")
+            paths = str(kubeconfig or default_paths())
+            log_in = partial(Login.load, paths, context=context or "")
+            own = select(paths, context or "").namespace or "default"
+            _serve(lambda at: PageProxy(at, log_in, namespace, token, own), port, "the jobs that you may list")
             return
         raise click.ClickException(f"the leader cannot be found: {getattr(error, 'reason', '') or error}") from None
 

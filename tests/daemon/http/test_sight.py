@@ -22,6 +22,7 @@ from vcsched.daemon.trials.branch import Branch
 from vcsched.kube.http.errors import ApiError
 
 LISTABLE = {"of research": ["research", "new"], "of sales": ["sales"], "of nobody": [], "of all": None}
+LISTABLE["of a new team"] = ["new"]
 PLAN = """
 {apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano, containers: [
   {name: main, resources: {requests: {cpu: 1}}}]}}
@@ -174,3 +175,11 @@ def test_the_log_of_evictions_names_only_what_the_token_may_list() -> None:
         "forName": "another job",
         "reason": "",
     }
+
+
+@pytest.mark.parametrize("path", ["/queues", "/nodes", "/jobs", "/api/jobs", "/api/changes"])
+def test_a_user_whose_namespace_has_no_jobs_is_answered(caller: Caller, path: str) -> None:
+    status, answer = caller(path, "of a new team", own="new")
+
+    assert (status, "llama" in json.dumps(answer)) == (200, False)
+    assert caller(path, "of nobody", own="new")[0] == 403

@@ -207,7 +207,7 @@ def _namespace(kind: str, key: str) -> str | None:
 
 async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     """What whoever asks may see. Somebody on another machine is refused who may not list the PodGroups of the namespace
-    that they ask about, or of any at all."""
+    that they ask about, or of any at all. Only namespaces with jobs are known, so a client adds its `own`."""
     if asked.is_cross_origin:
         raise Refused("requests from pages of another origin are refused", 403)
     if asked.is_local:
@@ -215,12 +215,12 @@ async def sight_of(asked: Asked, namespace: str, see: See) -> Sight:
     if not asked.token:
         raise Refused("from elsewhere a bearer token is needed; kubectl port-forward needs none", 401)
     try:
-        sight = await see(asked.token, namespace)
+        sight = await see(asked.token, namespace or asked.query.get("own", ""))
     except ApiError as error:
         raise Refused(f"the API server could not review the token: {error}", 503) from None
     except TimeoutError as error:
         raise Refused(str(error) or _NO_ANSWER, 503) from None
     if sight is None or (namespace and namespace in sight.hidden):
-        where = f"namespace {namespace}" if namespace else "any namespace that has some"
+        where = f"namespace {namespace}" if namespace else "any namespace that has some, nor of your context's"
         raise Refused(f"this token may not list the PodGroups of {where}", 403)
     return sight

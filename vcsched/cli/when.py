@@ -50,6 +50,9 @@ def _estimate(about: Target, daemon: str, token: str) -> Any:
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     name = answer["job"]
+    if answer["started"] and answer.get("why"):
+        yield f"{name}: {answer['why']['sentence']}"
+        return
     if answer["started"]:
         yield f"{name} has started" + (f" in {answer['domain']}" if answer.get("domain") else "")
         return

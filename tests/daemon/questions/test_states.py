@@ -9,9 +9,13 @@ import pytest
 
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, indexed, job_set, made
+from tests.workloads.test_captured import Replay
+from vcsched.cli.when import _lines
+from vcsched.daemon.questions import board
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.when import when
 from vcsched.simulator.minting import owner_reference
 
 
@@ -30,6 +34,7 @@ def test_a_suspended_workload_is_listed_once_and_only_for_those_who_may_see_it(w
 
     assert rows(world) == rows(world, state="Suspended") == ["JobSet/a Suspended"]
     assert rows(world, state="Pending") == rows(world, hidden={"default"}) == []
+    assert [job["name"] for job in board.jobs(world.cache, world.scheduler, {"state": "suspended"})["jobs"]] == ["a"]
 
 
 def test_a_job_that_has_completed_or_runs_in_another_cluster_does_not_wait_for_pods(world: WorkloadWorld) -> None:
@@ -70,3 +75,16 @@ def test_a_gang_whose_pods_have_all_failed_is_not_told_to_create_them(world: Wor
     answer = explain(world.cache, world.scheduler, {"kind": "podgroup", "key": "default/a"})
 
     assert (answer.state, answer.why.sentence, rows(world)) == ("Failed", "it has failed", [])
+
+
+def test_when_says_that_an_mpijob_has_completed_although_its_workers_run() -> None:
+    replay = Replay("mpi-on-all-nodes")
+    for stage in ("applied", "started", "launched"):
+        replay.play(stage)
+    replay.finish("a-launcher")
+    world, status = replay.world, {"conditions": [{"type": "Succeeded", "status": "True"}]}
+    world.create(replay.stages["applied"][0] | {"status": status})
+
+    answer = Branch(partial(when, world.cache, world.scheduler, {"key": "default/a"})).answer(60.0)
+
+    assert list(_lines(answer, False)) == ["default/a: it has completed"]

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
+from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
-from vcsched.daemon.questions.states import trouble_of
+from vcsched.daemon.questions.states import SUSPENDED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
 from vcsched.model import readiness
@@ -79,21 +80,17 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
 
 
 def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> dict[str, Any]:
-    """Jobs that wait, the oldest first, or with `state=runs` that run; of a queue, a stage, with a text in the name.
-    `others` counts the jobs of hidden namespaces, where no text or stage is asked for."""
+    """Jobs that wait, the oldest first, or those of `state=runs` or `suspended`; of a queue, a stage, with a text in
+    the name. `others` counts the jobs of hidden namespaces, where no text or stage is asked for."""
     cluster_state, hidden = cache.cluster_state, args.get("hidden", ())
     text, queue, stage = args.get("text", ""), args.get("queue", ""), args.get("why", "")
-    runs, after = args.get("state") == "runs", int(args.get("after") or 0)
-    of_queue = [
-        job
-        for job in (cluster_state.attached.values() if runs else all_waiting(cache))
-        if (not runs or readiness.holding(job.counts)) and (not queue or job.queue_name == queue)
-    ]
-    flaws = [] if runs or queue else unreadable(cache)
+    waits, after = args.get("state") not in ("runs", "suspended"), int(args.get("after") or 0)
+    of_queue = [job for job in _in_state(cache, args) if not queue or job.queue_name == queue]
+    flaws = unreadable(cache) if waits and not queue else []
     found = [job for job in of_queue if job.namespace not in hidden and _has_text(job, text)]
     unread = [_unread(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden and text in key]
     found.sort(key=lambda job: (job.created, job.key))
-    named = [(job, "" if runs else _stage(cache, scheduler, job)) for job in found]
+    named = [(job, _stage(cache, scheduler, job) if waits else "") for job in found]
     stages = Counter([*(name for _, name in named if name), *(line["stage"] for line in unread)])
     others = 0 if text or stage else len(of_queue) + len(flaws) - len(found) - len(unread)
     lines = [(job, name) for job, name in named if not stage or stage == name]
@@ -107,6 +104,15 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
         "stages": [list(pair) for pair in stages.most_common()],
         "jobs": unread[after : after + PAGE] + [_line(cache, scheduler, main, *line) for line in page],
     }
+
+
+def _in_state(cache: SchedulerCache, args: Mapping[str, Any]) -> Iterable[Job]:
+    if args.get("state") == "runs":
+        return [job for job in cache.cluster_state.attached.values() if readiness.holding(job.counts)]
+    if args.get("state") == "suspended":
+        with_group = [job for job in cache.cluster_state.jobs.values() if state_of(cache, job) == SUSPENDED]
+        return with_group + podless(cache, (SUSPENDED,), "", args.get("vcjobs", ()))
+    return all_waiting(cache)
 
 
 def _has_text(job: Job, text: str) -> bool:

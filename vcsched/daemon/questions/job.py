@@ -17,5 +17,5 @@ if TYPE_CHECKING:
 
 def job(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> AboutPodGroup | None:
     """The group of the owner `args["key"]` ("namespace/name"), if possible of the kind `args["owner"]`, or None."""
-    found = owned_by(cache.cluster_state, args["key"], args.get("owner", "")) or podless_job(cache, args["key"])
-    return podgroup(cache, scheduler, {"key": found.key}) if found is not None else None
+    found = owned_by(cache.cluster_state, args["key"], args.get("owner", "")) or podless_job(cache, args)
+    return podgroup(cache, scheduler, {**args, "key": found.key}) if found is not None else None

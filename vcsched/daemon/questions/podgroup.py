@@ -29,7 +29,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
     jobs, (namespace, _, name) = cache.cluster_state.jobs, args["key"].partition("/")
     job = jobs.get(args["key"]) or jobs.get(f"{namespace}/wk:{name}") or jobs.get(f"{namespace}/spl:{name}")
     if job is None and ":" in name:
-        job = podless_job(cache, args["key"])
+        job = podless_job(cache, args)
     if job is None:
         return None
     return AboutPodGroup(

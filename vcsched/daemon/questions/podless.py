@@ -5,10 +5,10 @@ The cluster state has no job for them. An answer gets one that belongs to no que
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
-from typing import TYPE_CHECKING
+from collections.abc import Container, Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.states import PENDING, STOPPED
+from vcsched.daemon.questions.states import PENDING, STOPPED, SUSPENDED
 from vcsched.kube import keys
 from vcsched.kube.objects import ObjectMeta, PodGroup, Workload
 from vcsched.kube.workloads.kinds import BY_NAME
@@ -18,13 +18,16 @@ from vcsched.model.job import Job
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.daemon.questions.vcjobs import Vcjob
 
 _DEEPEST = 8  # owners may form a cycle
 
 
-def podless(cache: SchedulerCache, states: Container[str], namespace: str = "") -> list[Job]:
+def podless(
+    cache: SchedulerCache, states: Container[str], namespace: str = "", vcjobs: Iterable[Vcjob] = ()
+) -> list[Job]:
     """Return a job for each such workload of this scheduler in one of the states. A shard has none, since it does not
-    see the pods of other shards."""
+    see the pods of other shards. `vcjobs` are the suspended ones."""
     jobs = cache.cluster_state.jobs
     found = {
         uid: each
@@ -44,13 +47,14 @@ def podless(cache: SchedulerCache, states: Container[str], namespace: str = "") 
             for meta in {each.owner_references: each for each in objects}.values():
                 for owner in _owners(cache, meta):
                     found.pop(owner.metadata.uid, None)
-    return [_job(cache, each) for each in found.values()]
+    return [*(_job(cache, each) for each in found.values()), *_of_vcjobs(cache, vcjobs)]
 
 
-def podless_job(cache: SchedulerCache, key: str) -> Job | None:
-    """Return such a job by its key or by "namespace/name"."""
+def podless_job(cache: SchedulerCache, args: Mapping[str, Any]) -> Job | None:
+    """Return such a job by `args["key"]`, which is its key or "namespace/name"."""
+    key = args["key"]
     namespace, _, name = key.partition("/")
-    jobs = podless(cache, (PENDING, *STOPPED), namespace)
+    jobs = podless(cache, (PENDING, *STOPPED), namespace, args.get("vcjobs", ()))
     return next((job for job in jobs if job.key == key or (job.derived and name in job.derived.names)), None)
 
 
@@ -82,3 +86,18 @@ def _job(cache: SchedulerCache, workload: Workload) -> Job:
     job.min_available = workload.size
     job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
     return job
+
+
+def _of_vcjobs(cache: SchedulerCache, vcjobs: Iterable[Vcjob]) -> Iterator[Job]:
+    for each in () if cache.options.shard else vcjobs:
+        meta = each.metadata
+        known = cache.cluster_state.jobs.get(f"{meta.namespace}/{meta.name}-{meta.uid}")
+        if each.spec.scheduler_name in cache.options.scheduler_names and (known is None or known.obj is None):
+            job = Job(f"{meta.namespace}/vcjob:{meta.name}:{meta.uid[-8:]}", -1)
+            job.obj, job.phase = PodGroup(metadata=ObjectMeta()), SUSPENDED
+            job.derived = derived = Derived()
+            derived.kind, derived.name, derived.names, derived.labels = "vcjob", meta.name, (meta.name,), meta.labels
+            job.queue_name = each.spec.queue or cache.groups.default_queue(meta.namespace)
+            job.min_available = each.status.min_available
+            job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
+            yield job

@@ -31,6 +31,8 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
     summary, counts = _summary(cache, job), job.counts
     if summary.state:
         return summary.state
+    if job.phase == SUSPENDED:  # only `podless` gives this phase
+        return SUSPENDED
     holding = readiness.holding(counts)
     if holding and job.has_started():
         is_short = counts[status.RUNNING] + counts[status.SUCCEEDED] < job.min_available or not counts[status.RUNNING]

@@ -48,7 +48,7 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     is_waiting, hidden = bool(args.get("waiting")), args.get("hidden", ())
     jobs = [
         job
-        for job in (all_waiting(cache) if is_waiting else _all(cache, namespace))
+        for job in (all_waiting(cache) if is_waiting else _all(cache, args))
         if namespace in ("", job.namespace)
         and queue in ("", job.queue_name)
         and job.namespace not in hidden
@@ -71,8 +71,9 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
 
 
-def _all(cache: SchedulerCache, namespace: str) -> list[Job]:
-    return [*cache.cluster_state.jobs.values(), *podless(cache, (PENDING, SUSPENDED), namespace)]
+def _all(cache: SchedulerCache, args: Mapping[str, Any]) -> list[Job]:
+    without_pods = podless(cache, (PENDING, SUSPENDED), args.get("namespace", ""), args.get("vcjobs", ()))
+    return [*cache.cluster_state.jobs.values(), *without_pods]
 
 
 def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:

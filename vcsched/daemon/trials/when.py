@@ -20,7 +20,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.names import owned_by
 from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.schema import Estimate, Ground, Reason
-from vcsched.daemon.questions.states import trouble_of
+from vcsched.daemon.questions.states import STOPPED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.ahead import ahead_of
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
@@ -66,15 +66,15 @@ def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     `args["deadlines"]` may have the unix time at which each batch/v1 Job is stopped, by uid.
     """
     job = cache.cluster_state.jobs.get(args["key"]) or owned_by(cache.cluster_state, args["key"])
-    job = job or podless_job(cache, args["key"])
+    job = job or podless_job(cache, args)
     return None if job is None else replace(_estimate(cache, scheduler, job, args), pod_group=job.key)
 
 
 def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mapping[str, Any]) -> Estimate:
-    if job.has_started():
+    if job.has_started() and state_of(cache, job) not in STOPPED:
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if (trouble := trouble_of(cache, job)) is not None:
-        return Estimate(called(job), started=False, why=Reason(trouble.stage, trouble.sentence))
+        return Estimate(called(job), started=job.has_started(), why=Reason(trouble.stage, trouble.sentence))
     if not job.tasks:
         why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)

@@ -6,14 +6,19 @@ import { get } from "./api.js";
 import { age, amount, count, number, stage, tail } from "./words.js";
 
 const RUNNING = 20; // so many running jobs are listed below the waiting ones
+const STATES = {
+  "": { name: "Waiting", one: "waits", many: "wait" },
+  runs: { name: "Running", one: "runs", many: "run" },
+  suspended: { name: "Suspended", one: "is suspended", many: "are suspended" },
+};
 const stories = new Map(); // what was asked about a job: its reason, what would help, when it starts
 
 export async function jobs({ path, query, again }) {
   const key = path.length === 2 ? path.join("/") : "";
-  const runs = query.state === "runs";
+  const state = Object.hasOwn(STATES, query.state) ? query.state : "";
   const [list, running, told] = await Promise.all([
     get("jobs", query),
-    runs || query.why ? null : get("jobs", { ...query, state: "runs", after: "" }),
+    state || query.why ? null : get("jobs", { ...query, state: "runs", after: "" }),
     key ? story(key) : null,
   ]);
   const link = (change) => `#/jobs${tail({ ...query, ...change })}`;
@@ -31,13 +36,14 @@ export async function jobs({ path, query, again }) {
     );
   return html`
     <h1>
-      <b>${count(total, "job")}</b> ${runs ? (total === 1 ? "runs" : "run") : total === 1 ? "waits" : "wait"}${query.queue ? html` in ${query.queue}` : ""}${query.text
+      <b>${count(total, "job")}</b> ${STATES[state][total === 1 ? "one" : "many"]}${query.queue ? html` in ${query.queue}` : ""}${query.text
         ? html` with “${query.text}” in the name`
         : ""}.
     </h1>
     <div class=${tools}>
-      <a class="chip" aria-current=${runs ? nothing : "true"} href=${link({ state: "", after: "" })}>Waiting</a>
-      <a class="chip" aria-current=${runs ? "true" : nothing} href=${link({ state: "runs", why: "", after: "" })}>Running</a>
+      ${Object.entries(STATES).map(
+        ([each, { name }]) => html`<a class="chip" aria-current=${each === state ? "true" : nothing} href=${link({ state: each, why: "", after: "" })}>${name}</a>`,
+      )}
       <input
         type="search"
         placeholder="Name, namespace or queue"
@@ -81,7 +87,10 @@ export async function jobs({ path, query, again }) {
   `;
 }
 
-const asks = (job, resource) => (job.each ? `${job.stage ? job.needs : job.placed} × ${amount(job.each, resource)}` : count(job.stage ? job.needs : job.placed, "pod"));
+function asks(job, resource) {
+  const pods = job.stage || !job.placed ? job.needs : job.placed;
+  return job.each ? `${pods} × ${amount(job.each, resource)}` : count(pods, "pod");
+}
 
 function pages(list, query, link) {
   const after = Number(query.after ?? 0);

@@ -1,15 +1,22 @@
 """`logs` and `submit --follow` against scripted answers. tests/cluster has them on real kubelets."""
 
+import asyncio
 import json
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
+import yaml
 from click.testing import CliRunner
 
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
+from tests.workloads.operators import definition, pod, template
+from tests.workloads.test_captured import CAPTURED
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
-from vcsched.simulator.cluster import kubeconfig
+from vcsched.kube import keys
+from vcsched.kube.http.client import Client
+from vcsched.simulator.cluster import ApiServer, kubeconfig
+from vcsched.simulator.workers.controllers import Controllers
 
 RUNS = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {"startedAt": "2026"}}}]}
 WAITS = {"phase": "Pending", "conditions": [{"type": "PodScheduled", "message": "no GPU is free"}]}
@@ -98,3 +105,38 @@ def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
 
     assert (done.exit_code, done.stderr.splitlines()[-1]) == (status, f"job/t {said}")
     assert "[0] from t-0" in done.stdout
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("recording", "name", "prefix"),
+    [
+        ("elastic-pytorch", "pytorchjob/a", "a-"),
+        ("jobsets-in-order", "jobset/b", "b-"),
+        ("kueue-stateful-set", "statefulset/a", "a-"),
+        ("lws-of-three-replicas", "leaderworkerset/a-1", "a-1"),
+        ("mpi-in-volcano-mode", "mpijob/a", "a-"),
+        ("mpi-in-volcano-mode", "podgroup/a", "a-"),
+        ("ray-job-of-team", "rayjob/a", "a-"),
+        ("ray-multi-host", "raycluster/a", "a-"),
+        ("ray-multi-host", "-f pods/plain", "other"),
+    ],
+)
+def test_logs_has_exactly_the_pods_that_an_operator_made_for_a_job(recording, name, prefix, tmp_path, monkeypatch):
+    async def lines(_, path, *__, **___):
+        yield [f"2026-01-01T00:00:01Z {path.split('/')[-2]}".encode()]
+
+    stages = json.loads(json.dumps(yaml.load((CAPTURED / f"{recording}.yaml").read_text(), yaml.CSafeLoader)))
+    latest = {(each["kind"], each["metadata"]["name"]): each for stage in stages.values() for each in stage}
+    latest["Pod", "other"] = pod("other", template(), labels={keys.KUEUE_GROUP: "plain"})
+    for (kind, own), each in latest.items():
+        if kind == "Pod":
+            each["status"] = ended(0) if own == "other" else RUNS
+    custom = {(each["apiVersion"], kind) for (kind, _), each in latest.items() if "." in each["apiVersion"]}
+    monkeypatch.setattr(Controllers, "run", lambda _: asyncio.Event().wait())  # they would replace the recorded pods
+    monkeypatch.setattr(Client, "lines", lines)
+    with ApiServer([*(definition(*each) for each in custom if each[1] != "PodGroup"), *latest.values()]) as server:
+        done = CliRunner().invoke(main, f"--kubeconfig={server.write_kubeconfig(tmp_path / 'config')} logs {name}")
+
+    expected = sorted(own for kind, own in latest if kind == "Pod" and own.startswith(prefix))
+    assert sorted(line.split()[1] for line in done.stdout.splitlines()) == expected != [], done.output

@@ -9,14 +9,16 @@ from click.testing import CliRunner
 
 from tests.e2e.controllers.process import wait
 from tests.e2e.installation import as_installed
-from tests.workloads.operators import definition, everything, made, pod, template
+from tests.workloads.operators import definition, everything, indexed, made, pod, template
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.minting import owner_reference
 
 pytestmark = pytest.mark.slow
 
 LWS = "leaderworkerset.x-k8s.io/v1"
+VCJOB = "batch.volcano.sh/v1alpha1"
 SOLVER = {
     "apiVersion": "example.com/v1",
     "kind": "Solver",
@@ -45,7 +47,7 @@ def run(server, tmp_path):
     return lambda line: CliRunner().invoke(main, [f"--kubeconfig={kubeconfig}", *line.split()])
 
 
-def test_explain_and_when_take_every_name_that_jobs_prints(run, tmp_path):
+def test_explain_and_when_take_every_name_that_jobs_prints(run, server, tmp_path):
     names = {"solver/a", "leaderworkerset/llm-0", "leaderworkerset/llm-1", "pod/solo", "pods/plain"}
     with as_installed(tmp_path / "kubeconfig", f"--workload-kinds={json.dumps([SOLVER])}") as daemon:
         at = f"--daemon={daemon.healthz}"
@@ -55,6 +57,13 @@ def test_explain_and_when_take_every_name_that_jobs_prints(run, tmp_path):
             assert run(f"explain {name} {at}").output.startswith(f"{name.partition('/')[2]} ")
             assert run(f"when {name} {at}").output.startswith(f"default/{name.partition('/')[2]} will not start")
         assert "there is no job elsewhere/a" in run(f"explain elsewhere/a {at}").stderr
+
+        server.load([made(VCJOB, "Job", "v", {"tasks": [{"name": "w", "replicas": 2, "template": template()}]})])
+        wait(lambda: "vcjob/v" in run(f"jobs {at}").stdout)
+        run("suspend vcjob/v")
+        wait(lambda: "vcjob/v default Suspended 0/2" in " ".join(run(f"jobs {at}").stdout.split()))
+        for command in ("explain vcjob/v", "explain v", "when vcjob/v"):
+            wait(lambda line=f"{command} {at}": "until `vcsched resume vcjob/v`" in run(line).stdout)
 
 
 def test_cancel_takes_a_kind_that_is_not_built_in_only_if_it_controls_pods(run, server):
@@ -71,3 +80,27 @@ def test_cancel_of_a_replica_leaves_the_others(run, server):
     assert run("cancel lws/llm-1 --dry-run").exit_code == 0
     assert run("cancel leaderworkerset/llm-1").output == "leaderworkerset/llm-1 cancelled\n"
     assert [each["spec"]["replicas"] for each in server.objects("LeaderWorkerSet", LWS)] == [1]
+
+
+def test_cancel_ends_pods_groups_and_sets_with_what_would_create_their_pods_again(run, server):
+    def names(kind, version="v1"):
+        return {each["metadata"]["name"] for each in server.objects(kind, version)}
+
+    member = template() | {"metadata": {"annotations": {keys.GROUP_NAME: "g"}}}
+    web, web_1, db = (
+        made("apps/v1", kind, name, {"replicas": 1})
+        for kind, name in (("Deployment", "web"), ("ReplicaSet", "web-1"), ("StatefulSet", "db"))
+    )
+    web_1["metadata"]["ownerReferences"] = [owner_reference(web)]
+    before, group = names("Pod"), made(keys.SCHEDULING_API, "PodGroup", "g", {"minMember": 2})
+    server.load([web, web_1, db, group, pod("g-0", member), made("batch/v1", "Job", "j", indexed(1, member))])
+    wait(lambda: len(names("Pod") - before) == 2)
+
+    assert "it is a part of solver/a; cancel that" in run("cancel pod/a-0").stderr
+    assert "cannot be suspended" in run("suspend pods/plain").stderr
+    done = run("cancel pod/solo pods/plain podgroup/g replicaset/web-1 statefulset/db")
+
+    assert (done.exit_code, done.stdout.count("cancelled")) == (0, 5), done.output
+    wait(lambda: names("Pod") == before - {"solo", "plain-0"})
+    assert not names("Deployment", "apps/v1") | names("Job", "batch/v1") | names("PodGroup", keys.SCHEDULING_API)
+    assert "db" not in names("StatefulSet", "apps/v1")

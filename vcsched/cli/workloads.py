@@ -1,4 +1,4 @@
-"""Finds the workloads that `cancel`, `suspend` and `resume` are about, and changes them with the user's own rights."""
+"""Finds the workloads that commands name, and changes them with the user's own rights."""
 
 from __future__ import annotations
 
@@ -7,11 +7,10 @@ from typing import Any, NamedTuple
 
 import click
 
-from vcsched.cli import kueue_workloads
+from vcsched.cli import kueue_workloads, pod_groups
 from vcsched.cli.asking import OUTPUT, show
 from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
-from vcsched.cli.targets import KINDS as NAMED_KINDS
 from vcsched.cli.targets import kind_of, suggested_kind
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, Resource, VolcanoJob
@@ -23,6 +22,9 @@ from vcsched.kube.workloads.outline import at, items, number_in
 VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs")
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
 _SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
+POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")
+PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deployments"), *kinds.REPLICATED)
+"""Kinds that every cluster has, and that are found only by kind and name."""
 _SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
 """Kinds that are no jobs. They are changed only if their kind is named."""
 
@@ -69,13 +71,13 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
     namespace = "" if everywhere else checked_name(given["namespace"] or default_namespace(), "namespace")
     changed, failures = [], []
     with connected() as cluster:
-        versions = cluster.run(served(cluster.client.get, _SOURCES.values()))
+        versions = served_kinds(cluster)
         found = list(_listed(cluster, versions, kind, namespace, {"labelSelector": selector})) if selector else []
         if selector and not found:
             failures.append(f"no job matches {selector}")
         for own_kind, name in names:
             try:
-                found.append(_one(cluster, versions, own_kind, namespace, name))
+                found.append(find_one(cluster, versions, own_kind, namespace, name))
             except click.UsageError:
                 raise
             except click.ClickException as error:
@@ -105,7 +107,9 @@ def _named(words: Sequence[str]) -> tuple[str, list[tuple[str, str]]]:
         names.append(
             ((kind_of(own) or checked_name(own.lower(), "kind")) if slash else kind, checked_name(name, "name"))
         )
-    if others := sorted({kind, *(own for own, _ in names)} & set(NAMED_KINDS) - set(_SOURCES)):
+    if kind and not names and kind not in _SOURCES:
+        raise click.UsageError(f"give the name of the {kind}; to select by labels, use kubectl")
+    if others := sorted({own for own, _ in names} & {"queue", "node"}):
         raise click.UsageError(f"a {others[0]} is no job that this command changes; use kubectl")
     return kind, names
 
@@ -132,10 +136,19 @@ def _listed(
             yield each
 
 
-def _one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
-    if kind and kind not in _SOURCES:
+def served_kinds(cluster: Cluster) -> dict[kinds.Source, str]:
+    """Return the kinds of jobs that a cluster has, with their versions."""
+    return cluster.run(served(cluster.client.get, _SOURCES.values()))
+
+
+def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespace: str, name: str) -> Found:
+    """Return the job of a name that `jobs` prints; `kind` may be "". Raises `click.ClickException` or `ApiError`."""
+    if not kind or kind in _SOURCES:
+        found = list(_listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
+    elif any(kind == each.name for each in (*PLAIN, *pod_groups.POD_GROUPS)):
+        found = _plain(cluster, kind, namespace, name)
+    else:
         return _owner_of_pods(cluster, kind, namespace, name)
-    found = list(_listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={name}"}))
     stem, _, index = name.rpartition("-")
     if not found and kind == kinds.LEADER_WORKER_SET.name and (replica := number_in(index)) is not None:
         sets = _listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={stem}"})
@@ -147,6 +160,19 @@ def _one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, namespa
     if found[1:]:
         raise click.ClickException(f"{name} is ambiguous; write {' or '.join(map(str, found))}")
     return found[0]
+
+
+def _plain(cluster: Cluster, kind: str, namespace: str, name: str) -> list[Found]:
+    """Return the first object of this name among `PLAIN` and the groups of pods, or none."""
+    versions = {each: "v1" for each in PLAIN if each.name == kind}
+    for source, version in (versions or cluster.run(served(cluster.client.get, pod_groups.POD_GROUPS))).items():
+        if obj := cluster.find(source.resource(version).path(namespace, name)):
+            return [Found(source, source.resource(version), obj)]
+    pods = items(cluster.request("GET", KINDS[Pod].path(namespace)), "items") if kind == POD.name else []
+    for source in pod_groups.LABELLED:
+        if any(pod_groups.group_name(source, pod) == name for pod in pods):
+            return [Found(source, KINDS[Pod], {"metadata": {"namespace": namespace, "name": name, "uid": name}})]
+    return []
 
 
 def _owner_of_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:

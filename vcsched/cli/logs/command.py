@@ -5,10 +5,11 @@ from __future__ import annotations
 import click
 
 from vcsched.cli.cluster import connected
-from vcsched.cli.logs.progress import Progress, find
+from vcsched.cli.logs.progress import Progress
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.options import CLUSTER, NAMESPACE, checked_name, default_namespace
 from vcsched.cli.targets import kind_of
+from vcsched.cli.workloads import find_one, served_kinds
 
 
 @click.command(epilog="Example: vcsched logs -f job/train --rank 0")
@@ -26,7 +27,9 @@ def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | Non
     kind, _, name = "/".join(words).rpartition("/")
     if "/" in kind:
         raise click.UsageError("give one name, such as job/train, and its namespace with -n")
+    if (kind := kind_of(kind) or kind.lower()) in ("cronjob", "rayservice", "pipelinerun", "queue", "node"):
+        raise click.UsageError(f"a {kind} has no pods of its own; name one of its jobs")
     namespace = checked_name(namespace or default_namespace(), "namespace")
     with connected() as cluster:
-        found = find(cluster, kind_of(kind) or kind.lower(), namespace, checked_name(name, "name"))
+        found = find_one(cluster, served_kinds(cluster), kind, namespace, checked_name(name, "name"))
         cluster.run(Logs(Progress(cluster.client, found, rank), follow=follow, tail=tail).print())

@@ -11,16 +11,14 @@ from typing import Any
 import click
 import msgspec
 
-from vcsched.cli import workloads
-from vcsched.cli.cluster import Cluster
+from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.cli.workloads import VCJOB, Found
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, ObjectMeta, Pod, PodGroup, Resource
+from vcsched.kube.objects import KINDS, ObjectMeta, Pod
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import kinds
-from vcsched.kube.workloads.discovery import served
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 from vcsched.model.topology.ranks import rank_of
 
@@ -29,10 +27,6 @@ POLL_S = 1.0
 OUTAGE_S = 120.0
 """Requests are retried for so long."""
 
-_PLAIN = {"pod": KINDS[Pod], "podgroup": KINDS[PodGroup]} | {
-    kind.lower(): Resource("apps", "v1", f"{kind.lower()}s", True, kind)
-    for kind in ("Deployment", "ReplicaSet", "StatefulSet")
-}
 _NAME_LABELS = {
     "job": keys.BATCH_JOB_NAME,
     "vcjob": keys.JOB_NAME,
@@ -43,17 +37,6 @@ _NAME_LABELS = {
 _PHASES = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
 _ENDS = {"complete": "completed", "completed": "completed", "succeeded": "completed"}
 _ENDS |= {"failed": "failed", "terminated": "failed"}
-
-
-def find(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
-    """Return the job of a name that `jobs` prints; `kind` may be "". Raises `click.ClickException` or `ApiError`."""
-    if kind in ("cronjob", "rayservice", "pipelinerun", "queue", "node"):
-        raise click.UsageError(f"a {kind} has no pods of its own; name one of its jobs")
-    if (resource := _PLAIN.get(kind)) is not None:
-        source = kinds.Source(kind, resource.kind, resource.group, (resource.version,), resource.plural)
-        return Found(source, resource, cluster.request("GET", resource.path(namespace, name)))
-    versions = cluster.run(served(cluster.client.get, workloads._SOURCES.values()))
-    return workloads._one(cluster, versions, kind, namespace, name)
 
 
 def rank(pod: Obj) -> int | None:
@@ -90,7 +73,7 @@ class Progress:
         """After a pause, read the job and then its pods, so that the pods of an ended job are final."""
         await asyncio.sleep(self._pause_s)
         try:
-            obj = await self._get(self.found.path)
+            obj = self.obj if self.found.source in LABELLED else await self._get(self.found.path)
         except ApiError as error:
             if error.status != 404:
                 raise
@@ -102,6 +85,10 @@ class Progress:
         states += [text(obj, path) for path in _PHASES]
         self.obj, self.end = obj, next((_ENDS[each.lower()] for each in states if each.lower() in _ENDS), "")
         pods = [obj] if self.found.source.name == "pod" else await self._list_pods()
+        if self.found.source in GROUPS and not self.end:  # only Volcano's PodGroups have a phase for the end
+            phases = {text(pod, "status.phase") for pod in pods}
+            if phases == {"Succeeded"} or (self.found.source in LABELLED and phases <= {"Succeeded", "Failed"}):
+                self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
         self.pods = [pod for pod in pods if self.only_rank is None or rank(pod) == self.only_rank]
         self.pods.sort(key=lambda pod: (rank(pod) or 0, pod["metadata"]["creationTimestamp"]))
         self._pause_s = POLL_S * max(1, len(pods) / 100)
@@ -143,8 +130,8 @@ class Progress:
             labels = labels | {keys.LWS_GROUP_INDEX: str(self.found.replica)}
         selector = ",".join(map("=".join, labels.items()))
         pods = items(await self._get(KINDS[Pod].path(self.namespace), labelSelector=selector), "items")
-        if source.name == "podgroup":
-            return [pod for pod in pods if mapping(pod, "metadata.annotations").get(keys.GROUP_NAME) == meta["name"]]
+        if source in GROUPS:
+            return [pod for pod in pods if group_name(source, pod) == meta["name"]]
         if labels and source not in (kinds.JOB, VCJOB):
             return pods
         field, owners = "uid", [meta["uid"]]

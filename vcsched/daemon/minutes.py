@@ -9,7 +9,8 @@ from collections import deque
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.daemon.questions.board import main_resource
-from vcsched.daemon.questions.names import ANOTHER_JOB, shown
+from vcsched.daemon.questions.names import shown
+from vcsched.model.job_names import ANOTHER_JOB
 
 if TYPE_CHECKING:
     from collections.abc import Container, Mapping

@@ -4,8 +4,8 @@ The scheduler serves the routes beside `/jobs`, and on the page's port below `/a
 and answers 400 for a bad parameter, 501 if it has no `--history-url`, and 503 if the history or its database is down.
 
 Times are Unix seconds. `since` and `until` bound a period, by default from the oldest record to now. The *filters* are
-`namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of namespaces
-that the caller may see are listed or summed.
+`namespace`, `queue`, `user` and `selector` (on labels). An empty parameter counts as absent. Only the jobs of
+namespaces that the caller may see are listed or summed.
 """
 
 from __future__ import annotations
@@ -103,8 +103,8 @@ class Run(Part, kw_only=True):
 class Entry(Part, kw_only=True):
     """One step of a timeline: `what` is submitted, waiting, started, evicted, suspended or ended.
 
-    `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in `beneficiary`
-    "namespace/name", "another job" if the caller may not see it, or "" if it was for no job.
+    `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
+    `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job.
     """
 
     at: float
@@ -175,7 +175,7 @@ class Role(Part, kw_only=True):
 
 
 class ExportedJob(Part, kw_only=True):
-    """`run_seconds` is the time from its last start to its end, or to now; None if it never started."""
+    """`run_seconds` counts from its start, or its restart after its last eviction; None if it never started."""
 
     uid: str
     namespace: str

@@ -8,8 +8,11 @@ from vcsched.kube import keys
 from vcsched.model.podflags import bare_group_name
 
 if TYPE_CHECKING:
-    from vcsched.kube.objects import OwnerReference
+    from vcsched.kube.objects import ObjectMeta, OwnerReference
     from vcsched.model.job import Job
+
+ANOTHER_JOB = "another job"
+"""Stands for a name that the caller may not see."""
 
 
 def kind_and_name(job: Job) -> tuple[str, str]:
@@ -23,11 +26,16 @@ def kind_and_name(job: Job) -> tuple[str, str]:
         meta = pod.metadata
     else:
         return "PodGroup", job.name
+    return named_after("PodGroup" if job.obj is not None else "Pod", meta)
+
+
+def named_after(kind: str, meta: ObjectMeta) -> tuple[str, str]:
+    """Return the kind and name of the controller of a PodGroup or pod, or else its own."""
     for owner in meta.owner_references:
         if owner.controller:
             # In its Volcano mode, a LeaderWorkerSet lets each leader own a PodGroup.
             return "LeaderWorkerSet" if keys.LWS_NAME in meta.labels else kind_of(owner), owner.name
-    return "PodGroup" if job.obj is not None else "Pod", meta.name
+    return kind, meta.name
 
 
 def called(job: Job) -> str:

@@ -39,7 +39,7 @@ class Asker:
         self._shown: dict[Any, tuple[float, Any]] = {}  # by question: until when the answer holds, and what it is
         self._one_trial = asyncio.Lock()  # each is a copy of the process that works hard: never two at a time
         self._trials = 0
-        self.see = Sights(self._listable, partial(self.ask, "namespaces", {})).of
+        self.see = Sights(self.listable, partial(self.ask, "namespaces", {})).of
 
     async def ask(self, question: str, args: Mapping[str, Any]) -> Any:
         """The answer; TimeoutError if none comes: a standby says who leads, a new leader what it waits for."""
@@ -75,5 +75,6 @@ class Asker:
                 self._shown[key] = began + max(FRESH_S, RARELY * took_s), answer
             return self._shown[key][1]
 
-    async def _listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
+    async def listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
+        """Return in which of these namespaces a token may list PodGroups; None for all."""
         return await asyncio.to_thread(self._scheduling.io.listable, token, namespaces)

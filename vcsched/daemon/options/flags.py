@@ -61,6 +61,8 @@ class Options:
     healthz_address: str
     enable_healthz: bool
     page_address: str
+    history_url: str
+    history_token_file: str
     enable_metrics: bool
     enable_pprof: bool
     priority_class: bool
@@ -136,6 +138,8 @@ FLAGS: tuple[Flag, ...] = (
     Flag("healthz-address", STRING, ":11251", "address of /healthz"),
     Flag("enable-healthz", BOOL, False, "serve /healthz and /readyz"),
     Flag("page-address", STRING, "", "address of the web page; off by default"),
+    Flag("history-url", STRING, "", "URL of `vcsched history`, to which /history is forwarded"),
+    Flag("history-token-file", STRING, "", "file with a token for the audience vcsched-history"),
     Flag("enable-metrics", BOOL, False, "serve /metrics"),
     Flag("enable-pprof", BOOL, False, "serve /debug/pprof"),
     Flag("priority-class", BOOL, True, "watch PriorityClasses"),

@@ -5,14 +5,11 @@ from __future__ import annotations
 from collections.abc import Container, Iterator
 from typing import TYPE_CHECKING
 
-from vcsched.model.job_names import kind_and_name, kind_of
+from vcsched.model.job_names import ANOTHER_JOB, kind_and_name, kind_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.model.job import Job
-
-
-ANOTHER_JOB = "another job"
 
 
 def shown(key: str, hidden: Container[str]) -> str:

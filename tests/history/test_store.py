@@ -1,0 +1,168 @@
+"""The answers of a filled store, on SQLite and PostgreSQL."""
+
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from alembic.autogenerate import compare_metadata
+from alembic.runtime.migration import MigrationContext
+from sqlalchemy import func, select
+
+from tests.history.conftest import NOW, SQLITE_ONLY, ask
+from tests.history.served import HOUR, add_job, sample
+from vcsched.formats import HISTORY
+from vcsched.history.records import Batch
+from vcsched.history.store import tables
+from vcsched.history.store.database import UnusableDatabaseError, engine_of, migrate
+from vcsched.history.store.query import QueryError
+from vcsched.history.store.writes import expire, write
+
+
+@pytest.fixture
+def store(engine):
+    write(engine, sample(NOW))
+    return engine
+
+
+def names(store, **given):
+    return [job.name for job in ask(store, "jobs", **given).jobs]
+
+
+def gpu_hours(store, **given):
+    return {row.key: row.gpu_hours for row in ask(store, "usage", **given).rows}
+
+
+def test_jobs_are_listed_by_their_end_and_filtered(store):
+    assert names(store) == ["serve", "oom", "train", "urgent"]
+    assert names(store, state="failed,Running") == names(store, since=NOW - 4 * HOUR) == ["serve", "oom"]
+    assert names(store, namespace="vision") == names(store, queue="vision") == names(store, user="ada")
+    assert names(store, until=NOW - 9 * HOUR) == names(store, search="RAI") == ["train"]
+    assert names(store, selector="example.com/project=cats,!other") == ["train"]
+    assert names(store, selector="example.com/project!=cats") == ["serve", "oom", "urgent"]
+
+
+def test_pages_have_each_job_once_although_times_are_equal(engine):
+    batch = Batch()
+    for number in range(5):
+        add_job(batch, f"a/{number}", NOW - 9.1, NOW - 0.1)
+    write(engine, batch)
+
+    pages = [ask(engine, "jobs", limit=2)]
+    while pages[-1].next:
+        pages.append(ask(engine, "jobs", limit=2, after=pages[-1].next))
+
+    assert ["".join(job.name for job in page.jobs) for page in pages] == ["43", "21", "0"]
+
+
+def test_a_timeline_goes_from_submission_to_end(store):
+    found = ask(store, "job", namespace="vision", name="train", kind="job")
+
+    assert [f"{entry.what} {entry.message}" for entry in found.entries] == [
+        "submitted to queue vision by ada",
+        "started 2 pods on node-0, node-1",
+        "evicted 2 pods by reclaim for speech/urgent; 8.0 GPU-hours lost",
+        "waiting speech/urgent has 8 nvidia.com/gpu",
+        "started 2 pods on node-0, node-1",
+        "ended Completed",
+    ]
+    assert (found.job.gpu_hours, found.job.evictions, found.run_count, found.gaps) == (24, 1, 4, [])
+
+
+def test_usage_is_clipped_to_the_period_and_includes_running_jobs(store):
+    found = ask(store, "usage", since=NOW - 8.5 * HOUR, step=3 * HOUR)
+
+    vision, speech = found.rows
+    assert (vision.gpu_hours, vision.cpu_hours, vision.lost_gpu_hours, vision.evictions) == (21, 12, 4, 1)
+    assert (vision.jobs, vision.started, vision.mean_wait_seconds) == (2, 1, 60)
+    assert [[bucket.gpu_hours for bucket in row.buckets] for row in (vision, speech)] == [[16, 5, 0], [8, 0, 1]]
+    assert len(found.gaps) == 1
+
+
+def test_a_batch_that_is_written_twice_counts_once(store):
+    write(store, sample(NOW))
+
+    assert gpu_hours(store, by="user") == {"ada": 25, "bob": 8, "": 1}
+    assert gpu_hours(store, by="label:example.com/project") == {"cats": 24, "": 10}
+
+
+def test_an_export_has_the_cluster_and_the_run_time_after_the_last_eviction(store):
+    found = ask(store, "export", search="train")
+
+    assert (found.jobs[0].run_seconds, len(found.nodes), len(found.queues)) == (2 * HOUR, 2, 2)
+
+
+def test_no_answer_names_a_job_of_a_hidden_namespace(store):
+    own = ask(store, "job", ["vision"], namespace="vision", name="train")
+
+    assert "urgent" not in str([own, ask(store, "jobs", ["vision"]), ask(store, "export", ["vision"])])
+    assert (own.entries[2].beneficiary, own.entries[3].message) == ("another job", "another job has 8 nvidia.com/gpu")
+    assert gpu_hours(store, visible=["vision"], by="user") == {"ada": 25}
+    assert names(store, visible=[]) == []
+    with pytest.raises(QueryError, match="has no job"):
+        ask(store, "job", ["speech"], uid=own.job.uid)
+
+
+def test_names_that_look_like_code_stay_text(store):
+    odd, batch = "'; DROP TABLE jobs; -- %s :x <b>=1+1", Batch()
+    add_job(batch, f"a/{odd}", NOW - HOUR, user=odd, queue=odd, labels={"team": odd, "year": "007"})
+    write(store, batch)
+
+    assert names(store, user=odd, queue=odd) == names(store, search="%") == names(store, selector="year=007") == [odd]
+    assert gpu_hours(store, by="label:team")[odd] == 1
+    assert names(store, user="\0") == []
+
+
+@SQLITE_ONLY
+def test_a_bad_parameter_is_named(store):
+    of_usage = {"since": "nan", "by": "colour", "step": 1, "selector": "a b", "until": -1}
+    for question, wrong in ("usage", of_usage), ("jobs", {"limit": 0, "state": "lost", "after": "x"}):
+        for name, value in wrong.items():
+            with pytest.raises(QueryError, match=name):
+                ask(store, question, **{name: value})
+    with pytest.raises(QueryError, match="no label key"):
+        ask(store, "usage", by='label:a"b')
+
+
+def test_retention_deletes_ended_jobs_with_their_runs(store):
+    expire(store, NOW - 60)
+
+    found = ask(store, "jobs")
+    assert (names(store), found.gaps, found.recorded_since) == (["serve"], [], NOW - 60)
+    assert ask(store, "namespaces") == {"speech"}
+    with store.connect() as db:
+        assert db.scalar(select(func.count()).select_from(tables.runs)) == 1
+
+
+def test_the_migrations_lead_to_the_declared_schema(engine):
+    with engine.connect() as db:
+        assert compare_metadata(MigrationContext.configure(db), tables.SCHEMA) == []
+
+
+def test_a_newer_schema_is_refused(engine):
+    with engine.begin() as db:
+        db.exec_driver_sql("UPDATE alembic_version SET version_num = '99'")
+
+    with pytest.raises(UnusableDatabaseError, match=r"format 99.*upgrade vcsched"):
+        migrate(engine)
+
+
+@pytest.mark.parametrize("version", range(1, HISTORY + 1))
+def test_the_sample_database_of_each_format_is_read(version, tmp_path):
+    with closing(sqlite3.connect(tmp_path / "old.db")) as db:
+        db.executescript(Path(__file__).with_name(f"format-{version}.sql").read_text())
+    engine = engine_of(f"sqlite:///{tmp_path}/old.db")
+
+    migrate(engine)
+
+    assert gpu_hours(engine) == {"vision": 25, "speech": 9}
+    assert len(ask(engine, "job", namespace="vision", name="train").entries) == 6
+    engine.dispose()
+
+
+@pytest.mark.parametrize("text", ["secret", "mysql://a:secret@/d", "postgres://a:x@secret@/d", "postgres://a:secret"])
+def test_a_wrong_url_is_refused_without_its_password(text):
+    with pytest.raises(UnusableDatabaseError) as raised:
+        engine_of(text)
+
+    assert "secret" not in str(raised.value)

@@ -1,0 +1,72 @@
+"""Forwards `/history/…` to the history process, with the namespaces that the caller may see.
+
+The session thread takes no part, so scheduling does not depend on the history, and a standby answers too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+
+import aiohttp
+import msgspec
+
+from vcsched.daemon.http.questions import Refused, in_json, sight_of
+from vcsched.daemon.http.server import Asked, Route
+from vcsched.daemon.http.sight import Listable, Sights
+
+TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
+MOST_WAITING = 16
+"""More requests are refused, so that a stalled history cannot use up the scheduler's connections."""
+_OFF = "job history is off: the scheduler has no --history-url, which the chart sets with history.enable"
+
+
+class HistoryProxy:
+    """`token_file` is read for each request, because the kubelet renews it."""
+
+    def __init__(self, url: str, token_file: str, listable: Listable) -> None:
+        self._url = url.rstrip("/")
+        self._token_file = token_file
+        self._see = Sights(listable, self._namespaces).of
+        self._waiting = 0
+
+    def routes(self, prefix: str = "") -> dict[str, Route]:
+        """Return the routes that `history.answers` describes."""
+        names = "jobs", "job", "usage", "export"
+        return {f"{prefix}/history/{name}": in_json(partial(self._answer, name)) for name in names}
+
+    async def _answer(self, name: str, asked: Asked) -> msgspec.Raw:
+        hidden = (await sight_of(asked, asked.query.get("namespace", ""), self._see)).hidden
+        return msgspec.Raw(await self._post(name, asked.query, sorted(hidden.allowed) if hidden else None))
+
+    async def _namespaces(self) -> list[str]:
+        return msgspec.json.decode(await self._post("namespaces", {}, None), type=list[str])
+
+    async def _post(self, name: str, query: Mapping[str, str], visible: list[str] | None) -> bytes:
+        if not self._url:
+            raise Refused(_OFF, 501)
+        if self._waiting >= MOST_WAITING:
+            raise Refused(f"{MOST_WAITING} questions are waiting for the history; ask again in a moment", 429)
+        self._waiting += 1
+        try:
+            token = Path(self._token_file).read_text().strip() if self._token_file else ""
+            async with aiohttp.request(
+                "POST",
+                f"{self._url}/history/{name}",
+                json={"query": dict(query), "visible": visible},
+                headers={"Authorization": f"Bearer {token}"} if token else {},
+                allow_redirects=False,
+                timeout=TIMEOUT,
+            ) as reply:
+                body = await reply.read()
+        except (aiohttp.ClientError, OSError) as error:
+            raise Refused(f"the history is unavailable: {str(error) or 'no answer in time'}", 503) from None
+        finally:
+            self._waiting -= 1
+        if reply.status == 200:
+            return body
+        text = body[:500].decode(errors="replace")
+        if reply.status in (400, 404):
+            raise Refused(text, reply.status)
+        raise Refused(f"the history is unavailable: {text}", 503)

@@ -1,0 +1,49 @@
+"""Who may ask the history. It trusts the namespaces that a request names, so that must be the scheduler alone."""
+
+from __future__ import annotations
+
+import time
+
+import msgspec
+from aiohttp import web
+
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.reviews import TOKENS
+
+AUDIENCE = "vcsched-history"
+"""A token for this audience is of no use at the API server."""
+_CACHED_S = 60.0
+_LOOPBACK = ("127.0.0.1", "::1")
+
+
+async def is_local(request: web.Request) -> bool:
+    """Return whether a request comes from this machine, and not from a web page."""
+    return request.remote in _LOOPBACK and "Origin" not in request.headers
+
+
+class Reader:
+    """Admits the tokens of one user. An accepted token is cached for `_CACHED_S`."""
+
+    def __init__(self, client: Client, user: str) -> None:
+        self._client = client
+        self._user = user
+        self._accepted: dict[str, float] = {}
+
+    async def admits(self, request: web.Request) -> bool:
+        """Return whether a request has such a token."""
+        token, now = request.headers.get("Authorization", "").removeprefix("Bearer "), time.monotonic()
+        self._accepted = {each: until for each, until in self._accepted.items() if now < until}
+        if token and token.isascii() and token not in self._accepted and await self._user_of(token) == self._user:
+            self._accepted[token] = now + _CACHED_S
+        return token in self._accepted
+
+    async def _user_of(self, token: str) -> str:
+        spec = {"token": token, "audiences": [AUDIENCE]}
+        review = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": spec}
+        try:
+            status = msgspec.json.decode(await self._client.create(TOKENS, msgspec.json.encode(review)))["status"]
+        except ApiError as error:
+            raise web.HTTPServiceUnavailable(text=f"the API server could not review the token: {error}") from None
+        is_valid = status.get("authenticated") and AUDIENCE in status.get("audiences", ())
+        return status["user"]["username"] if is_valid else ""

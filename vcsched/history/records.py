@@ -1,0 +1,111 @@
+"""What the collector hands to the store. A record has the fields of one row, and writing it twice changes nothing."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from vcsched.history.answers import PENDING, Entry, Gap, Role
+
+OPEN = 1e12
+"""The end of what has not ended. Unlike NULL, it lets one range of an index find all that overlaps a period."""
+
+EVICTED, DELETED = "Evicted", "Deleted"
+"""Reasons of runs."""
+
+
+class RunRecord(msgspec.Struct, kw_only=True):
+    """One pod's time on a node, by the pod's uid. It `is_tracked` while the pod exists.
+
+    The pods of one eviction have the same time in `evicted`, and lose their work from `lost_since` on.
+    """
+
+    uid: str
+    job: str
+    namespace: str
+    pod: str
+    role: str = ""
+    node: str
+    started: float
+    ended: float = OPEN
+    gpus: float = 0.0
+    cpus: float = 0.0
+    reason: str = ""
+    exit_code: int | None = None
+    evicted: float | None = None
+    lost_since: float = OPEN
+    cause: str = ""
+    beneficiary: str = ""
+    is_tracked: bool = False
+
+
+class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
+    """What the collector needs to go on with a job after a restart."""
+
+    key: str = ""  # this and the next two: see `Identity`
+    owner: str = ""
+    anchors: list[str] = []
+    succeeded: int = 0
+    failure: RunRecord | None = None  # the first pod that failed in the latest attempt
+    last_start: float = 0.0
+    last_end: float = 0.0
+    last_reason: str = ""
+    evicted: float = 0.0
+    checkpoint: float = 0.0
+
+
+class JobRecord(msgspec.Struct, kw_only=True):
+    """One job. It `is_tracked` while one of its objects exists. `resumed` is its first start after its last eviction,
+    and `notes` are the entries of its timeline that its runs do not tell."""
+
+    uid: str
+    namespace: str
+    kind: str
+    name: str
+    queue: str = ""
+    user: str = ""
+    priority: int = 0
+    state: str = PENDING
+    reason: str = ""
+    message: str = ""
+    exit_code: int | None = None
+    submitted: float
+    started: float | None = None
+    resumed: float | None = None
+    ended: float = OPEN
+    pods: int = 0
+    gpus: float = 0.0
+    cpus: float = 0.0
+    min_member: int = 1
+    limit_seconds: float | None = None
+    labels: dict[str, str] = {}
+    roles: list[Role] = []
+    notes: list[Entry] = []
+    progress: Progress = msgspec.field(default_factory=Progress)
+    is_tracked: bool = False
+
+
+class Batch(msgspec.Struct, kw_only=True):
+    """The changes of one transaction. None deletes a row.
+
+    `objects` has Nodes and Queues by "Kind/name". `seen` is the time up to which the cluster was observed.
+    """
+
+    jobs: dict[str, JobRecord | None] = {}
+    runs: dict[str, RunRecord] = {}
+    objects: dict[str, dict[str, Any] | None] = {}
+    gaps: dict[float, Gap] = {}
+    seen: float | None = None
+
+    def size(self) -> int:
+        """Return the number of rows."""
+        return len(self.jobs) + len(self.runs) + len(self.objects) + len(self.gaps)
+
+    def add(self, later: Batch) -> None:
+        """Take in later changes."""
+        self.jobs |= later.jobs
+        self.runs |= later.runs
+        self.objects |= later.objects
+        self.gaps |= later.gaps
+        self.seen = later.seen or self.seen

@@ -1,0 +1,64 @@
+"""Answers the scheduler, which posts a caller's parameters together with the namespaces that the caller may see."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import Awaitable, Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import msgspec
+from aiohttp import web
+from sqlalchemy import Engine
+from sqlalchemy.exc import SQLAlchemyError
+
+from vcsched.history.store.database import described
+from vcsched.history.store.listing import export, job_page
+from vcsched.history.store.query import Query, QueryError
+from vcsched.history.store.timeline import timeline
+from vcsched.history.store.usage import usage
+
+log = logging.getLogger(__name__)
+
+ANSWERS: dict[str, Callable[[Query], object]] = {
+    "jobs": job_page,
+    "job": timeline,
+    "usage": usage,
+    "export": export,
+    "namespaces": lambda query: query.namespaces,
+}
+_READERS = 4
+
+Admits = Callable[[web.Request], Awaitable[bool]]
+
+
+class _Posted(msgspec.Struct):
+    query: dict[str, str]
+    visible: list[str] | None
+
+
+def answer_routes(engine: Engine, admits: Admits) -> list[web.RouteDef]:
+    """Return the routes of `ANSWERS`. They have threads of their own, so that slow questions cannot delay a write."""
+    threads = ThreadPoolExecutor(_READERS, "reader")
+
+    def read(name: str, posted: _Posted) -> bytes:
+        with engine.connect() as db:
+            return msgspec.json.encode(ANSWERS[name](Query(db, posted.query, posted.visible, time.time())))
+
+    async def answer(request: web.Request) -> web.Response:
+        if not await admits(request):
+            return web.Response(status=403, text="only the scheduler may ask; see --reader and --history-token-file")
+        try:
+            posted = msgspec.json.decode(await request.read(), type=_Posted)
+            body = await asyncio.wrap_future(threads.submit(read, request.url.name, posted))
+        except msgspec.DecodeError as error:
+            return web.Response(status=400, text=str(error))
+        except QueryError as error:
+            return web.Response(status=error.status, text=str(error))
+        except SQLAlchemyError as error:
+            log.warning("the database cannot be read: %s", described(error))
+            return web.Response(status=503, text="its database cannot be read; see the log of `vcsched history`")
+        return web.Response(body=body, content_type="application/json")
+
+    return [web.post(f"/history/{name}", answer) for name in ANSWERS]

@@ -1,0 +1,1 @@
+"""The database of the history: SQLite or PostgreSQL, through SQLAlchemy Core."""

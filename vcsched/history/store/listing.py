@@ -1,0 +1,81 @@
+"""Pages of jobs, to list and to export. A page costs a range of an index, however many jobs are stored."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import msgspec
+from sqlalchemy import case, func, select, tuple_
+
+from vcsched.history.answers import STATES, Export, ExportedJob, Job, JobPage
+from vcsched.history.records import OPEN, JobRecord
+from vcsched.history.store.query import Query, QueryError
+from vcsched.history.store.tables import jobs, objects, runs
+
+PAGE, LONGEST_PAGE = 200, 2_000
+_ORDER = jobs.c.ended, jobs.c.submitted, jobs.c.uid
+
+
+def job_page(query: Query) -> JobPage:
+    """Answer `/history/jobs`."""
+    records, after = _page(query)
+    return JobPage(jobs=with_sums(query, records), next=after, **query.coverage(query.since, query.until))
+
+
+def export(query: Query) -> Export:
+    """Answer `/history/export`."""
+    records, after = _page(query)
+    cluster = [] if query.text("after") else query.db.execute(select(objects).order_by(objects.c.key)).all()
+    return Export(
+        jobs=[ExportedJob(**fields_for(ExportedJob, job), run_seconds=_run_s(job, query.now)) for job in records],
+        next=after,
+        nodes=[row.body for row in cluster if row.key.startswith("Node/")],
+        queues=[row.body for row in cluster if row.key.startswith("Queue/")],
+        **query.coverage(query.since, query.until),
+    )
+
+
+def _run_s(job: JobRecord, now: float) -> float | None:
+    return None if job.started is None else max(0.0, min(job.ended, now) - (job.resumed or job.started))
+
+
+def with_sums(query: Query, records: Sequence[JobRecord]) -> list[Job]:
+    """Return jobs with the sums of their runs."""
+    hours = (case((runs.c.ended == OPEN, query.now), else_=runs.c.ended) - runs.c.started) / 3600
+    sums = func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours), func.count(runs.c.evicted.distinct())
+    statement = select(runs.c.job, *sums).where(runs.c.job.in_([job.uid for job in records])).group_by(runs.c.job)
+    by_job = {uid: rest for uid, *rest in query.db.execute(statement)}
+    found = []
+    for job in records:
+        gpu_hours, cpu_hours, evictions = by_job.get(job.uid, (0.0, 0.0, 0))
+        fields = fields_for(Job, job)
+        fields["message"] = query.redacted(job.message)
+        found.append(Job(**fields, gpu_hours=gpu_hours, cpu_hours=cpu_hours, evictions=evictions))
+    return found
+
+
+def fields_for(answer: type[msgspec.Struct], record: object) -> dict[str, Any]:
+    """Return the fields that a record or row has in common with a part of an answer."""
+    fields = {name: getattr(record, name) for name in answer.__struct_fields__ if hasattr(record, name)}
+    return fields | {"ended": None} if fields.get("ended") == OPEN else fields
+
+
+def _page(query: Query) -> tuple[list[JobRecord], str]:
+    limit = int(query.number("limit", PAGE, 1, LONGEST_PAGE))
+    statement = select(jobs).where(query.in_period(), *query.filters())
+    if states := query.text("state"):
+        if not (wanted := set(states.title().split(","))).issubset(STATES):
+            raise QueryError(f"state is {states[:80]!r}; the states are {', '.join(STATES)}")
+        statement = statement.where(jobs.c.state.in_(wanted))
+    if part := query.text("search"):
+        statement = statement.where(jobs.c.name.icontains(part, autoescape=True))
+    if after := query.text("after"):
+        try:
+            ended, submitted, uid = after.split("_", 2)
+            statement = statement.where(tuple_(*_ORDER) < (float(ended), float(submitted), uid))
+        except ValueError:
+            raise QueryError(f"after is {after[:80]!r}; it must be the `next` of a page") from None
+    rows = query.db.execute(statement.order_by(*(each.desc() for each in _ORDER)).limit(limit + 1)).all()
+    page = msgspec.convert(rows[:limit], list[JobRecord], from_attributes=True)
+    return page, f"{page[-1].ended}_{page[-1].submitted}_{page[-1].uid}" if len(rows) > limit else ""

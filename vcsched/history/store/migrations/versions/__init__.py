@@ -1,0 +1,1 @@
+"""One file for each format. A released file is never changed."""

@@ -1,0 +1,107 @@
+"""One question to the store: its parameters as SQL conditions, and what its caller may see."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from functools import cached_property
+from typing import Any
+
+from sqlalchemy import ColumnElement, Connection, Table, func, select
+
+from vcsched.history.answers import Gap
+from vcsched.history.records import OPEN
+from vcsched.history.store.tables import coverage, gaps, jobs, namespaces
+from vcsched.kube.printable import printable
+from vcsched.kube.selector_text import parse_selector
+from vcsched.model.job_names import ANOTHER_JOB
+from vcsched.model.names import is_qualified_name
+from vcsched.model.rules.selectors import EXISTS, IN
+
+_MOST_TERMS = 50
+_KEY = re.compile(r"(?<![\w./-])([a-z0-9-]+)/[\w.:-]*\w")
+
+
+class QueryError(Exception):
+    """A question cannot be answered; `status` is that of HTTP."""
+
+    def __init__(self, text: str, status: int = 400) -> None:
+        super().__init__(text)
+        self.status = status
+
+
+class Query:
+    """`visible` has the namespaces that the caller may see, or is None for all."""
+
+    def __init__(self, db: Connection, given: Mapping[str, str], visible: list[str] | None, now: float) -> None:
+        self.db = db
+        self.now = now
+        self._given = given
+        self._visible = visible
+        self.since, self.until = self.number("since", 0.0), self.number("until", OPEN)
+        if self.since > self.until:
+            raise QueryError("the period ends before it begins; since must not be after until")
+
+    def text(self, name: str) -> str:
+        """Return a parameter, escaped as the stored texts are."""
+        return printable(self._given.get(name, ""))
+
+    def number(self, name: str, default: float, least: float = -OPEN, most: float = OPEN) -> float:
+        """Return a numeric parameter."""
+        if not (text := self.text(name)):
+            return default
+        with suppress(ValueError):
+            if least <= float(text) <= most:
+                return float(text)
+        raise QueryError(f"{name} is {text[:40]!r}; it must be a number from {least:g} to {most:g}")
+
+    def filters(self, table: Table = jobs) -> Iterator[ColumnElement[bool]]:
+        """Yield the conditions on jobs, apart from the period. Namespaces are looked up in the index of `table`."""
+        if self._visible is not None:
+            yield table.c.namespace.in_(self._visible)
+        for column in (table.c.namespace, jobs.c.queue, jobs.c.user):
+            if value := self.text(column.name):
+                yield column == value
+        try:
+            terms = parse_selector(self.text("selector")).match_expressions
+        except ValueError as error:
+            raise QueryError(str(error)) from None
+        if len(terms) > _MOST_TERMS:
+            raise QueryError(f"the selector has {len(terms)} terms; it may have {_MOST_TERMS}")
+        for term in terms:
+            found = label(term.key)
+            matches = found.is_not(None) & found.in_(term.values) if term.values else found.is_not(None)
+            yield matches if term.operator in (IN, EXISTS) else ~matches
+
+    def in_period(self) -> ColumnElement[bool]:
+        """Return the condition that a job's life overlaps the period."""
+        return (jobs.c.ended >= self.since) & (jobs.c.submitted < self.until)
+
+    def coverage(self, since: float, until: float) -> dict[str, Any]:
+        """Return the fields that every `Answer` has."""
+        overlaps = func.coalesce(gaps.c.until, OPEN) >= since, gaps.c.since <= until
+        found = self.db.execute(select(gaps).where(*overlaps).order_by(gaps.c.since))
+        began = self.db.scalar(select(coverage.c.since))
+        return {"gaps": [Gap(**row._asdict()) for row in found], "recorded_since": began or self.now}
+
+    def shown(self, key: str) -> str:
+        """Return "namespace/name" of a job if the caller may see it."""
+        return key if not key or self._visible is None or key.partition("/")[0] in self._visible else ANOTHER_JOB
+
+    def redacted(self, sentence: str) -> str:
+        """Return a recorded sentence without the names of jobs and pods that the caller may not see."""
+        return _KEY.sub(lambda key: self.shown(key[0]) if key[1] in self.namespaces else key[0], sentence)
+
+    @cached_property
+    def namespaces(self) -> set[str]:
+        """All namespaces that have jobs."""
+        return set(self.db.scalars(select(namespaces.c.name)))
+
+
+def label(key: str) -> ColumnElement[str]:
+    """Return the value of a job's label, which is NULL if the job lacks it."""
+    if not is_qualified_name(key):
+        raise QueryError(f"{key[:80]!r} is no label key; write one such as team or example.com/team")
+    value: ColumnElement[str] = jobs.c.labels[key].as_string()
+    return value

@@ -1,0 +1,37 @@
+"""The present schema; `records` explains the columns. A change needs a file in `migrations/versions`."""
+
+from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Index, MetaData, Table, Text
+
+SCHEMA = MetaData()
+
+jobs = Table(
+    "jobs",
+    SCHEMA,
+    Column("uid", Text, primary_key=True),
+    *(Column(name, Text) for name in ("namespace", "kind", "name", "queue", "user", "state", "reason", "message")),
+    *(Column(name, BigInteger) for name in ("priority", "exit_code", "pods", "min_member")),
+    *(Column(name, Double) for name in ("submitted", "started", "resumed", "ended", "gpus", "cpus")),
+    Column("limit_seconds", Double),
+    Column("is_tracked", Boolean, index=True),
+    *(Column(name, JSON) for name in ("labels", "roles", "notes", "progress")),
+    Index("jobs_by_end", "ended", "submitted", "uid"),
+    Index("jobs_by_namespace", "namespace", "ended", "submitted", "uid"),
+    Index("jobs_by_name", "name", "namespace", "submitted"),
+)
+runs = Table(
+    "runs",
+    SCHEMA,
+    Column("uid", Text, primary_key=True),
+    Column("job", Text, index=True),
+    *(Column(name, Text) for name in ("namespace", "pod", "role", "node", "reason", "cause", "beneficiary")),
+    *(Column(name, Double) for name in ("started", "ended", "gpus", "cpus", "evicted", "lost_since")),
+    Column("exit_code", BigInteger),
+    Column("is_tracked", Boolean, index=True),
+    Index("runs_by_end", "ended"),
+    Index("runs_by_namespace", "namespace", "ended"),
+)
+gaps = Table("gaps", SCHEMA, Column("since", Double, primary_key=True), Column("until", Double), Column("cause", Text))
+objects = Table("objects", SCHEMA, Column("key", Text, primary_key=True), Column("body", JSON))
+namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
+coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))
+"""One row: the period that was recorded and is retained."""

@@ -1,0 +1,83 @@
+"""The timeline of one job. Its starts and evictions follow from its runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+from msgspec.structs import replace
+from sqlalchemy import func, select
+
+from vcsched.history.answers import Entry, Run, Timeline
+from vcsched.history.records import OPEN, JobRecord
+from vcsched.history.store.listing import fields_for, with_sums
+from vcsched.history.store.query import Query, QueryError
+from vcsched.history.store.tables import jobs, runs
+from vcsched.model.work import hours_text
+
+MOST_RUNS = 1_000
+_TOGETHER_S = 10.0  # pods that start within this time are one entry
+_NAMED_NODES = 4
+
+
+def timeline(query: Query) -> Timeline:
+    """Answer `/history/job`."""
+    job = _find(query)
+    own = runs.c.job == job.uid
+    rows = query.db.execute(select(runs).where(own).order_by(runs.c.started, runs.c.pod).limit(MOST_RUNS))
+    first = [Run(**fields_for(Run, row)) for row in rows]
+    notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
+    by = f" by {job.user}" if job.user else ""
+    entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
+    entries += sorted([*notes, *_starts(first), *_evictions(query, job)], key=lambda entry: entry.at)
+    (shown,) = with_sums(query, [job])
+    if job.ended != OPEN:
+        message = f"{job.state}: {shown.message}" if shown.message else job.state
+        entries.append(Entry(at=job.ended, what="ended", reason=job.reason, message=message))
+    count = query.db.execute(select(func.count()).where(own)).scalar_one()
+    covered = query.coverage(job.submitted, job.ended)
+    return Timeline(job=shown, labels=job.labels, entries=entries, runs=first, run_count=count, **covered)
+
+
+def _find(query: Query) -> JobRecord:
+    namespace, name, uid = query.text("namespace"), query.text("name"), query.text("uid")
+    if not (uid or (namespace and name)):
+        raise QueryError("give namespace and name, or uid")
+    statement = select(jobs).where(jobs.c.uid == uid if uid else jobs.c.name == name, *query.filters())
+    if kind := query.text("kind"):
+        statement = statement.where(func.lower(jobs.c.kind) == kind.lower())
+    row = query.db.execute(statement.order_by(jobs.c.submitted.desc(), jobs.c.ended.desc()).limit(1)).first()
+    if row is None:
+        raise QueryError(f"the history has no job {uid or f'{namespace}/{name}'}", 404)
+    return msgspec.convert(row, JobRecord, from_attributes=True)
+
+
+def _starts(by_start: list[Run]) -> Iterator[Entry]:
+    groups: list[list[Run]] = []
+    until = 0.0
+    for run in by_start:
+        if not groups or (run.started >= until and run.started > groups[-1][0].started):
+            groups.append([])
+            until = run.started + _TOGETHER_S
+        groups[-1].append(run)
+        until = min(until, run.ended or OPEN)
+    for group in groups:
+        nodes = sorted({run.node for run in group})
+        more = f" and {len(nodes) - _NAMED_NODES:,} more" if len(nodes) > _NAMED_NODES else ""
+        message = f"{_pods(len(group))} on {', '.join(nodes[:_NAMED_NODES])}{more}"
+        yield Entry(at=group[0].started, what="started", message=message)
+
+
+def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:
+    same = runs.c.evicted, runs.c.cause, runs.c.beneficiary
+    hours = (runs.c.ended - runs.c.lost_since) / 3600
+    statement = select(*same, func.count(), func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours))
+    statement = statement.where(runs.c.job == job.uid, runs.c.evicted.is_not(None)).group_by(*same).order_by(*same)
+    for at, cause, key, count, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
+        whom, lost = query.shown(key), hours_text(gpu_hours, cpu_hours)
+        message = f"{_pods(count)} by {cause}" + (f" for {whom}" if whom else "") + (f"; {lost} lost" if lost else "")
+        yield Entry(at=at, what="evicted", reason=cause, message=message, beneficiary=whom)
+
+
+def _pods(count: int) -> str:
+    return "1 pod" if count == 1 else f"{count:,} pods"

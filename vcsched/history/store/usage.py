@@ -1,0 +1,124 @@
+"""Sums over a period. They are computed from the runs for each question, so no counter can count twice."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import ceil
+
+from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
+
+from vcsched.history.answers import Bucket, Usage, UsageRow
+from vcsched.history.store.query import Query, QueryError, label
+from vcsched.history.store.tables import jobs, runs
+
+MOST_BUCKETS = 400
+MOST_VALUES = 200_000
+"""Rows times buckets of one answer."""
+
+
+class _Rows(dict[str, UsageRow]):
+    """The rows by key. A new one has an empty bucket for each of `starts`."""
+
+    def __init__(self, starts: list[float]) -> None:
+        self._starts = starts
+
+    def __missing__(self, key: str) -> UsageRow:
+        if len(self) * max(1, len(self._starts)) >= MOST_VALUES:
+            raise QueryError(f"there are more than {len(self):,} groups; use a filter or a shorter period")
+        self[key] = UsageRow(key=key, buckets=[Bucket(since=at, gpu_hours=0.0, cpu_hours=0.0) for at in self._starts])
+        return self[key]
+
+
+def usage(query: Query) -> Usage:
+    """Answer `/history/usage`."""
+    by, step = query.text("by") or "queue", query.number("step", 0.0, 1)
+    key, until = _key(by).label("key"), min(query.until, query.now)
+    since = query.since
+    if not query.text("since"):
+        since = query.db.scalar(select(func.min(jobs.c.submitted)).where(*query.filters())) or until
+    since = min(since, until)
+    count = ceil((until - since) / step) if step else 0
+    if count > MOST_BUCKETS:
+        raise QueryError(f"step is {step:g}, which makes {count:,} buckets; at most {MOST_BUCKETS} are allowed")
+    rows = _Rows([since + number * step for number in range(count)])
+    spans = _spans(query, key, since, until)
+    for statement in (_waits(query, key), _hours(spans)):
+        for sums in query.db.execute(statement).mappings():
+            for name, value in sums.items():
+                setattr(rows[sums["key"]], name, value)
+    for name, evictions in query.db.execute(_evictions(spans, since, until)):
+        rows[name].evictions = evictions
+    for name, first, last, *parts in query.db.execute(_by_buckets(spans, step)) if count else ():
+        for number, bucket in enumerate(rows[name].buckets[int(first) : int(last) + 1], int(first)):
+            bucket.gpu_hours += _share(parts[:3], number, first, last, step)
+            bucket.cpu_hours += _share(parts[3:], number, first, last, step)
+    ordered = sorted(rows.values(), key=lambda row: (-row.gpu_hours, -row.cpu_hours, row.key))
+    return Usage(by=by, since=since, until=until, rows=ordered, **query.coverage(query.since, until))
+
+
+def _key(by: str) -> ColumnElement[str]:
+    if by.startswith("label:"):
+        return func.coalesce(label(by.removeprefix("label:")), "")
+    if by not in ("queue", "namespace", "user"):
+        raise QueryError(f"by is {by[:80]!r}; it must be queue, namespace, user or label:KEY")
+    return jobs.c[by]
+
+
+def _waits(query: Query, key: ColumnElement[str]) -> Executable:
+    has_started = (jobs.c.started >= query.since) & (jobs.c.started < query.until)
+    wait = case((has_started, jobs.c.started - jobs.c.submitted)).label("wait")
+    found = select(key, wait).where(query.in_period(), *query.filters()).subquery().c
+    return select(
+        found.key,
+        func.count().label("jobs"),
+        func.count(found.wait).label("started"),
+        func.coalesce(func.avg(found.wait), 0.0).label("mean_wait_seconds"),
+        func.coalesce(func.max(found.wait), 0.0).label("max_wait_seconds"),
+    ).group_by(found.key)
+
+
+def _spans(query: Query, key: ColumnElement[str], since: float, until: float) -> Subquery:
+    """Select the runs of the period, with their times clipped to it and counted from its start."""
+    clipped = [
+        (case((time < since, since), (time > until, until), else_=time) - since).label(time.name)
+        for time in (runs.c.started, runs.c.ended, runs.c.lost_since)
+    ]
+    statement = select(key, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped)
+    statement = statement.join_from(runs, jobs, runs.c.job == jobs.c.uid)
+    return statement.where(runs.c.ended >= since, runs.c.started < until, *query.filters(runs)).subquery()
+
+
+def _hours(spans: Subquery) -> Executable:
+    span = spans.c
+    held = (span.ended - span.started) / 3600
+    lost = case((span.lost_since < span.ended, span.ended - span.lost_since), else_=0.0) / 3600
+    return select(
+        span.key,
+        func.sum(span.gpus * held).label("gpu_hours"),
+        func.sum(span.cpus * held).label("cpu_hours"),
+        func.sum(span.gpus * lost).label("lost_gpu_hours"),
+        func.sum(span.cpus * lost).label("lost_cpu_hours"),
+    ).group_by(span.key)
+
+
+def _evictions(spans: Subquery, since: float, until: float) -> Executable:
+    span = spans.c
+    each = select(span.key, span.job, span.evicted).where(span.evicted >= since, span.evicted < until)
+    key = each.distinct().subquery().c.key
+    return select(key, func.count()).group_by(key)
+
+
+def _by_buckets(spans: Subquery, step: float) -> Executable:
+    """Select the sums that `_share` needs, of GPUs and of CPUs, for the runs with the same first and last bucket."""
+    first, last = func.floor(spans.c.started / step).label("first"), func.floor(spans.c.ended / step).label("last")
+    span = select(spans, first, last).subquery().c
+    sums = [func.sum(amount * time) for amount in (span.gpus, span.cpus) for time in (1, span.started, span.ended)]
+    return select(span.key, span.first, span.last, *sums).group_by(span.key, span.first, span.last)
+
+
+def _share(sums: Sequence[float], number: int, first: float, last: float, step: float) -> float:
+    """Return the hours that such runs have in one bucket, from their amount and their weighted starts and ends."""
+    amount, starts, ends = sums
+    begin = starts if number == first else amount * number * step
+    end = ends if number == last else amount * (number + 1) * step
+    return max(0.0, end - begin) / 3600

@@ -1,0 +1,67 @@
+"""The collector's side of the store: writes batches, loads what was tracked, and deletes what has expired."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+from sqlalchemy import Connection, Engine, Table, bindparam, exists, func, select, true
+from sqlalchemy.dialects import postgresql, sqlite
+
+from vcsched.history.records import OPEN, Batch, JobRecord, RunRecord
+from vcsched.history.store.tables import coverage, gaps, jobs, namespaces, objects, runs
+
+EXPIRED_AT_ONCE = 2_000
+
+
+def write(engine: Engine, batch: Batch) -> None:
+    """Write a batch in one transaction."""
+    with engine.begin() as db:
+        _put(db, jobs, batch.jobs)
+        _put(db, runs, batch.runs)
+        _put(db, gaps, batch.gaps)
+        _put(db, objects, {key: body and {"key": key, "body": body} for key, body in batch.objects.items()})
+        _put(db, namespaces, {job.namespace: {"name": job.namespace} for job in batch.jobs.values() if job})
+        if batch.seen is not None:
+            db.execute(coverage.update().values(since=func.coalesce(coverage.c.since, batch.seen), seen=batch.seen))
+
+
+def _put(db: Connection, table: Table, by_key: Mapping[Any, object]) -> None:
+    (key,) = table.primary_key
+    if gone := [{"gone": each} for each, row in by_key.items() if row is None]:
+        db.execute(table.delete().where(key == bindparam("gone")), gone)
+    if rows := [row for row in by_key.values() if row is not None]:
+        insert = sqlite.insert(table) if db.dialect.name == "sqlite" else postgresql.insert(table)
+        upsert = insert.on_conflict_do_update(index_elements=[key], set_=dict(insert.excluded.items()))
+        db.execute(upsert, msgspec.to_builtins(rows))
+
+
+def tracked(engine: Engine) -> Batch:
+    """Return the records whose objects existed at the last write."""
+    with engine.connect() as db:
+
+        def records(table: Table, kind: type) -> dict[str, Any]:
+            rows = db.execute(select(table).where(table.c.is_tracked == true()))
+            return {row.uid: msgspec.convert(row, kind, from_attributes=True) for row in rows}
+
+        return Batch(
+            jobs=records(jobs, JobRecord),
+            runs=records(runs, RunRecord),
+            objects={row.key: row.body for row in db.execute(select(objects))},
+            seen=db.scalar(select(coverage.c.seen)),
+        )
+
+
+def expire(engine: Engine, before: float) -> bool:
+    """Delete some of the jobs that ended before a time and have no running pod. Return whether more may be left."""
+    with engine.begin() as db:
+        db.execute(coverage.update().where(coverage.c.since < before).values(since=before))
+        db.execute(gaps.delete().where(gaps.c.until < before))
+        is_running = jobs.c.uid.in_(select(runs.c.job).where(runs.c.ended == OPEN))
+        uids = db.scalars(select(jobs.c.uid).where(jobs.c.ended < before, ~is_running).limit(EXPIRED_AT_ONCE)).all()
+        if uids:
+            db.execute(runs.delete().where(runs.c.job.in_(uids)))
+            db.execute(jobs.delete().where(jobs.c.uid.in_(uids)))
+            db.execute(namespaces.delete().where(~exists().where(jobs.c.namespace == namespaces.c.name)))
+        return len(uids) == EXPIRED_AT_ONCE

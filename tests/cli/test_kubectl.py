@@ -13,18 +13,15 @@ import urllib.error
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from types import SimpleNamespace
 from urllib.parse import urlsplit
 
 import pytest
 import yaml
 from click.testing import CliRunner
-from kubernetes import stream
 
-from tests.cli.test_ui import forwarded
 from tests.e2e.installation import as_installed
 from tests.workloads.operators import definition, made, pod, samples, template
-from vcsched.cli import asking
+from vcsched.cli import asking, leader
 from vcsched.cli.main import _COMMANDS, main
 from vcsched.cli.targets import target
 from vcsched.kube import keys
@@ -49,9 +46,9 @@ class Stage:
         self.daemon = None
         self.forwards = []
 
-    def forward(self, _, name, namespace, ports):
-        self.forwards.append(f"{namespace}/{name}:{ports}")
-        return SimpleNamespace(socket=lambda _: forwarded(("127.0.0.1", urlsplit(self.daemon.healthz).port)))
+    def forward(self, login, namespace, name, port, timeout_s):
+        self.forwards.append(f"{namespace}/{name}:{port}")
+        return socket.create_connection(("127.0.0.1", urlsplit(self.daemon.healthz).port), timeout_s)
 
     def run(self, line, *more):
         return CliRunner().invoke(main, [f"--kubeconfig={self.kubeconfig}", *line.split(), *more])
@@ -115,7 +112,7 @@ def _nothing_else(monkeypatch, tmp_path, request):
         monkeypatch.setenv("KUBECONFIG", str(tmp_path / "none"))
         monkeypatch.delenv("VCSCHED_DAEMON", raising=False)
         if "stage" in request.fixturenames:
-            monkeypatch.setattr(stream, "portforward", request.getfixturevalue("stage").forward)
+            monkeypatch.setattr(leader, "port_forward", request.getfixturevalue("stage").forward)
         yield
 
 
@@ -363,7 +360,8 @@ def test_a_scheduler_of_another_version_is_named_as_the_cause(serve, status, bod
         ("explain job/x -A", 2, "leave the name out"),
         ("when node/x", 2, "does not start"),
         ("cancel", 2, "give either names"),
-        ("cancel pod/x", 2, "use kubectl"),
+        ("cancel node/x", 2, "use kubectl"),
+        ("cancel pod -l a=b", 2, "use kubectl"),
         ("cancel ..", 2, "is no name"),
         ("submit --image a --time soon", 2, "no length of time"),
         ("submit --image a --memory lots", 2, "no amount"),

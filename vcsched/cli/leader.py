@@ -7,7 +7,6 @@ proxy of the Service `vcsched-questions` with their bearer token, and see the na
 from __future__ import annotations
 
 import http.client
-from contextlib import closing
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -17,6 +16,7 @@ from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import checked_name, given
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.login import Login
+from vcsched.kube.http.port_forward import port_forward
 from vcsched.kube.keys import TOKEN_HEADER
 from vcsched.kube.printable import printable
 
@@ -49,7 +49,7 @@ def send(login: Login, token: str, request: Request) -> tuple[int, bytes]:
         text = f"no scheduler pod runs in namespace {home} of {login.server}; give --scheduler-namespace or --daemon"
         raise NoSchedulerError(text)
     for pod in pods:
-        status, body = _forwarded(pod, request)
+        status, body = _forwarded(login, pod, request)
         if status != 503 or not body.startswith(STANDBY.encode()):
             break
     return status, body
@@ -74,29 +74,18 @@ def _replicas(cluster: Cluster, home: str) -> list[Any]:
     return sorted(pods, key=lambda pod: pod["metadata"]["name"] != holder)
 
 
-def _forwarded(pod: Any, request: Request) -> tuple[int, bytes]:
-    from kubernetes import client, stream  # slow to import
-    from kubernetes.client.exceptions import ApiException
-    from kubernetes.config.config_exception import ConfigException
-
-    from vcsched.kube.http.errors import LoginError
-    from vcsched.kube.http.official import api_client
-
+def _forwarded(login: Login, pod: Any, request: Request) -> tuple[int, bytes]:
     name, home = pod["metadata"]["name"], pod["metadata"]["namespace"]
     ports = (each for container in pod["spec"]["containers"] for each in container.get("ports") or ())
     port = next((each["containerPort"] for each in ports if each.get("name") == "healthz"), PORT)
+    connection = http.client.HTTPConnection("127.0.0.1", port)
     try:
-        connect = client.CoreV1Api(
-            api_client(given("kubeconfig"), given("context"))
-        ).connect_get_namespaced_pod_portforward
-        with closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
-            connection.sock = stream.portforward(connect, name, home, ports=str(port)).socket(port)
-            connection.sock.settimeout(request.timeout_s)
+        with port_forward(login, home, name, port, request.timeout_s) as connection.sock:
             connection.request(request.method, request.target, request.body)
             reply = connection.getresponse()
             return reply.status, reply.read()
-    except (ApiException, ConfigException, LoginError, OSError, http.client.HTTPException) as error:
-        said = " ".join(str(error).partition(" -+-+- ")[0].split())
+    except (OSError, http.client.HTTPException) as error:
+        said = printable(" ".join(str(error).split()))
         text = f"the scheduler {home}/{name} cannot be reached: {said}; it must run with --enable-healthz"
         raise click.ClickException(text) from None
 

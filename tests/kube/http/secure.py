@@ -10,6 +10,7 @@ import ssl
 import sys
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta
+from http.client import HTTPConnection
 from ipaddress import ip_address
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -21,8 +22,10 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.login import Login
+from vcsched.kube.http.port_forward import port_forward
 
 EXEC_API = "client.authentication.k8s.io/v1"
+FORWARD = "/api/v1/namespaces/home/pods/pod/portforward"
 
 
 class Issued(NamedTuple):
@@ -99,7 +102,7 @@ class Echo:
     def cluster(self) -> dict[str, Any]:
         return {"server": f"https://127.0.0.1:{self.ports['tls']}", "certificate-authority-data": data(ROOT.pem)}
 
-    async def answer(self, request: web.BaseRequest) -> web.Response:
+    async def answer(self, request: web.BaseRequest) -> web.StreamResponse:
         certificate = request.get_extra_info("peercert")
         seen = {
             "path": request.path,
@@ -110,7 +113,26 @@ class Echo:
             "proxy": self.tunnels.get(request.get_extra_info("peername")[1]),
         }
         status = 401 if self.revoked & {seen["token"], seen["certificate"]} else 200
+        if status == 200 and request.path.endswith(FORWARD):
+            return await self.forward(request, seen)
         return web.Response(text=json.dumps(seen) + "\n", status=status, content_type="application/json")
+
+    async def forward(self, request: web.BaseRequest, seen: dict[str, Any]) -> web.StreamResponse:
+        """A kubelet whose pod gives the same answer on port 80."""
+        stream, port = web.WebSocketResponse(protocols=["v4.channel.k8s.io"]), int(request.query["ports"])
+        await stream.prepare(request)
+        for channel in (b"\0", b"\1"):
+            await stream.send_bytes(channel + port.to_bytes(2, "little"))
+        assert (await stream.receive_bytes()).startswith(b"\0GET /who ")
+        if port != 80:
+            await stream.send_bytes(b"\1error forwarding port %d" % port)
+            return stream
+        answer = (
+            b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps(seen | {"path": request.path.replace(FORWARD, "/who")}).encode()
+        )
+        for at in range(0, len(answer), 1000):
+            await stream.send_bytes(b"\0" + answer[at : at + 1000])
+        return stream
 
     async def tunnel(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """A CONNECT proxy that leads to the TLS port, whichever host is asked for."""
@@ -168,6 +190,18 @@ async def client_of(paths: str) -> AsyncIterator[Client]:
 async def by_request(client: Client) -> Any:
     """What the server sees of a request through libcurl."""
     return json.loads(await client.get("/who"))
+
+
+async def by_port_forward(client: Client, port: int = 80) -> Any:
+    """What the server sees of a port-forward."""
+
+    def ask() -> Any:
+        connection = HTTPConnection("127.0.0.1", port)
+        with port_forward(client.login, "home", "pod", port, 60.0) as connection.sock:
+            connection.request("GET", "/who")
+            return json.load(connection.getresponse())
+
+    return await asyncio.to_thread(ask)
 
 
 async def by_watch(client: Client) -> Any:

@@ -90,11 +90,11 @@ async def by_kubectl(paths: str, folder: Path) -> Any:
     return None if process.returncode else json.loads(out)
 
 
-async def by_us(paths: str, stack: Any) -> Any:
+async def by_us(paths: str, stack: Any, refusal: type[Exception] = ApiError) -> Any:
     try:
         async with secure.client_of(paths) as client:
             return await stack(client)
-    except (ApiError, LoginError):
+    except (refusal, LoginError):
         return None
 
 
@@ -122,4 +122,5 @@ async def test_both_stacks_connect_as_kubectl_does(name: str, tmp_path: Path, mo
 
         assert (seen and {key: seen[key] for key in case.sees or seen}) == case.sees
         assert await by_us(paths, secure.by_watch) == seen
+        assert await by_us(paths, secure.by_port_forward, OSError) == (None if name == "https proxy" else seen)
         assert await by_kubectl(paths, tmp_path) == seen

@@ -7,17 +7,12 @@ are loaded again, and the request is repeated once.
 
 from __future__ import annotations
 
-import asyncio
-import socket
 import time
 from collections.abc import AsyncGenerator, Callable, Mapping
-from typing import Final
+from typing import TYPE_CHECKING, Final
 from urllib.parse import urlencode, urlsplit
 
-import aiohttp
 import msgspec
-from aiohttp.connector import Connection
-from yarl import URL
 
 from vcsched.kube.http.credentials import Credential
 from vcsched.kube.http.curl import Curl
@@ -29,15 +24,12 @@ from vcsched.kube.http.tally import Tally
 from vcsched.kube.keys import SCHEDULING_GROUP
 from vcsched.kube.objects import KINDS, Object
 
+if TYPE_CHECKING:
+    from vcsched.kube.http.streams import Streams
+
 JSON: Final = "application/json"
 MERGE_PATCH: Final = "application/merge-patch+json"
 STRATEGIC_PATCH: Final = "application/strategic-merge-patch+json"
-
-ANSWER_S = 10.0
-"""How long a watch may take to start; the server answers before there are events."""
-
-_PULSE = {"TCP_KEEPIDLE": 10, "TCP_KEEPALIVE": 10, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
-"""Socket options by name, since each platform has only some: TCP_KEEPALIVE is TCP_KEEPIDLE on macOS."""
 
 Params = Mapping[str, str | int]
 
@@ -61,35 +53,25 @@ class Client:
         self.events = Bucket(qps, burst)
         self.election = Bucket(qps, burst)
         self._timeout_s = timeout_s
-        self._session: aiohttp.ClientSession | None = None  # for watches
+        self._streams: Streams | None = None  # for watches
         self._curl: Curl | None = None  # for everything else
         self._headers: dict[tuple[str, str, str], list[str]] = {}
-        self.tally = Tally(URL(login.server).authority)
+        self.tally = Tally(_host_and_port(login.server))
         self.on_written: Callable[[float], None] = _forget
         """Called with the response time of each write, without our own waiting time."""
 
     async def open(self) -> None:
         """Make the connections; must run on the loop that will send the requests."""
         self._curl = Curl(self.login, self.fence)
-        self._session = aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=60),
-            cookie_jar=aiohttp.DummyCookieJar(),
-            auto_decompress=False,
-            request_class=_gated(self.fence),
-            headers={
-                "User-Agent": "vcsched",
-                "Accept": JSON,
-                "Accept-Encoding": "identity",  # unpacking costs more than the local network
-            },
-        )
 
     async def close(self) -> None:
         """End every connection; requests in flight end with an error."""
         if self._curl is not None:
             self._curl.close()
             self._curl = None
-        if self._session is not None:
-            await self._session.close()
+        if self._streams is not None:
+            streams, self._streams = self._streams, None
+            await streams.close()
 
     # ---------------------------------------------------------------- verbs
 
@@ -174,40 +156,23 @@ class Client:
         """
         self.fence.check()
         await self._bucket(path).take()
-        timeout = aiohttp.ClientTimeout(total=total_s or None, sock_connect=10, sock_read=silence_s or None)
         used, began = self.login.credential, time.monotonic()
-        try:
-            async with asyncio.timeout(ANSWER_S):
-                answer = await self._open_session.get(
-                    URL(self.login.server + self._target(path, params), encoded=True),
-                    headers=self.login.headers,
-                    ssl=self.login.tls or True,  # connections are pooled by context, so a new certificate reconnects
-                    allow_redirects=False,
-                    timeout=timeout,
-                    proxy=self.login.proxy,
-                    server_hostname=self.login.server_name,
-                )
-            async with answer:
-                self.tally.add("GET", answer.status, time.monotonic() - began)
-                _feel_the_pulse(answer)
-                if answer.status == 401:
-                    await self._renew(used)
-                if answer.status >= 300:
-                    data = await answer.read()
-                    raise from_answer(answer.status, data, answer.headers.get("Retry-After"), f"watch {path}")
-                yield []
-                rest = b""
-                async for chunk in answer.content.iter_any():
-                    parts = (rest + chunk).split(b"\n") if rest else chunk.split(b"\n")
-                    rest = parts.pop()
-                    if parts:
-                        yield parts
-                if rest and keeps_rest:
-                    yield [rest]
-        except TimeoutError as error:
-            raise ApiError(0, "Timeout", f"watch {path}: silent or too long") from error
-        except (aiohttp.ClientError, OSError) as error:
-            raise ApiError(0, "Connection", f"watch {path}: {error or type(error).__name__}") from error
+        async with self._open_streams.get(self._target(path, params), total_s, silence_s) as answer:
+            self.tally.add("GET", answer.status, time.monotonic() - began)
+            if answer.status == 401:
+                await self._renew(used)
+            if answer.status >= 300:
+                data = await answer.read()
+                raise from_answer(answer.status, data, answer.headers.get("Retry-After"), f"watch {path}")
+            yield []
+            rest = b""
+            async for chunk in answer.content.iter_any():
+                parts = (rest + chunk).split(b"\n") if rest else chunk.split(b"\n")
+                rest = parts.pop()
+                if parts:
+                    yield parts
+            if rest and keeps_rest:
+                yield [rest]
 
     async def fresh(self, kind: type[Object], namespace: str, name: str, by_list: bool = False) -> bytes:
         """The newest state of one object; `by_list` for roles that may list but not get."""
@@ -223,10 +188,14 @@ class Client:
     # ---------------------------------------------------------------- parts
 
     @property
-    def _open_session(self) -> aiohttp.ClientSession:
-        if self._session is None:
+    def _open_streams(self) -> Streams:
+        from vcsched.kube.http.streams import Streams  # aiohttp is slow to import, and most commands do not watch
+
+        if self._curl is None:
             raise RuntimeError("the client was not opened")
-        return self._session
+        if self._streams is None:
+            self._streams = Streams(self.login, self.fence)
+        return self._streams
 
     @property
     def _open_curl(self) -> Curl:
@@ -261,30 +230,14 @@ class Client:
         return made
 
 
-def _feel_the_pulse(answer: aiohttp.ClientResponse) -> None:
-    """Turn on TCP keep-alive, since a watch may be silent for a minute."""
-    transport = answer.connection.transport if answer.connection is not None else None
-    sock = transport.get_extra_info("socket") if transport is not None else None
-    if sock is not None:
-        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for name, value in _PULSE.items():
-            if hasattr(socket, name):
-                sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+def _host_and_port(server: str) -> str:
+    url = urlsplit(server)
+    host = url.netloc.rpartition("@")[2]
+    return host if url.port else f"{host}:{443 if url.scheme == 'https' else 80}"
 
 
 def _forget(_: float) -> None:
     """Ignores response times."""
-
-
-def _gated(fence: Fence) -> type[aiohttp.ClientRequest]:
-    """Requests that ask the fence once more at the moment they leave, when connecting may have taken long."""
-
-    class Gated(aiohttp.ClientRequest):
-        async def send(self, conn: Connection) -> aiohttp.ClientResponse:
-            fence.check()
-            return await super().send(conn)
-
-    return Gated
 
 
 class _Items(msgspec.Struct):

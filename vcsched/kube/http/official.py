@@ -1,4 +1,4 @@
-"""A client of the official `kubernetes` package, for the port-forward that neither of our HTTP stacks speaks.
+"""A client of the official `kubernetes` package, for the concurrent port-forwards of `vcsched ui`.
 
 Context and proxy are chosen by our rules, which are kubectl's, and not by the package's own.
 """

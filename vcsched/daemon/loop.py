@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 _V3 = logging.INFO - 3
 
-_GATHER_S = 0.02  # in the pause, events that arrive within this time are taken in together
+_GATHER_S = 0.02  # in the pause, events are taken in at most this often
 
 
 class Loop:
@@ -125,6 +125,7 @@ class Loop:
         """Sleep a period, taking in what arrives meanwhile; less if a session is due at once."""
         until = time.monotonic() + self._period_s
         at_once = self._at_once if self._scheduler.compat.profile != "reference" else None
+        taken = time.monotonic()
         while not self._stopped.is_set():
             left_s = until - time.monotonic()
             if left_s <= 0:
@@ -133,7 +134,7 @@ class Loop:
             if not self._cache.link.wait(left_s):
                 return
             arrived = time.monotonic()
-            self._stopped.wait(min(_GATHER_S, left_s))
+            self._stopped.wait(min(taken + _GATHER_S, until) - arrived)
             self._watchdog.work()
             try:
                 self._take_in()
@@ -143,6 +144,7 @@ class Loop:
                         until, at_once = min(until, due), None
             except Exception:
                 log.exception("incoming events could not be processed; the next session starts as usual")
+            taken = time.monotonic()
 
     def _announce(self) -> None:
         """Report the creation times of new and changed jobs, and the queues' counts of pods, to the metrics."""

@@ -28,6 +28,7 @@ from vcsched.kube.objects.kinds import OPTIONAL
 
 _REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
 _WATCH_S = 10.0
+_REVIEWS_AT_ONCE = 16  # each needs a connection, whose TLS handshake costs as much as ten requests
 
 
 class Right(NamedTuple):
@@ -94,8 +95,11 @@ async def review(client: Client, kinds: Iterable[type[Object]]) -> Gaps:
     instead = {patch: patch._replace(verb="update") for patch in (PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE)}
     instead[_GET_PODGROUP] = _GET_PODGROUP._replace(verb="list")
     asked = list(dict.fromkeys([*rights, *instead, *instead.values()]))
+    allowed: dict[Right, bool] = {}
     try:
-        allowed = dict(zip(asked, await asyncio.gather(*(may(client, r) for r in asked)), strict=True))
+        for at in range(0, len(asked), _REVIEWS_AT_ONCE):
+            some = asked[at : at + _REVIEWS_AT_ONCE]
+            allowed.update(zip(some, await asyncio.gather(*(may(client, r) for r in some)), strict=True))
     except ApiError:
         return Gaps([], [])
     denied = {right: other for right, other in instead.items() if not allowed[right]}

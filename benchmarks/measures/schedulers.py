@@ -40,8 +40,8 @@ class Scheduler(NamedTuple):
                 yield pid
             return
         account = plane.service_account_kubeconfig(NAMESPACE, ACCOUNT)
-        daemon = MeasuredDaemon(account, "--schedule-period=1s", environment={"PYTHONPATH": str(self.folder)})
-        with contextlib.closing(daemon):
+        environment = {"PYTHONPATH": str(self.folder), "PYTHONSAFEPATH": "1"}  # nothing from the current directory
+        with contextlib.closing(MeasuredDaemon(account, "--schedule-period=1s", environment=environment)) as daemon:
             yield daemon.pid
 
 

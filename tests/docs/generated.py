@@ -24,6 +24,7 @@ from vcsched.daemon.trials.conf_check import arguments_of
 from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
+from vcsched.history.answers import JobPage, Timeline, Usage
 
 ROOT = Path(__file__).parents[2]
 
@@ -129,13 +130,18 @@ PARTS = (
 )
 
 
+class UsageSums(Usage):
+    """`usage`: sums by group, most GPU-hours first."""  # the schema has another Usage
+
+
 def answers_schema() -> str:
     """What each command gives with `-o json`, as a JSON schema."""
-    shown, parts = msgspec.json.schema_components(ANSWERS.values(), ref_template="#/$defs/{name}")
+    answers = {**ANSWERS, "jobs --all": JobPage, "explain --history": Timeline, "usage": UsageSums}
+    shown, parts = msgspec.json.schema_components(answers.values(), ref_template="#/$defs/{name}")
     schema = {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "What vcsched answers",
-        "anyOf": [{"title": f"vcsched {name}", **one} for name, one in zip(ANSWERS, shown, strict=True)],
+        "anyOf": [{"title": f"vcsched {name}", **one} for name, one in zip(answers, shown, strict=True)],
         "$defs": parts,
     }
     return json.dumps(schema, indent=2) + "\n"

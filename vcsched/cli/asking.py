@@ -42,6 +42,10 @@ class NotAllowedError(click.ClickException):
     """The caller may not ask about the namespace."""
 
 
+class UnavailableError(click.ClickException):
+    """The scheduler or the history cannot answer for the time being."""
+
+
 OUTPUT = click.option(
     "-o",
     "--output",
@@ -116,7 +120,8 @@ def ask(daemon: str, token: str, path: str, query: Mapping[str, str], body: str 
         raise click.ClickException(
             f"the scheduler is older than this command, or is not vcsched: it has no {path}; upgrade it"
         )
-    raise {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError}.get(status, click.ClickException)(said)
+    errors = {WRONG_USE: WrongUseError, 403: NotAllowedError, 404: NotFoundError, 503: UnavailableError}
+    raise errors.get(status, click.ClickException)(said)
 
 
 def _found(token: str, method: str, target: str, data: bytes | None) -> tuple[int, bytes]:

@@ -10,7 +10,10 @@ import click
 from vcsched.cli.asking import ask, asks, namespace_or_default, show
 from vcsched.cli.explain.words import age
 from vcsched.cli.options import ALL_NAMESPACES, NAMESPACE, SELECTOR
+from vcsched.cli.past.times import period_options
 from vcsched.cli.tables import table
+
+_LIVE = ("pending", "running", "suspended")
 
 
 @click.command(epilog="Example: vcsched jobs -A --queue research --state pending")
@@ -20,30 +23,41 @@ from vcsched.cli.tables import table
 @click.option("-q", "--queue", default="", help="Only the jobs of this queue.")
 @click.option(
     "--state",
-    type=click.Choice(["pending", "running", "suspended"], case_sensitive=False),
-    help="Only jobs in this state; running includes starting and failing.",
+    type=click.Choice([*_LIVE, "ended", "completed", "failed", "cancelled", "unknown"], case_sensitive=False),
+    help="Only jobs in this state; running includes starting and failing, and ended the four after it.",
 )
 @click.option("--start/--no-start", default=True, help="Estimate when pending jobs start, which takes a few seconds.")
+@click.option("--all", "with_ended", is_flag=True, help="Also list ended and deleted jobs, from the job history.")
+@period_options()
+@click.option("--user", default="", help="Only the jobs of this user.")
+@click.option(
+    "--limit", type=click.IntRange(0), default=200, show_default=True, help="The most jobs of the history; 0 for all."
+)
 @asks
 def jobs(
-    namespace: str,
     all_namespaces: bool,
-    selector: str,
-    queue: str,
     state: str | None,
     start: bool,
+    with_ended: bool,
+    limit: int,
     daemon: str,
     token: str,
     output: str,
+    **query: str,
 ) -> None:
-    """List pending, running and suspended jobs of any kind.
+    """List pending, running and suspended jobs of any kind. --since, --until, --user and an ended state imply --all.
 
     POS is a pending job's place in its queue. START is when it is expected to start, or ? where the run times of the
     jobs before it are not known.
     """
-    namespace = "" if all_namespaces else namespace_or_default(namespace, daemon)
-    query = {"namespace": namespace, "selector": selector, "queue": queue, "state": (state or "").title()}
-    show_jobs(daemon, token, output, query | {"start": "yes" if start else ""})
+    query["namespace"] = "" if all_namespaces else namespace_or_default(query["namespace"], daemon)
+    query["state"] = (state or "").title()
+    if with_ended or query["since"] or query["until"] or query["user"] or state not in (None, *_LIVE):
+        from vcsched.cli.past.listing import show_history  # a plain list does without these imports
+
+        show_history(daemon, token, output, query, limit)
+    else:
+        show_jobs(daemon, token, output, query | {"start": "yes" if start else ""})
 
 
 def show_jobs(daemon: str, token: str, output: str, query: dict[str, str]) -> None:

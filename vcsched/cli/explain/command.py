@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 import click
 
-from vcsched.cli.asking import NotFoundError, ask, asks, show
+from vcsched.cli.asking import NotAllowedError, NotFoundError, UnavailableError, ask, asks, show
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
+from vcsched.cli.explain.timeline import find_timeline, show_timeline
 from vcsched.cli.targets import TARGET, Target, answer_about, target
 
 _SHOWN = {"pod": pod.lines, "queue": queue.lines, "node": node.lines}
@@ -15,20 +17,29 @@ _SHOWN = {"pod": pod.lines, "queue": queue.lines, "node": node.lines}
 
 @click.command(epilog="Example: vcsched explain job/llama -n research")
 @TARGET
+@click.option("--history", is_flag=True, help="Print the timeline of a job, also if it has not ended.")
 @asks
 def explain(
-    words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, daemon: str, token: str, output: str
+    words: tuple[str, ...],
+    namespace: str,
+    all_namespaces: bool,
+    selector: str,
+    history: bool,
+    daemon: str,
+    token: str,
+    output: str,
 ) -> None:
     """Say why a job of any kind, a PodGroup, a pod or a queue waits, or what a node takes. Without a name, list
-    everything that waits, in all namespaces unless -n is given.
+    everything that waits, in all namespaces unless -n is given. For a job that has ended, print its timeline.
 
     Ends with status 0 if the scheduler knows what is asked for, 1 if not.
     """
     about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
     namespace = "" if all_namespaces else namespace
-    if about is not None:
-        answer = answer_about(lambda each: _about(each, daemon, token), about, words[0], namespace, daemon, token)
-        show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
+    if history:
+        show_timeline(find_timeline(about, namespace, daemon, token), output)
+    elif about is not None:
+        _explain_one(about, words[0], namespace, daemon, token, output)
     elif selector:
         from vcsched.cli.jobs import show_jobs  # it imports this package
 
@@ -36,6 +47,28 @@ def explain(
         show_jobs(daemon, token, "wide" if output == "table" else output, query)
     else:
         show(ask(daemon, token, "/explain", {"kind": "waiting", "key": namespace}), output, waiting.lines)
+
+
+def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
+    """Print the scheduler's answer, or the timeline of a job that has ended. JSON and YAML keep the scheduler's form
+    as long as it knows the job."""
+    try:
+        answer = answer_about(lambda each: _about(each, daemon, token), about, word, namespace, daemon, token)
+    except (NotFoundError, NotAllowedError) as unknown:
+        try:
+            show_timeline(find_timeline(about, namespace, daemon, token), output)
+        except UnavailableError as error:
+            raise click.ClickException(f"{unknown.message}; it may have ended, but {error.message}") from None
+        except click.ClickException:
+            raise unknown from None
+        return
+    job = (answer.get("group") or {}) if about.kind == "pod" else answer
+    is_whole = about.kind != "pod" or job.get("kind") == "Pod"
+    if is_whole and job.get("state") in ("Failed", "Completed") and output in ("table", "wide"):
+        with suppress(click.ClickException):
+            show_timeline(find_timeline(Target("job", job["name"], job["kind"]), namespace, daemon, token), output)
+            return
+    show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
 
 
 def _about(about: Target, daemon: str, token: str) -> Any:

@@ -12,12 +12,14 @@ from typing import Any
 import click
 
 from vcsched.built import built
-from vcsched.cli.asking import WrongUseError
+from vcsched.cli.asking import SCHEDULER, WrongUseError
+from vcsched.cli.past.times import period_options
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
 from vcsched.cli.replay.report import DELAY_TITLES, delay_rows, page
-from vcsched.cli.replay.sources import read
+from vcsched.cli.replay.sources import export, read
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.queues import with_queues
 from vcsched.cli.replay.workload import Workload
 from vcsched.cli.shipped import ConfigurationPath
 from vcsched.cli.user_files import read_configuration
@@ -34,9 +36,11 @@ LONGEST_PERIOD_S = 7 * 86400.0
 
 
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
-@click.argument("source", type=FILE)
+@click.argument("source", type=FILE, required=False)
+@click.option("--history", is_flag=True, help="Replay the cluster's job history instead of a file.")
+@period_options()
 @click.option("--nodes", type=FILE, help="For CSV and sacct: the file of its nodes, if it is not beside SOURCE.")
-@click.option("--queues", type=FILE, help="For CSV and sacct: Queue manifests, as from `kubectl get queues -o yaml`.")
+@click.option("--queues", type=FILE, help="For CSV, sacct and --history: Queues, as from `kubectl get queues -o yaml`.")
 @click.option(
     "--conf",
     "files",
@@ -50,8 +54,12 @@ LONGEST_PERIOD_S = 7 * 86400.0
     "--period", type=click.FloatRange(min=0.1), help="Seconds between sessions. Default: chosen by the history's size."
 )
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("replay.html"), show_default=True)
+@SCHEDULER
 def replay(
-    source: Path,
+    source: Path | None,
+    history: bool,
+    since: str,
+    until: str,
     nodes: Path | None,
     queues: Path | None,
     files: tuple[Path, ...],
@@ -59,6 +67,8 @@ def replay(
     seed: int,
     period: float | None,
     output: Path,
+    daemon: str,
+    token: str,
 ) -> None:
     """Replay a history under one or more configurations, and compare the results.
 
@@ -68,12 +78,18 @@ def replay(
     """
     if period is not None and not (math.isfinite(period) and period <= LONGEST_PERIOD_S):
         raise click.BadParameter(f"it must be at most {LONGEST_PERIOD_S:,.0f} seconds", param_hint="--period")
-    _check_output(output, [source, *files, *filter(None, (nodes, queues))])
+    if (source is not None) == bool(history or since or until):
+        raise click.UsageError("give either SOURCE, or --history with its --since and --until")
+    if source is None and nodes is not None:
+        raise click.UsageError("the history has the cluster's own nodes; --nodes is for CSV and sacct")
+    _check_output(output, [*files, *filter(None, (source, nodes, queues))])
     registry = Registry(plugins_dir)
     try:
         registry.load_custom()
         configurations = _configurations(files, registry)
-        workload = read(source, nodes, queues)
+        workload = read(source, nodes, queues) if source else export.read(daemon, token, since, until)
+        if queues and not source:
+            workload = with_queues(workload, queues)
     except (SourceError, PluginLoadError, OSError) as error:
         raise click.ClickException(printable(str(error))) from None
     for note in workload.notes:
@@ -87,8 +103,8 @@ def replay(
         for queue, *cells in delay_rows(figures):
             said = ", ".join(f"{title} {cell}" for title, cell in zip(DELAY_TITLES, cells, strict=True))
             click.echo(printable(f"  queue {queue}: {said}"))
-    report: dict[str, Any] = {"formatVersion": REPORT, "source": source.name, "version": built().version}
-    report |= {"seed": seed, "notes": list(workload.notes), "runs": runs}
+    report: dict[str, Any] = {"formatVersion": REPORT, "source": (source or workload).name}
+    report |= {"version": built().version, "seed": seed, "notes": list(workload.notes), "runs": runs}
     try:
         output.write_text(page(report), encoding="utf-8", errors="replace")
         output.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n", encoding="utf-8")

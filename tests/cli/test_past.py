@@ -1,0 +1,168 @@
+"""`jobs --all`, `explain`, `usage` and `replay` on a filled history, through a scheduler."""
+
+import csv
+import json
+import time
+
+import msgspec
+import pytest
+from click.testing import CliRunner
+
+from tests.cli.test_kubectl import serve  # noqa: F401
+from tests.e2e.controllers.process import wait
+from tests.e2e.installation import as_installed
+from tests.history.served import HOUR, add_job, sample, served
+from tests.workloads.operators import indexed, made
+from vcsched.cli.main import main
+from vcsched.cli.past import questions
+from vcsched.history.answers import JobPage
+from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+ODD = '=1+1;@a,"<b>x</b>'
+
+
+def records():
+    """The sample, in which vision/train has the uid `train`, and 100 jobs of ten days ago."""
+    batch = sample(now := time.time())
+    train = batch.jobs["train"] = batch.jobs.pop(next(iter(batch.jobs)))
+    for run in batch.runs.values():
+        run.job = "train" if run.job == train.uid else run.job
+    train.uid = "train"
+    for number in range(100):
+        add_job(
+            batch, f"old/j{number}", now - 240 * HOUR, now - 239 * HOUR, user=ODD, message="\x1b[2J"
+        ).kind = "Solver"
+    for node in World().nodes(2, cpu=8, resources={"nvidia.com/gpu": 4}):
+        batch.objects[f"Node/{node['metadata']['name']}"] = node
+    return batch
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory):
+    """In the cluster, speech/serve waits, speech/urgent was submitted again, and vision/oom still exists."""
+    folder, world = tmp_path_factory.mktemp("past"), World()
+    jobs = [made("batch/v1", "Job", name, indexed(1), namespace="speech") for name in ("serve", "urgent")]
+    failed = {"status": {"conditions": [{"type": "Failed", "status": "True"}]}}
+    jobs.append(made("batch/v1", "Job", "oom", indexed(1), namespace="vision") | failed)
+    with (
+        served(folder, records()) as url,
+        ApiServer([world.namespace("speech"), world.namespace("vision"), *jobs]) as server,
+        as_installed(server.write_kubeconfig(folder / "kubeconfig"), f"--history-url={url}") as daemon,
+    ):
+
+        def invoke(line):
+            return CliRunner().invoke(main, f"{line} --daemon={daemon.healthz}")
+
+        wait(lambda: invoke("jobs -n speech").stdout.count("job/") == 2)
+        yield invoke
+
+
+def columns(done, *numbers):
+    assert done.exit_code == 0, done.output
+    return [" ".join(line.split()[number] for number in numbers) for line in done.stdout.splitlines()[1:]]
+
+
+def test_each_job_is_listed_once_and_a_live_one_with_the_state_that_the_scheduler_knows(run):
+    done = run("jobs --all -n speech")
+
+    assert columns(done, 0, 2) == ["job/urgent Pending", "job/serve Pending", "job/urgent Completed"]
+    assert "records may be missing from" in done.stderr
+    assert len(msgspec.json.decode(run("jobs --all -n speech -o json").stdout, type=JobPage).jobs) == 3
+
+
+@pytest.mark.parametrize(
+    ("flags", "names"),
+    [
+        ("--state failed", "oom"),
+        ("--state ended --since 7d", "oom train urgent"),
+        ("--since 1d --until 8h30m", "train"),
+        ("--user bob", "urgent"),
+        ("--all -q vision -l example.com/project", "train"),
+        ("--until 2001-01-01", ""),
+    ],
+)
+def test_ended_jobs_are_filtered(run, flags, names):
+    assert columns(run(f"jobs -A {flags}"), 1) == [f"job/{name}" for name in names.split()]
+
+
+def test_a_long_list_is_read_in_pages(run, monkeypatch):
+    monkeypatch.setattr(questions, "PAGE", 30)
+    some, whole = run("jobs --all -n old --limit 40"), run("jobs --all -n old --limit 0 -o wide")
+
+    assert [(len(set(columns(each, 0))), "more jobs" in each.stderr) for each in (some, whole)] == [(40, 1), (100, 0)]
+    assert "\\u001b[2J" in whole.stdout
+
+
+def test_explain_prints_the_timeline_of_a_deleted_or_ended_job(run):
+    done = run("explain job/train -n vision")
+
+    assert columns(done, 2)[:-1] == ["submitted", "started", "evicted", "waiting", "started", "ended"]
+    assert "by reclaim for speech/urgent" in done.stdout
+    assert run("explain vision/train -o wide").stdout.count("Evicted") == 2
+    assert "ran out of memory (exit code 137)" in run("explain vision/oom").stdout
+    assert "gang" in json.loads(run("explain vision/oom -o json").stdout)
+    assert "ended" in run("explain solver/j1 -n old").stdout
+    assert "there is no job vision/none" in run("explain vision/none").stderr
+
+
+def test_an_earlier_job_of_a_live_job_s_name_is_found_by_its_uid(run):
+    (earlier,) = json.loads(run("jobs -A --user bob -o json").stdout)["jobs"]
+
+    assert "Completed" not in run("explain speech/urgent").stdout
+    assert "Completed" in run(f"explain {earlier['uid']} -n speech").stdout
+    assert "submitted" in run("explain speech/serve --history").stdout
+
+
+def test_usage_is_summed_by_any_group_over_any_period(run):
+    by_queue = run("usage --since 1d --until 2h")
+
+    assert columns(by_queue, 0, 1, 2, 4, 7)[1:] == [
+        "vision 2 25.00 8.00 1m",
+        "speech 1 8.00 0.00 1m",
+        "<total> 3 33.00 8.00 1m",
+    ]
+    assert "the history begins at" in by_queue.stderr
+    assert columns(run("usage --by label:example.com/project -n vision"), 0, 2)[1:3] == ["cats 24.00", "<none> 1.00"]
+    assert json.loads(run("usage --by namespace -o json").stdout)["rows"][0]["gpuHours"] == pytest.approx(100)
+
+
+def test_csv_has_no_formulas(run):
+    (row,) = csv.DictReader(run("usage --by user -n old -o csv").stdout.splitlines())
+
+    assert (row["user"], row["gpuHours"]) == ("'=1+1;'@a,\"<b>x</b>", "100.0")
+
+
+@pytest.mark.parametrize(
+    "line", ["usage --by team", "usage --since soon", "jobs --since 1h --until 2h", "explain --history", "replay"]
+)
+def test_wrong_use_is_one_line(run, line):
+    done = run(line)
+
+    assert (done.exit_code, done.stdout, done.stderr.count("\n")) == (2, "", 1)
+
+
+def test_the_history_is_replayed_on_the_cluster_s_nodes(run, tmp_path, monkeypatch):
+    monkeypatch.setattr(questions, "PAGE", 3)
+
+    done = run(f"replay --history --since 1d -o {tmp_path}/r.html")
+
+    assert "worst 60.0 min" in done.stdout, done.output  # without reclaim, urgent waits for the second hour of train
+    assert json.loads((tmp_path / "r.json").read_text())["runs"][0]["figures"]["started"] == 4
+    assert "the history was not running" in (tmp_path / "r.html").read_text()
+    assert "no job that ran" in run(f"replay --history --until 2001-01-01 -o {tmp_path}/r.html").stderr
+
+
+@pytest.mark.parametrize(("status", "said"), [(501, "job history is off"), (503, "the history is unavailable")])
+def test_without_the_history_only_its_commands_fail(serve, status, said):  # noqa: F811
+    answers = {"/jobs": (200, b'{"jobs": []}'), "/explain": (404, b"there is no job a")}
+    url = serve(lambda request: answers.get(request.path.partition("?")[0], (status, said.encode())))
+    plain, unknown, *failed = (
+        CliRunner().invoke(main, f"{line} --daemon={url}") for line in ("jobs", "explain a", "jobs --all", "usage")
+    )
+
+    assert (plain.exit_code, plain.stderr) == (0, "")
+    assert ("there is no job a" in unknown.stderr, said in unknown.stderr) == (True, status == 503)
+    assert [(each.exit_code, said in each.stderr) for each in failed] == [(1, True)] * 2

@@ -1,0 +1,64 @@
+"""`vcsched explain` of a job that has ended: its timeline."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import NotAllowedError, NotFoundError, ask, namespace_or_default, show
+from vcsched.cli.explain.words import number
+from vcsched.cli.past.questions import warn_of_gaps
+from vcsched.cli.past.times import length, moment
+from vcsched.cli.tables import table
+from vcsched.cli.targets import Target
+
+
+def find_timeline(about: Target | None, own_namespace: str, daemon: str, token: str) -> Any:
+    """Return the timeline of the latest job of a name. Raises `click.ClickException`.
+
+    A name without a known kind may also be a uid, or KIND/NAME of a kind that is not built in.
+    """
+    if about is None or about.kind in ("queue", "node"):
+        raise click.UsageError("--history needs the name of a job, such as job/train")
+    namespace, _, name = about.key.partition("/")
+    query = {"namespace": namespace, "name": name, "kind": about.owner or about.kind}
+    try:
+        return ask(daemon, token, "/history/job", query)
+    except (NotFoundError, NotAllowedError):
+        own_namespace = namespace_or_default(own_namespace, daemon)
+        other_readings = {
+            "job": {"kind": ""},  # as for a live job, the kind is only preferred
+            "pod": {"kind": "pods"},
+            "": {"uid": name} if namespace == own_namespace else {"namespace": own_namespace, "kind": namespace},
+        }
+        with suppress(NotFoundError, NotAllowedError):
+            if about.kind in other_readings:
+                return ask(daemon, token, "/history/job", query | other_readings[about.kind])
+        raise
+
+
+def show_timeline(answer: dict[str, Any], output: str) -> None:
+    """Print a timeline; a wide one has each pod's run."""
+    show(answer, output, _lines)
+    warn_of_gaps(answer)
+
+
+def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
+    job, runs = answer["job"], answer["runs"]
+    yield f"{job['name']}  queue {job['queue']}  priority {job['priority']}  {job['state']}"
+    for entry in answer["entries"]:
+        yield f"{moment(entry['at'])}  {entry['what']:<9}  {entry['message']}".rstrip()
+    yield f"{number(job['pods'], 'pod')} used {job['gpuHours']:,.2f} GPU-hours and {job['cpuHours']:,.2f} CPU-hours"
+    if wide and runs:
+        yield from table(("POD", "NODE", "STARTED", "RAN", "EXIT", "REASON"), map(_cells, runs))
+        if more := answer["runCount"] - len(runs):
+            yield f"and {more:,} more"
+
+
+def _cells(run: dict[str, Any]) -> tuple[object, ...]:
+    ran = "-" if run["ended"] is None else length(run["ended"] - run["started"])
+    code = "-" if run["exitCode"] is None else run["exitCode"]
+    return run["pod"], run["node"], moment(run["started"]), ran, code, run["reason"] or "-"

@@ -1,0 +1,92 @@
+"""`vcsched jobs --all`: the history's jobs, completed with what the scheduler knows of those that have not ended."""
+
+from __future__ import annotations
+
+import time
+from contextlib import suppress
+from functools import partial
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import UnavailableError, ask, show
+from vcsched.cli.past.questions import paged, warn_of_gaps
+from vcsched.cli.past.times import length, moment
+from vcsched.cli.tables import table
+from vcsched.history.answers import ENDED
+
+_ROUNDING_S = 2.0
+_UNRECORDED: dict[str, Any] = {"uid": "", "user": "", "exitCode": None, "started": None, "ended": None}
+_UNRECORDED |= dict.fromkeys(("gpus", "cpus", "gpuHours", "cpuHours", "evictions"), 0)
+
+
+def show_history(daemon: str, token: str, output: str, query: dict[str, str], limit: int) -> None:
+    """Ask for the recorded jobs that match a query, and print them."""
+    states = ",".join(ENDED) if query["state"] == "Ended" else query["state"]
+    try:
+        answer = paged(daemon, token, "/history/jobs", query | {"state": states}, limit)
+    except UnavailableError as error:
+        raise click.ClickException(f"{error.message}; plain `vcsched jobs` works without it") from None
+    jobs = answer["jobs"]
+    if query["state"] not in ("Ended", *ENDED):
+        with suppress(click.ClickException):  # the queue may have been deleted, or no scheduler leads
+            unrecorded = _update(jobs, ask(daemon, token, "/jobs", query)["jobs"])
+            has_all_open = not answer["next"] or jobs[-1]["ended"] is not None
+            if has_all_open and not (query["user"] or query["until"]):  # the scheduler cannot apply these filters
+                jobs[:0] = unrecorded
+    show(answer, output, partial(_lines, query["namespace"]))
+    warn_of_gaps(answer, query["since"])
+    if answer["next"]:
+        click.echo("There are more jobs; give --limit 0 for all, or narrow the list with --state or --since.", err=True)
+
+
+def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Give open records the scheduler's state and reason. Return a record for each live job that has none.
+
+    Names are used again, so a live job is that of an ended record only if it existed before that end.
+    """
+    latest = {(each["namespace"], each["kind"], each["name"]): each for each in reversed(records)}
+    unrecorded = []
+    for job in live:
+        record = latest.get((job["namespace"], job["kind"], job["name"]))
+        why, created = job.get("trouble") or job["why"] or {}, time.time() - (job["ageSeconds"] or 0)
+        present = {"state": job["state"], "reason": why.get("stage", ""), "message": why.get("sentence", "")}
+        if record is not None and record["ended"] is None:
+            record |= present
+        elif record is None or (job["state"] not in ENDED and created > record["ended"] - _ROUNDING_S):
+            same = {key: job[key] for key in ("namespace", "kind", "name", "queue", "priority", "pods")}
+            unrecorded.append(_UNRECORDED | same | present | {"submitted": created})
+    return unrecorded
+
+
+def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
+    if not answer["jobs"]:
+        return [f"No jobs found in namespace {namespace}." if namespace else "No jobs found."]
+    has_gpus = any(job["gpus"] for job in answer["jobs"])
+    titles = (
+        "" if namespace else "NAMESPACE", "NAME", "QUEUE", "USER" if wide else "", "STATE", "PODS", "SUBMITTED",
+        "WAITED", "ELAPSED", "GPU-HOURS" if wide or has_gpus else "", "CPU-HOURS" if wide or not has_gpus else "",
+        "EVICTIONS", "UID" if wide else "", "REASON",
+    )  # fmt: skip
+    return table(titles, (_cells(job, wide) for job in answer["jobs"]))
+
+
+def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
+    until = job["ended"] or time.time()
+    reason = job["reason"] + (f" (exit code {job['exitCode']})" if job["exitCode"] else "")
+    return (
+        job["namespace"],
+        f"{job['kind'].lower()}/{job['name']}",
+        job["queue"] or "-",
+        job["user"] or "-",
+        job["state"],
+        job["pods"],
+        moment(job["submitted"]),
+        length((job["started"] or until) - job["submitted"]) if job["uid"] else "-",
+        length(until - job["started"]) if job["started"] else "-",
+        f"{job['gpuHours']:,.2f}",
+        f"{job['cpuHours']:,.2f}",
+        job["evictions"],
+        job["uid"] or "-",
+        (wide and job["message"]) or reason or "-",
+    )

@@ -1,0 +1,46 @@
+"""Reads the pages of the history's answers (`history.answers`), and reports what they lack."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import ask
+from vcsched.cli.past.times import moment
+from vcsched.kube.printable import printable
+
+PAGE = 2_000
+_NAMED_GAPS = 3
+
+
+def paged(daemon: str, token: str, path: str, query: dict[str, str], limit: int = 0) -> Any:
+    """Return the first page with the jobs of the later ones added, at most `limit` unless that is 0."""
+
+    def page(after: str, read: int) -> Any:
+        return ask(
+            daemon, token, path, query | {"after": after, "limit": str(min(PAGE, limit - read) if limit else PAGE)}
+        )
+
+    answer = page("", 0)
+    while answer["next"] and (not limit or len(answer["jobs"]) < limit):
+        more = page(answer["next"], len(answer["jobs"]))
+        answer["jobs"] += more["jobs"]
+        answer["next"] = more["next"]
+    return answer
+
+
+def gap_notes(answer: dict[str, Any], since: str = "") -> list[str]:
+    """Return sentences about the parts of a period that were not recorded."""
+    began, gaps = answer["recordedSince"], answer["gaps"]
+    notes = [f"the history begins at {moment(began)}"] if since and float(since) < began else []
+    for gap in gaps[-_NAMED_GAPS:]:
+        until = "now" if gap["until"] is None else moment(gap["until"])
+        notes.append(f"records may be missing from {moment(gap['since'])} to {until}: {gap['cause']}")
+    return notes + ([f"these are the last of {len(gaps):,} gaps"] if len(gaps) > _NAMED_GAPS else [])
+
+
+def warn_of_gaps(answer: dict[str, Any], since: str = "") -> None:
+    """Print the `gap_notes` on stderr."""
+    for note in gap_notes(answer, since):
+        click.echo(printable(f"Warning: {note}"), err=True)

@@ -1,0 +1,48 @@
+"""Periods as users give them, and times as they read them. Both are in the local time zone."""
+
+from __future__ import annotations
+
+import re
+import time
+from datetime import datetime
+
+import click
+
+from vcsched.cli.options import Decorator, together
+
+_UNITS_S = {"w": 7 * 86400, "d": 86400, "h": 3600, "m": 60, "s": 1}
+_PART = r"(\d{1,9}(?:\.\d+)?)([wdhms])"
+
+
+def _unix_time(_: click.Context, __: click.Parameter, text: str) -> str:
+    if re.fullmatch(f"({_PART})+", text):
+        ago_s = sum(float(number) * _UNITS_S[unit] for number, unit in re.findall(_PART, text))
+        return str(max(0.0, time.time() - ago_s))
+    try:
+        return text and str(max(0.0, datetime.fromisoformat(text).timestamp()))
+    except (ValueError, OverflowError):
+        raise click.BadParameter(f"{text!r} is no time; write 12h, 7d, 2026-03-01 or 2026-03-01T09:00") from None
+
+
+def period_options(since: str = "") -> Decorator:
+    """Return the options `--since`, with this default, and `--until`. Their values are Unix times as text, or ""."""
+    begins, ends = "Start of the period, such as 7d or 2026-03-01.", "End of the period; by default now."
+    return together(
+        click.option("--since", default=since, show_default=bool(since), callback=_unix_time, help=begins),
+        click.option("--until", default="", callback=_unix_time, help=ends),
+    )
+
+
+def moment(at: float | None) -> str:
+    """Return `2026-03-01 09:00:00`, or `-` for None."""
+    return "-" if at is None else time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at))
+
+
+def length(seconds: float) -> str:
+    """Return a duration in its two largest units, such as `1h30m`."""
+    left, parts = max(0, round(seconds)), list[str]()
+    for unit in "dhms":
+        count, left = divmod(left, _UNITS_S[unit])
+        if count or parts:
+            parts.append(f"{count}{unit}" if count else "")
+    return "".join(parts[:2]) or "0s"

@@ -1,0 +1,88 @@
+"""`vcsched usage`: GPU-hours, CPU-hours, waits and work lost, summed from the job history."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from typing import Any
+
+import click
+
+from vcsched.cli.asking import SCHEDULER, ask, show
+from vcsched.cli.options import ALL_NAMESPACES, SELECTOR
+from vcsched.cli.past.questions import warn_of_gaps
+from vcsched.cli.past.times import length, moment, period_options
+from vcsched.cli.tables import table
+from vcsched.kube.printable import printable
+
+_HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}
+_SUMS = ("jobs", *_HOURS, "evictions", "started")
+_WAITS = ("meanWaitSeconds", "maxWaitSeconds")
+
+
+@click.command(epilog="Example: vcsched usage --by label:project --since 2026-03-01 --until 2026-04-01 -o csv")
+@click.option("--by", default="queue", show_default=True, help="Group by queue, namespace, user or label:KEY.")
+@period_options("30d")
+@click.option("-n", "--namespace", default="", help="Only this namespace; by default all that you may see.")
+@ALL_NAMESPACES
+@SELECTOR
+@click.option("-q", "--queue", default="", help="Only the jobs of this queue.")
+@click.option("--user", default="", help="Only the jobs of this user.")
+@SCHEDULER
+@click.option(
+    "-o", "--output", type=click.Choice(["table", "csv", "json", "yaml"]), default="table", help="Output format."
+)
+def usage(all_namespaces: bool, daemon: str, token: str, output: str, **query: str) -> None:
+    """Sum GPU-hours, CPU-hours, waits and work lost over a period.
+
+    Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
+    evictions discarded. A wait lasts from a job's submission to its first start.
+    """
+    answer = ask(daemon, token, "/history/usage", query | ({"namespace": ""} if all_namespaces else {}))
+    if output == "csv":
+        click.echo(_csv(answer), nl=False)
+    else:
+        show(answer, output, _lines)
+    warn_of_gaps(answer, query["since"])
+
+
+def _lines(answer: dict[str, Any], _: bool) -> list[str]:
+    rows, span = answer["rows"], f"from {moment(answer['since'])} to {moment(answer['until'])}"
+    if not rows:
+        return [f"No jobs found {span}."]
+    titles = (
+        answer["by"].removeprefix("label:").upper(),
+        "JOBS",
+        *_HOURS.values(),
+        "EVICTIONS",
+        "MEAN-WAIT",
+        "MAX-WAIT",
+    )
+    return [f"Usage {span}", *table(titles, map(_cells, [*rows, _total(rows)] if rows[1:] else rows))]
+
+
+def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
+    sums = {name: sum(row[name] for row in rows) for name in _SUMS}
+    mean_s = sum(row["meanWaitSeconds"] * row["started"] for row in rows) / max(1, sums["started"])
+    longest_s = max(row["maxWaitSeconds"] for row in rows)
+    return {"key": "<total>", **sums, "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
+
+
+def _cells(row: dict[str, Any]) -> tuple[object, ...]:
+    waits = (length(row[name]) if row["started"] else "-" for name in _WAITS)
+    return row["key"] or "<none>", row["jobs"], *(f"{row[name]:,.2f}" for name in _HOURS), row["evictions"], *waits
+
+
+def _csv(answer: dict[str, Any]) -> str:
+    text = io.StringIO()
+    writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
+    writer.writerow([answer["by"], *_SUMS, *_WAITS])
+    for row in answer["rows"]:
+        writer.writerow([_inert(row["key"]), *(round(row[name], 4) for name in (*_SUMS, *_WAITS))])
+    return text.getvalue()
+
+
+def _inert(text: str) -> str:
+    """Return text with an apostrophe wherever a spreadsheet would see a formula, also after a `;` or a tab."""
+    return re.sub(r"""(^|[;\t])(?=[\s"]*[-+=@])""", r"\1'", printable(text))

@@ -13,10 +13,12 @@ import pytest
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Page, Route, expect, sync_playwright
 
+from tests.cli.test_past import ODD, records
 from tests.controlplane.launch import ports_of, reserve_ports
 from tests.e2e.controllers.process import wait
 from tests.e2e.daemon import CONFIGURATION
 from tests.e2e.installation import as_installed
+from tests.history.served import served
 from tests.programs import program
 from tests.workloads import operators
 from vcsched.kube.keys import GROUP_MIN_MEMBER
@@ -35,7 +37,7 @@ LIT = {
 }
 """lit-html 3.3.3, as npm has it."""
 WITH_TOPOLOGY = f"{CONFIGURATION}  - name: network-topology-aware\n"
-VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/cpu-0", "log")
+VIEWS = ("queues", "jobs", "nodes", "try", "jobs/default/wide", "nodes/cpu-0", "log", "history/train", "usage")
 SIZES = ((1440, 900), (1024, 768), (390, 844))
 
 
@@ -63,9 +65,14 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """A scheduler with a page."""
     reserved = reserve_ports(1)
     (port,) = ports_of(reserved)
-    with ApiServer(world().objects()) as server:
+    spec = {"tasks": [{"name": "w", "replicas": 2, "template": operators.template()}]}
+    paused = operators.made("batch.volcano.sh/v1alpha1", "Job", "paused", spec)
+    objects = [*world().objects(), paused | {"status": {"state": {"phase": "Aborted"}}}]
+    with ApiServer(objects) as server, served(tmp_path_factory.mktemp("history"), records()) as url:
         config = server.write_kubeconfig(tmp_path_factory.mktemp("page") / "kubeconfig")
-        with as_installed(config, f"--page-address=127.0.0.1:{port}", configuration=WITH_TOPOLOGY):
+        with as_installed(
+            config, f"--page-address=127.0.0.1:{port}", f"--history-url={url}", configuration=WITH_TOPOLOGY
+        ):
             wait(lambda: told(f"http://127.0.0.1:{port}", "jobs?state=runs")["count"] == 2)
             yield f"http://127.0.0.1:{port}"
     for one in reserved:
@@ -207,6 +214,29 @@ def test_nodes_have_names_domains_resources_and_pods(page: Page, address: str) -
     page.wait_for_selector(".pods")
     assert "default/solver-0" in page.inner_text(".pods")
     assert "/gpu-0" in page.inner_text(".pods")
+
+
+def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, address: str) -> None:
+    assert "the history was not running" in look(page, address, "history")
+    page.locator("a.job", has_text="train").click()
+    expect(page.get_by_label("Timeline")).to_contain_text("evicted 2 pods by reclaim for speech/urgent")
+    page.get_by_role("link", name="Failed", exact=True).click()
+    expect(page.locator("a.job b")).to_have_text(["oom"])
+
+    look(page, address, "history?days=30")
+    page.get_by_role("link", name="Earlier").click()
+    expect(page.locator("a.job")).to_have_count(4)
+
+    assert look(page, address, "usage?by=user").startswith("34 GPU-hours in the last 7 days, 8 of them lost")
+    bars = page.get_by_role("img", name="GPU-hours of ada").locator("title").all_text_contents()
+    assert sum(float(bar.split()[0]) for bar in bars) == pytest.approx(25, abs=1)
+    assert ODD in look(page, address, "usage?by=user&days=30")
+
+
+def test_a_suspended_vcjob_is_listed_and_explained(page: Page, address: str) -> None:
+    assert look(page, address, "jobs?state=suspended").startswith("1 job is suspended.")
+    page.click("a.job")
+    expect(page.locator(".reason")).to_contain_text("vcsched resume vcjob/paused")
 
 
 def test_keys_lead_from_view_to_view(page: Page, address: str) -> None:

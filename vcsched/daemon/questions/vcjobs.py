@@ -42,6 +42,9 @@ class Vcjob(Object, frozen=True, kw_only=True):
     spec: _Spec = part(_Spec)
     status: _Status = part(_Status)
 
+    def __hash__(self) -> int:  # the page's answers are cached by their arguments
+        return hash(self.metadata.uid)
+
 
 class _List(msgspec.Struct):
     items: list[Vcjob] | None = None
@@ -62,10 +65,10 @@ def with_vcjobs(ask: Ask, read: Read) -> Ask:
     return asking
 
 
-def _suspended(read: Read, namespace: str) -> list[Vcjob]:
+def _suspended(read: Read, namespace: str) -> tuple[Vcjob, ...]:
     path = f"{KINDS[VolcanoJob].path(quote(namespace, safe=''))}?resourceVersion=0"  # from the API server's cache
     try:
         listed = msgspec.json.decode(read(path, _READ_S), type=_List)
     except (ApiError, TimeoutError, msgspec.DecodeError):
-        return []
-    return [each for each in listed.items or () if each.status.state.phase in ("Aborting", "Aborted")]
+        return ()
+    return tuple(each for each in listed.items or () if each.status.state.phase in ("Aborting", "Aborted"))

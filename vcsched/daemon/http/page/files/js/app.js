@@ -2,13 +2,16 @@
 
 import { html, render } from "../lib/lit-html.js";
 import { follow, identify } from "./api.js";
+import { history } from "./history.js";
 import { jobs } from "./jobs.js";
 import { log } from "./log.js";
 import { nodes } from "./nodes.js";
 import { queues } from "./queues.js";
+import { usage } from "./usage.js";
 import { whatIf } from "./whatif.js";
 
-const VIEWS = { queues, jobs, nodes, try: whatIf, log };
+const VIEWS = { queues, jobs, nodes, try: whatIf, log, history, usage };
+const RECORDED = ["history", "usage"]; // they cost database queries, so a timer redraws them, and not every change
 const main = document.querySelector("#main");
 const health = document.querySelector("#health");
 
@@ -30,6 +33,7 @@ async function draw() {
     render(shown, main);
     main.dataset.shows = asked;
   } catch (error) {
+    if (location.hash !== asked) return;
     render(error.status === 401 || error.status === 403 ? who(error.message) : html`<p class="first">${error.message}</p>`, main);
   }
 }
@@ -66,11 +70,12 @@ addEventListener("keydown", (event) => {
   }
 });
 draw();
+setInterval(() => !document.hidden && RECORDED.includes(place().name) && draw(), 30_000);
 follow(
   (news) => {
     health.className = "";
     health.textContent = `last session ${Math.round(news.ms)} ms`;
-    if (place().name !== "try") draw();
+    if (!["try", ...RECORDED].includes(place().name)) draw();
   },
   (sentence) => {
     health.className = "bad";

@@ -2,7 +2,7 @@
 
 export const number = (value) => value.toLocaleString("en", { maximumFractionDigits: value < 1 ? 2 : value < 10 ? 1 : 0 });
 
-export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
+export const count = (value, one, many = `${one}s`) => `${number(value)} ${number(value) === "1" ? one : many}`;
 
 export function age(seconds) {
   if (seconds === null || seconds === undefined) return "?";

@@ -1,0 +1,31 @@
+// What the views of the job history share: the period, times, and the gaps in the records.
+
+import { html, nothing } from "../lib/lit-html.js";
+import { count } from "./words.js";
+
+const PERIODS = { 1: "24 hours", 7: "7 days", 30: "30 days", 365: "365 days" };
+const NAMED_GAPS = 3;
+
+export function period(query) {
+  const days = Object.hasOwn(PERIODS, query.days) ? query.days : "7";
+  const until = Math.ceil(Date.now() / 1000);
+  return { days, name: PERIODS[days], since: until - days * 86400, until };
+}
+
+// A link for each value of `names`; `link` gives its address.
+export const chips = (names, chosen, link) =>
+  Object.entries(names).map(
+    ([value, name]) => html`<a class="chip" aria-current=${value === chosen ? "true" : nothing} href=${link(value)}>${name}</a>`,
+  );
+
+export const periods = (days, link) => html`<div class="tools">${chips(PERIODS, days, link)}</div>`;
+
+export const moment = (at, timeStyle = "short") => new Date(at * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle });
+
+export const gaps = (answer, since = Infinity) => html`
+  ${since < answer.recordedSince ? html`<p class="note soft">The history begins on ${moment(answer.recordedSince)}.</p>` : ""}
+  ${answer.gaps
+    .slice(-NAMED_GAPS)
+    .map((gap) => html`<p class="note">Records may be missing from ${moment(gap.since)} to ${gap.until ? moment(gap.until) : "now"}: ${gap.cause}.</p>`)}
+  ${answer.gaps.length > NAMED_GAPS ? html`<p class="note">These are the last of ${count(answer.gaps.length, "gap")}.</p>` : ""}
+`;

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import gc
+import os
 import sys
 from collections.abc import Sequence
 
 import click
 
-from vcsched.daemon import app, klog
+from vcsched.daemon import klog
 from vcsched.daemon.options.flags import log_flags, read_options
 
 
@@ -32,4 +34,13 @@ def start(command: str, arguments: Sequence[str]) -> int:
     options, shown = read_options(command, arguments)
     verbosity = klog.set_up(options.v)
     log_flags(shown)
-    return app.main(options, verbosity)
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # numpy would start an unused, spinning thread for each core
+    gc.disable()  # imports leave hardly any garbage
+    from vcsched.daemon import io_process
+
+    io = io_process.launch()  # before any thread, and before the modules that only sessions need
+    from vcsched.daemon import app
+
+    gc.freeze()
+    gc.enable()
+    return app.main(options, verbosity, io)

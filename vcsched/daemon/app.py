@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.daemon import signals
 from vcsched.daemon.http.asker import Asker
+from vcsched.daemon.http.history import HistoryProxy
 from vcsched.daemon.http.log_level import LogLevelSocket
 from vcsched.daemon.http.page.routes import page_routes
 from vcsched.daemon.http.questions import question_routes
@@ -34,6 +35,7 @@ from vcsched.daemon.questions.deadlines import with_deadlines
 from vcsched.daemon.questions.dumps import Dumps
 from vcsched.daemon.questions.failure_policy import Ask, with_warnings
 from vcsched.daemon.questions.questions import Questions
+from vcsched.daemon.questions.vcjobs import with_vcjobs
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
 from vcsched.kube.http.errors import ApiError, LoginError
@@ -42,6 +44,7 @@ from vcsched.kube.workloads.kinds import OWNERS
 if TYPE_CHECKING:
     from vcsched.daemon.klog import Verbosity
     from vcsched.daemon.options.flags import Options
+    from vcsched.kube.process.launch import Launched
 
 log = logging.getLogger(__name__)
 
@@ -58,7 +61,7 @@ class StartError(Exception):
         self.code = code
 
 
-def main(options: Options, verbosity: Verbosity) -> int:
+def main(options: Options, verbosity: Verbosity, io: Launched) -> int:
     """Run until told to end; the exit code."""
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -69,7 +72,7 @@ def main(options: Options, verbosity: Verbosity) -> int:
     for doubt in doubts(options, os.environ):
         log.warning("%s", doubt)
     try:
-        return asyncio.run(_run(options, verbosity))
+        return asyncio.run(_run(options, verbosity, io))
     except StartError as error:
         log.critical("%s", error)
         return error.code
@@ -78,9 +81,9 @@ def main(options: Options, verbosity: Verbosity) -> int:
         return 1
 
 
-async def _run(options: Options, verbosity: Verbosity) -> int:
+async def _run(options: Options, verbosity: Verbosity, io: Launched) -> int:
     try:
-        scheduling = SchedulingThread(options, member_of(os.environ))
+        scheduling = SchedulingThread(options, member_of(os.environ), io)
     except (PluginLoadError, FileNotFoundError, ValueError) as error:
         raise StartError(f"cannot start: {error}") from error
     try:
@@ -124,14 +127,14 @@ async def _serve_all(
         except (OSError, ValueError) as error:
             log.error("no metrics or profiles, --listen-address %s: %s", options.listen_address, error)
     asker = Asker(scheduling)
+    history = HistoryProxy(options.history_url, options.history_token_file, asker.listable)
     if options.enable_healthz:
-        server = await _serve_health(options, scheduling, asker)
+        server = await _serve_health(options, scheduling, asker, history)
         stack.push_async_callback(server.close)
     if options.page_address:
         try:
-            server = await serve(
-                page_routes(_ask(options, scheduling, asker), asker.see, scheduling.news), options.page_address
-            )
+            page = page_routes(_ask(options, scheduling, asker), asker.see, scheduling.news)
+            server = await serve({**page, **history.routes("/api")}, options.page_address)
         except (OSError, ValueError) as error:
             raise StartError(f"--page-address {options.page_address}: {error}") from error
         log.info("the page is on http://%s", server.address)
@@ -145,10 +148,11 @@ async def _serve_all(
 def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
     """Return the function that answers questions, with what has to be read from Jobs and pods."""
     ask = with_containers(with_warnings(asker.ask, scheduling.io.read), scheduling.io.read)
+    ask = with_vcjobs(ask, scheduling.io.read)
     return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
 
 
-async def _serve_health(options: Options, scheduling: SchedulingThread, asker: Asker) -> Server:
+async def _serve_health(options: Options, scheduling: SchedulingThread, asker: Asker, history: HistoryProxy) -> Server:
     tls = None
     if options.serves_tls:
         try:
@@ -159,6 +163,7 @@ async def _serve_health(options: Options, scheduling: SchedulingThread, asker: A
     routes = {
         **health_routes(scheduling.lacking),
         **question_routes(_ask(options, scheduling, asker), asker.see),
+        **history.routes(),
     }
     try:
         return await serve(routes, options.healthz_address, tls)

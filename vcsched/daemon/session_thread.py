@@ -44,6 +44,7 @@ from vcsched.metrics.metrics import Metrics
 if TYPE_CHECKING:
     from vcsched.daemon.options.flags import Options
     from vcsched.daemon.options.gates import FeatureGates
+    from vcsched.kube.process.launch import Launched
     from vcsched.kube.settings import Member
 
 log = logging.getLogger(__name__)
@@ -56,9 +57,6 @@ LAST_SESSION_S = 8.0
 
 LAST_S = 24.0
 """How long the end takes at most. Kubernetes kills a pod 30 s after asking it to end."""
-
-IO_PROCESS = "vcsched.daemon.io_process"
-"""The module that is the I/O process: its log and its garbage collection are the daemon's."""
 
 STALE_SESSIONS_S = 60.0
 """A leader whose last session ended longer ago than this, and its period, is not ready."""
@@ -80,7 +78,7 @@ class SchedulingThread:
     cannot be used.
     """
 
-    def __init__(self, options: Options, member: Member | None = None) -> None:
+    def __init__(self, options: Options, member: Member | None = None, io: Launched | None = None) -> None:
         self.metrics = Metrics()
         self._options = options
         self._stopped = threading.Event()
@@ -101,7 +99,7 @@ class SchedulingThread:
         self._standby = Standby(self._in_force)
         settings = io_settings_of(options, member)
         self._elects = settings.lease is not None
-        self.io = IOProcess(settings, self._lost_the_io_side, module=IO_PROCESS)
+        self.io = IOProcess(settings, self._lost_the_io_side, launched=io)
         self.link: Link = self.io.link
         described.register(options.workload_kinds)
         self.cache = SchedulerCache(self.link, cache_options_of(options, member))

@@ -1,4 +1,4 @@
-"""The I/O side as a process: `kube.io` behind two sockets. Started by `parent`, which is its only caller.
+"""The I/O side as a process: `kube.io` behind two sockets. Started by `launch`, and called only by `parent`.
 
 Over the control socket come calls as `(number, method, arguments)`, answered by `(number, error, value)`; the number
 0 is said unasked: the lease is lost. Before each renewal of the lease `PING` asks for the call `pong`. `interrupt` ends
@@ -80,7 +80,7 @@ class Server:
         """End at once: what is still to be written was decided by somebody who does not hear of it any more."""
         if self._io is not None:
             self._io.raise_fence(why)
-        log.critical("the I/O process ends: %s", why)
+            log.critical("the I/O process ends: %s", why)
         os._exit(1)
 
     def _answer(self, number: int, method: str, arguments: tuple[Any, ...]) -> None:
@@ -127,13 +127,12 @@ class Server:
         return self._io.stop(drain_timeout_s)
 
 
-def main() -> None:
+def main(control: int, data: int) -> None:
     """The process; its arguments are the file descriptors of the control and the data socket."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2):  # they are for the daemon
         signal.signal(number, signal.SIG_IGN)
-    control, data = (int(argument) for argument in sys.argv[1:3])
     Server(Connection(control), socket.socket(fileno=data)).run()
 
 
 if __name__ == "__main__":
-    main()
+    main(*map(int, sys.argv[1:]))

@@ -8,9 +8,7 @@ decodes on another core.
 from __future__ import annotations
 
 import contextlib
-import socket
 import subprocess
-import sys
 import threading
 from collections.abc import Callable, Collection, Iterable
 from concurrent.futures import Future
@@ -21,6 +19,7 @@ from typing import Any
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.http.tally import Figures
 from vcsched.kube.objects import Object
+from vcsched.kube.process.launch import Launched, spawn
 from vcsched.kube.process.socket_link import SessionEnd
 from vcsched.kube.settings import LOST, PING, IOSettings, Stats
 
@@ -33,8 +32,8 @@ _END_S = 15.0  # from the end of the writes to the end of the process
 class IOProcess:
     """An I/O side elsewhere, and `link`, the session side of the link to it.
 
-    `module` is run as the process and ends in `child.main`. `on_lost(why)` is called in a thread of this class, once,
-    when the lease is lost or the process has ended by itself.
+    `launched` is a process that runs `child.main`; by default one is spawned. `on_lost(why)` is called in a thread of
+    this class, once, when the lease is lost or the process has ended by itself.
     """
 
     def __init__(
@@ -42,7 +41,7 @@ class IOProcess:
         settings: IOSettings,
         on_lost: Callable[[str], None] | None = None,
         *,
-        module: str = "vcsched.kube.process.child",
+        launched: Launched | None = None,
     ) -> None:
         self._settings = settings
         self._on_lost = on_lost
@@ -50,12 +49,7 @@ class IOProcess:
         self._asked: dict[int, Future[Any]] = {}
         self._asking = threading.Lock()
         self._ends = False
-        data, far_data = socket.socketpair()
-        control, far_control = socket.socketpair()
-        with far_data, far_control:
-            far = far_control.fileno(), far_data.fileno()
-            command = [sys.executable, "-m", module, *map(str, far)]
-            self._process = subprocess.Popen(command, pass_fds=far, stdin=subprocess.DEVNULL, process_group=0)
+        self._process, control, data = launched or spawn()
         self.link = SessionEnd(data)
         self._control = Connection(control.detach())
         self._listener = threading.Thread(target=self._listen, name="io calls", daemon=True)

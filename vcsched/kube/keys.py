@@ -118,6 +118,8 @@ MIN_RUNTIME = "vcsched.io/min-runtime"
 """Pod, owner, PodGroup or Queue annotation: How long a pod runs before it may be evicted, such as `30m`."""
 INHERITED_MIN_RUNTIME = "vcsched.io/inherited-min-runtime"
 """PodGroup annotation: Set by the controllers to mark a minimum run time as the owner's, which it then follows."""
+USER = "vcsched.io/user"
+"""Pod or PodGroup annotation or label: Who submitted the job, for the history. It is not verified."""
 GUEST_OF = "volcano.sh/guest-of"
 """Pod annotation, written by vcsched: The UID of the gang whose reserved node the pod borrows."""
 JOB_ALLOCATED_HYPERNODE = "volcano.sh/job-allocated-hypernode"
@@ -333,6 +335,9 @@ POD_READY = "Ready"
 QUEUE_READY = "Ready"  # condition of NamespaceQueues
 POD_RESIZE_PENDING = "PodResizePending"
 DISRUPTION_TARGET = "DisruptionTarget"
+EVICTED_FOR = "vcsched.io/EvictedFor"
+"""Pod condition, written by vcsched: The reason is the evicting action, and the message the UID of a pod or PodGroup of
+the job that it evicts for."""
 
 REASON_SCHEDULED = "Scheduled"  # also a condition of PodGroups
 REASON_UNSCHEDULABLE = "Unschedulable"  # also a condition of PodGroups

@@ -17,7 +17,14 @@ from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.overtaken import OvertakenJobs
 from vcsched.cache.writes.partings import Partings
 from vcsched.cache.writes.status_writer import DASH, reference_of
-from vcsched.kube.keys import DISRUPTION_TARGET, POD_READY, REASON_EVICT, REASON_EVICTION_REFUSED, REASON_PREEMPTION
+from vcsched.kube.keys import (
+    DISRUPTION_TARGET,
+    EVICTED_FOR,
+    POD_READY,
+    REASON_EVICT,
+    REASON_EVICTION_REFUSED,
+    REASON_PREEMPTION,
+)
 from vcsched.kube.link import Condition, Event, Evict, PodStatus, Reference, Wrote
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import RELEASING
@@ -91,6 +98,7 @@ class Evictor:
                 DISRUPTION_TARGET, "True", REASON_PREEMPTION,
                 f"{self._component}: preempting to accommodate a higher priority pod",
             ),
+            Condition(EVICTED_FOR, "True", entry.action, _uid_of(winner)),
         )  # fmt: skip
         self.partings.send(
             task.job,
@@ -174,6 +182,13 @@ def _for_whom(task: Task, winner: Job | None) -> str:
         kind, name = kind_and_name(winner)
         return f"{DASH}for {'job' if kind in ('PodGroup', 'vcjob') else kind.lower()} {name}"
     return f"{DASH}for a job of queue {winner.queue_name}"
+
+
+def _uid_of(winner: Job | None) -> str:
+    """Return a uid by which the history finds a job. Unlike a name, it tells the victim's owner nothing."""
+    if winner is None:
+        return ""
+    return next((task.uid for task in winner.tasks.values() if not task.is_placeholder), winner.uid)
 
 
 def _group_or_owner(victim: Task) -> Reference | None:

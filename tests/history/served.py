@@ -60,7 +60,7 @@ def sample(now):
     add_job(batch, "vision/oom", at[6], at[7], state="Failed", user="ada", **failure)
     add_job(batch, "speech/serve", at[9])
     world = World()
-    cluster = [*world.nodes(2, cpu=8, gpu=4), world.queue("vision"), world.queue("speech")]
+    cluster = [*world.nodes(2, cpu=8, resources={"nvidia.com/gpu": 4}), world.queue("vision"), world.queue("speech")]
     batch.objects = {f"{obj['kind']}/{obj['metadata']['name']}": obj for obj in cluster}
     return batch
 

@@ -37,7 +37,7 @@ def _plugins(_: click.Context, __: click.Parameter, text: str) -> frozenset[str]
     return names
 
 
-def _address(_: click.Context, __: click.Parameter, text: str) -> Address | None:
+def parse_address(_: click.Context, __: click.Parameter, text: str) -> Address | None:
     if not text:
         return None
     host, colon, port = text.rpartition(":")
@@ -98,9 +98,11 @@ def _switch(name: str, default: bool, text: str) -> Callable[[Callable[..., None
     help="A job is terminated after so many refusals of pods that it needs, other than by a quota; -1 for never.",
 )
 @_switch("--inherit-owner-annotations", True, "PodGroups of plain pods inherit annotations of the pods' owner.")
-@click.option("--healthz-address", default=":11251", callback=_address, help="/healthz and /readyz; '' for none.")
-@click.option("--listen-address", default=":8081", callback=_address, help="/metrics; '' for none.")
-@click.option("--webhook-address", default="", callback=_address, help="Serve the admission webhook, such as :8443.")
+@click.option("--healthz-address", default=":11251", callback=parse_address, help="/healthz and /readyz; '' for none.")
+@click.option("--listen-address", default=":8081", callback=parse_address, help="/metrics; '' for none.")
+@click.option(
+    "--webhook-address", default="", callback=parse_address, help="Serve the admission webhook, such as :8443."
+)
 @click.option("--tls-cert-file", type=_FILE, help="Certificate of the webhook.")
 @click.option("--tls-private-key-file", type=_FILE, help="Key of the webhook.")
 @click.option("--admission-conf", type=_FILE, help="Resource groups that the webhook applies to pods.")

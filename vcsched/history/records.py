@@ -40,6 +40,16 @@ class RunRecord(msgspec.Struct, kw_only=True):
     is_tracked: bool = False
 
 
+class Failure(msgspec.Struct, frozen=True):
+    """A pod that failed by itself."""
+
+    pod: str
+    started: float
+    at: float
+    reason: str
+    exit_code: int | None
+
+
 class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     """What the collector needs to go on with a job after a restart."""
 
@@ -47,7 +57,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     owner: str = ""
     anchors: list[str] = []
     succeeded: int = 0
-    failure: RunRecord | None = None  # the first pod that failed in the latest attempt
+    failure: Failure | None = None
     last_start: float = 0.0
     last_end: float = 0.0
     last_reason: str = ""

@@ -110,9 +110,9 @@ def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
     if (text := annotations.get(LAST_CHECKPOINT)) is None:
         return ""
     stated = f"annotation {LAST_CHECKPOINT} is {text[:80]!r}"
-    if not _unix_time(text):
+    if not unix_time(text):
         return f"{stated} and is ignored; use a time such as 2026-01-31T09:00:00Z"
-    return f"{stated}, in the future, so the pod is evicted first" if _unix_time(text) > now + _SKEW_S else ""
+    return f"{stated}, in the future, so the pod is evicted first" if unix_time(text) > now + _SKEW_S else ""
 
 
 def _stated_s(annotations: Mapping[str, str]) -> float | None:
@@ -122,7 +122,7 @@ def _stated_s(annotations: Mapping[str, str]) -> float | None:
 
 def _checkpoint(task: Task) -> float:
     text = task.pod.metadata.annotations.get(LAST_CHECKPOINT)
-    return 0.0 if text is None else _unix_time(text)
+    return 0.0 if text is None else unix_time(text)
 
 
 @lru_cache(maxsize=1024)
@@ -132,7 +132,8 @@ def _duration_s(text: str) -> float | None:
 
 
 @lru_cache(maxsize=4096)
-def _unix_time(text: str) -> float:
+def unix_time(text: str) -> float:
+    """Return the seconds of a time such as 2026-01-31T09:00:00Z; 0 if it cannot be read."""
     try:
         when = datetime.fromisoformat(text)
     except ValueError:

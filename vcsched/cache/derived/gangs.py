@@ -247,7 +247,7 @@ class DerivedGangs:
                 self._regroup(job)
             return
         origin = member.origin
-        _describe(derived, member)
+        describe(derived, member)
         self._track(job)
         try:
             is_kubernetes = origin is not None and origin.source in (kinds.POD_GROUP.name, kinds.COMPOSITE.name)
@@ -286,7 +286,7 @@ def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
 
 
-def _describe(derived: Derived, member: Member) -> None:
+def describe(derived: Derived, member: Member) -> None:
     """Name a gang after the outermost object that stands for it alone: a RayJob, but not a CronJob or Workflow."""
     origin = member.origin
     source = kinds.BY_NAME.get(member.name[0])

@@ -19,7 +19,7 @@ from vcsched.daemon.http.sight import Listable, Sights
 TIMEOUT = aiohttp.ClientTimeout(total=45.0, connect=3.0)
 MOST_WAITING = 16
 """More requests are refused, so that a stalled history cannot use up the scheduler's connections."""
-_OFF = "job history is off: the scheduler has no --history-url, which the chart sets with history.enable"
+_OFF = "job history is off: the scheduler has no --history-url, which the chart sets with custom.history_enable"
 
 
 class HistoryProxy:

@@ -29,7 +29,7 @@ def timeline(query: Query) -> Timeline:
     notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
     by = f" by {job.user}" if job.user else ""
     entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
-    entries += sorted([*notes, *_starts(first), *_evictions(query, job)], key=lambda entry: entry.at)
+    entries += sorted([*_evictions(query, job), *notes, *_starts(first)], key=lambda entry: entry.at)
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state

@@ -49,6 +49,8 @@ class Summary(Wire, frozen=True, kw_only=True):
     message: str = ""
     scheduler: str = ""
     queue: str = ""
+    reason: str = ""  # of its failure
+    ended: str = ""  # a time, as it is written
 
 
 class Workload(Object, frozen=True, kw_only=True):

@@ -12,9 +12,10 @@ _LONGEST_MESSAGE = 300
 def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
     """Return the summary of an owner; `suspend` is the path of the field that suspends it."""
     true = {text(each, "type"): each for each in items(obj, "status.conditions") if each.get("status") == "True"}
+    success = true.get("Complete") or true.get("Completed") or true.get("Succeeded")
     if failure := true.get("Failed") or true.get("FailureTarget"):
         state = "Failed"
-    elif not true.keys().isdisjoint(("Complete", "Completed", "Succeeded")):
+    elif success:
         state = "Completed"
     else:
         state = "Suspended" if at(obj, suspend) else ""
@@ -25,4 +26,6 @@ def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
         message=text(failure, "message")[:_LONGEST_MESSAGE],
         scheduler="" if runs_elsewhere else text(template, "spec.schedulerName"),
         queue=str(mapping(template, "metadata.annotations").get(keys.QUEUE_NAME, "")),
+        reason=text(failure, "reason")[:_LONGEST_MESSAGE],
+        ended=text(failure or success, "lastTransitionTime"),
     )

@@ -1,0 +1,98 @@
+"""The process against the embedded API server, while it, its database or that server fails."""
+
+import json
+from contextlib import closing
+
+import pytest
+
+from tests.e2e.controllers.process import wait
+from tests.history.conftest import SQLITE_ONLY
+from tests.history.postgres import PASSWORD
+from tests.history.process import History, fetch
+from vcsched.history.recording import NO_API, NO_DATABASE, NOT_RUNNING
+from vcsched.simulator.cluster import ApiServer, Settings
+from vcsched.simulator.workers.kubelet import Pace
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+CAUGHT_UP = [("goes", "Unknown"), ("new", "Running"), ("stays", "Running")]
+
+
+@pytest.fixture
+def server():
+    with ApiServer([World().node("n")], Settings(pace=Pace(start_s=0.02, stop_s=0.02))) as server:
+        yield server
+
+
+@pytest.fixture
+def history(server, url, tmp_path):
+    """A history that has recorded the running pods `stays` and `goes`."""
+    with closing(History(server.write_kubeconfig(tmp_path / "kubeconfig"), tmp_path, url)) as history:
+        history.start()
+        for name in ("stays", "goes"):
+            server.create(World().pod(name, node="n", cpu=1))
+        wait(lambda: states(history), [("goes", "Running"), ("stays", "Running")])
+        yield history
+
+
+def answer(history, question="jobs"):
+    return json.loads(history.post(question)[1])
+
+
+def states(history):
+    return sorted((job["name"], job["state"]) for job in answer(history)["jobs"])
+
+
+def gaps(history):
+    return [(gap["cause"], gap["until"] is not None) for gap in answer(history)["gaps"]]
+
+
+def replace_a_pod(server):
+    server.delete("pods", "goes")
+    wait(lambda: len(server.objects("Pod")), 1)
+    server.create(World().pod("new", node="n", cpu=1))
+
+
+def test_after_kill_9_jobs_are_caught_up_and_count_once(server, history):
+    history.kill()
+    replace_a_pod(server)
+
+    history.start()
+
+    wait(lambda: states(history), CAUGHT_UP)
+    assert gaps(history) == [(NOT_RUNNING, True)]
+    usage = answer(history, "usage")
+    held_s = sum((job["ended"] or usage["until"]) - job["started"] for job in answer(history)["jobs"])
+    assert usage["rows"][0]["cpuHours"] == pytest.approx(held_s / 3600)
+    history.process.terminate()
+    assert history.process.wait() == 0
+
+
+@pytest.mark.parametrize("url", ["postgresql"], indirect=True)
+def test_a_database_outage_loses_nothing_and_is_reported(server, history, postgres):
+    postgres.stop()
+    try:
+        replace_a_pod(server)
+        wait(lambda: fetch(f"{history.url}/readyz"), (503, "not ready: the database is unavailable\n"))
+        assert (history.post("jobs")[0], fetch(f"{history.url}/healthz")[0]) == (503, 200)
+    finally:
+        postgres.start()
+
+    wait(lambda: states(history), [("goes", "Cancelled"), *CAUGHT_UP[1:]])
+    wait(lambda: gaps(history), [(NO_DATABASE, True)])
+    assert "vcsched_history_database_errors_total 0.0" not in fetch(history.metrics_url)[1]
+    assert PASSWORD not in history.log.read_text()
+
+
+@SQLITE_ONLY
+def test_an_outage_of_the_api_server_is_a_gap_while_it_lasts_and_afterwards(server, history):
+    refusal = server.fault(code=503, count=None)
+    server.restart(0)
+    wait(lambda: gaps(history), [(NO_API, False)])
+    replace_a_pod(server)
+
+    refusal.count = 0
+
+    wait(lambda: states(history), CAUGHT_UP)
+    assert gaps(history) == [(NO_API, True)]

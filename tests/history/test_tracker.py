@@ -1,0 +1,213 @@
+"""What the history makes of the objects of a job."""
+
+import pytest
+
+from tests.history.conftest import SQLITE_ONLY
+from tests.history.served import HOUR
+from tests.history.world import HistoryWorld
+from tests.workloads import operators
+from tests.workloads.test_captured import CAPTURED, Replay
+from vcsched.history.collect.jobs import FIRST_NOTES, LAST_NOTES
+from vcsched.history.store.writes import tracked
+from vcsched.kube import keys
+from vcsched.model.job_names import kind_and_name
+from vcsched.simulator.minting import owner_reference
+from vcsched.simulator.storage.registry import stamp_of
+
+pytestmark = SQLITE_ONLY
+
+
+@pytest.fixture
+def world(engine, caplog):
+    world = HistoryWorld(engine)
+    world.nodes(4, cpu=64)
+    yield world
+    assert not [record for record in caplog.get_records("call") if record.exc_info]
+
+
+def run_job(world):
+    """Let a Job of two pods run for an hour; returns it and its pods."""
+    objects = operators.everything(operators.made("batch/v1", "Job", "train", operators.indexed(2)))
+    world.create(*objects)
+    world.now += HOUR
+    return objects
+
+
+def true(kind, reason=""):
+    return [{"type": kind, "status": "True", "reason": reason}]
+
+
+def assert_same_jobs(world):
+    jobs = [job for job in world.cache.cluster_state.jobs.values() if job.tasks]
+    recorded = [(job.kind, job.name, job.queue) for job in world.ask("jobs").jobs]
+    assert sorted(recorded) == sorted((*kind_and_name(job), job.queue_name) for job in jobs)
+
+
+@pytest.mark.parametrize("kind", operators.samples())
+def test_each_kind_has_the_schedulers_name_and_is_forgotten_with_its_objects(world, kind):
+    objects = operators.everything(operators.samples()[kind][0])
+    for obj in objects:
+        world.create(obj)
+    assert_same_jobs(world)
+    world.restart_history()
+    assert_same_jobs(world)
+
+    world.delete(*objects)
+
+    assert {job.state for job in world.ask("jobs").jobs} == {"Cancelled"}
+    assert tracked(world.engine).jobs == tracked(world.engine).runs == {}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", sorted(path.stem for path in CAPTURED.iterdir()))
+def test_objects_of_real_operators_have_the_schedulers_names(world, name):
+    world.create(*next(iter(Replay(name).stages.values())))
+
+    assert_same_jobs(world)
+
+
+def test_a_job_whose_pods_name_a_podgroup_is_recorded_once(world):
+    template = operators.template() | {"metadata": {"annotations": {keys.GROUP_NAME: "mine"}}}
+    job, *pods = operators.everything(operators.made("batch/v1", "Job", "train", operators.indexed(2, template)))
+    world.gang("mine", pods=0, min_member=2)
+    world.create(job)
+    world.create(*pods)
+    world.delete(*pods)
+    world.restart_history()
+
+    assert world.only_job().name == "mine"
+
+
+def test_a_failed_gang_has_the_cause_of_its_first_failure_after_it_is_deleted(world):
+    job, first, second = run_job(world)
+    world.exit(second, 137, "OOMKilled")
+    world.now += 5
+    world.exit(first, 1, "Error")
+    assert world.only_job().state == "Pending"  # its Job may try again
+    world.set_status(job, conditions=true("Failed", "BackoffLimitExceeded"))
+    world.now += HOUR
+
+    world.delete(job, first, second)
+
+    found = world.only_job()
+    assert (found.state, found.reason, found.exit_code, found.ended) == ("Failed", "OOMKilled", 137, world.now - HOUR)
+
+
+@pytest.mark.parametrize("of_pod", [True, False])
+def test_a_time_limit_is_the_reason_of_an_end(world, of_pod):
+    job, pod, _ = run_job(world)
+    world.exit(pod, 137, "Error", reason="DeadlineExceeded" * of_pod)
+    world.set_status(job, conditions=true("Failed", "FailedIndexes" if of_pod else "DeadlineExceeded"))
+
+    assert "reached its time limit" in world.only_job().message
+
+
+def test_a_container_that_is_restarted_in_place_gives_the_exit_code(world):
+    job, *pods = run_job(world)
+    world.set_status(pods[0], containerStatuses=[{"lastState": {"terminated": {"exitCode": 3}}}])
+    world.delete(*pods)
+    world.set_status(job, conditions=true("Failed"))
+
+    assert world.only_job().exit_code == 3
+
+
+def test_a_name_that_is_used_again_is_a_new_job(world):
+    world.delete(*run_job(world))
+    run_job(world)
+
+    assert [(job.state, job.cpu_hours) for job in world.ask("jobs").jobs] == [("Running", 2), ("Cancelled", 2)]
+
+
+def test_a_suspended_job_has_not_ended(world):
+    job, *pods = run_job(world)
+    job["spec"]["suspend"] = True
+    world.upsert([job])
+    world.delete(*pods)
+
+    found = world.ask("job", namespace="default", name="train")
+    assert [entry.what for entry in found.entries] == ["submitted", "started", "suspended"]
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+def test_a_vcjob_ends_with_its_phase_although_its_podgroup_is_deleted(world, is_down):
+    vcjob = operators.made("batch.volcano.sh/v1alpha1", "Job", "train", {}, creationTimestamp=stamp_of(world.now))
+    gang = world.gang("train-123", pods=2, cpu=1)
+    group, pods = gang.group, gang.pods
+    for obj in (group, *pods):
+        obj["metadata"]["ownerReferences"] = [owner_reference(vcjob)]
+    world.tracker = None if is_down else world.tracker
+    world.create(vcjob)
+    world.now += HOUR
+    for pod in pods:
+        world.exit(pod)
+    world.set_status(vcjob, state={"phase": "Terminated"})
+    world.delete(group)
+    world.now += HOUR
+    world.restart_history()
+
+    found = world.only_job()
+    assert (found.kind, found.name, found.state, found.pods, found.cpu_hours) == ("vcjob", "train", "Cancelled", 2, 2)
+
+
+def test_a_rayjob_has_completed_although_its_cluster_is_deleted(world):
+    ray_job, *others = operators.everything(
+        next(obj for obj, _ in operators.samples().values() if obj["kind"] == "RayJob")
+    )
+    world.create(ray_job, *others)
+    world.set_status(ray_job, jobStatus="SUCCEEDED", jobDeploymentStatus="Complete")
+    world.delete(*others)
+
+    assert world.only_job().state == "Completed"
+
+
+def test_a_drained_gang_loses_its_work_since_the_checkpoint_in_one_eviction(world):
+    _, *pods = run_job(world)
+    pods[0]["metadata"]["annotations"] = {keys.LAST_CHECKPOINT: stamp_of(world.now - HOUR / 4)}
+    for pod in pods:
+        world.set_status(pod, conditions=true(keys.DISRUPTION_TARGET, "EvictionByEvictionAPI"))
+    world.delete(*pods)
+
+    (row,) = world.ask("usage").rows
+    assert (world.only_job().evictions, row.cpu_hours, row.lost_cpu_hours) == (1, 2, 0.5)
+
+
+def test_a_refused_eviction_is_none(world):
+    _, pod, _ = run_job(world)
+    for status in ("True", "False"):
+        world.set_status(pod, conditions=[{"type": keys.DISRUPTION_TARGET, "status": status}])
+    world.delete(pod)
+
+    assert world.only_job().evictions == 0
+
+
+def test_waiting_reasons_are_stored_on_change_and_bounded(world):
+    pod = world.pod("waits", annotations={keys.USER: "a\0b"})
+
+    def reasons_after(texts):
+        for text in texts:
+            world.set_status(pod, conditions=[{"type": "PodScheduled", "status": "False", "message": f"no — {text}"}])
+        return [entry.message for entry in world.ask("job", namespace="default", name="waits").entries[1:]]
+
+    assert reasons_after(["3 free", "2 free", "closed"]) == ["3 free", "closed"]
+    assert len(reasons_after("ab" * 20)) == FIRST_NOTES + LAST_NOTES
+    assert world.only_job().user == r"a\u0000b"
+
+
+def test_gpus_of_other_vendors_parts_of_cards_and_claims_are_counted(world):
+    world.shared_gpus(world.vgpus(world.node("n")))
+    requests = {"amd.com/gpu": 2, "nvidia.com/mig-3g.40gb": 1, keys.GPU_SHARE_MEMORY: 8000, "rdma/hca": 1}
+    for number, (name, amount) in enumerate(requests.items()):
+        world.pod(str(number), node="n", requests={name: amount})
+    world.pod("4", node="n", annotations={keys.VGPU_IDS: "GPU-n-0,NVIDIA,4000,10:"})
+    sharers = [world.pod(name, node="n") for name in "56"]
+    for pod in sharers:
+        pod["spec"]["resourceClaims"] = [{"name": "gpu", "resourceClaimName": "shared"}]
+    world.set_status(
+        operators.made("resource.k8s.io/v1", "ResourceClaim", "shared", {}),
+        allocation={"devices": {"results": [{"driver": "gpu.nvidia.com"}, {"driver": "dra.net"}]}},
+        reservedFor=[{"uid": pod["metadata"]["uid"]} for pod in sharers],
+    )
+    world.sync()
+
+    jobs = sorted(world.ask("jobs").jobs, key=lambda job: job.name)
+    assert [job.gpus for job in jobs] == [2, 3 / 7, 0.5, 0, 0.25, 1, 0]

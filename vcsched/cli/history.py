@@ -1,0 +1,61 @@
+"""`vcsched history`: the process that records job history."""
+
+from __future__ import annotations
+
+import os
+import sys
+from typing import Any
+
+import click
+
+from vcsched.cli.controllers import parse_address
+from vcsched.history.settings import Settings
+from vcsched.kube.workloads import described
+from vcsched.kube.workloads.kinds import GROUPS, OWNERS
+
+_SAME = "As the scheduler's."
+
+
+def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(name for text in texts for name in text.split(",") if name)
+
+
+@click.command(context_settings={"show_default": True})
+@click.option(
+    "--database",
+    envvar="VCSCHED_HISTORY_DATABASE",
+    show_envvar=True,
+    required=True,
+    metavar="URL",
+    help="sqlite:///PATH or postgresql://USER:PASSWORD@HOST/DATABASE.",
+)
+@click.option(
+    "--retention-days",
+    type=click.IntRange(1, 36500),
+    default=Settings.retention_days,
+    help="How long a job is kept after its end.",
+)
+@click.option("--kubeconfig", default="", help="Default: $KUBECONFIG, the pod's account, or ~/.kube/config.")
+@click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")
+@click.option("--listen-address", default="", callback=parse_address, help="Serve /metrics, such as :8081.")
+@click.option("--reader", default="", help="The scheduler's user name. Without it, only this machine is answered.")
+@click.option("--scheduler-name", "scheduler_names", multiple=True, default=["volcano"], callback=_names, help=_SAME)
+@click.option("--default-queue", default="default", help=_SAME)
+@click.option("--gangs-from", multiple=True, callback=_names, help=_SAME)
+@click.option("--workload-kinds", default="", help=_SAME)
+def history(kubeconfig: str, **flags: Any) -> None:
+    """Run the process that records job history. `vcsched jobs --all` and `vcsched usage` read it."""
+    if not {GROUPS, OWNERS}.issuperset(flags["gangs_from"]):
+        raise click.BadParameter(f"write {GROUPS}, {OWNERS} or both", param_hint="--gangs-from")
+    try:
+        described.register(flags["workload_kinds"])
+    except ValueError as error:
+        raise click.BadParameter(str(error), param_hint="--workload-kinds") from None
+    default = "" if "KUBERNETES_SERVICE_HOST" in os.environ else "~/.kube/config"
+    settings = Settings(kubeconfig=kubeconfig or os.environ.get("KUBECONFIG") or default, **flags)
+
+    from vcsched.daemon import klog
+    from vcsched.history import app  # --help need not wait for the database libraries
+
+    klog.set_up(2)
+    sys.exit(app.main(settings))

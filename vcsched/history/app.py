@@ -1,0 +1,72 @@
+"""The history as a process: servers, signals and exit code."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import signal
+from contextlib import AsyncExitStack, suppress
+
+from aiohttp import web
+from prometheus_client import generate_latest
+
+from vcsched.history import metrics
+from vcsched.history.access import Reader, is_local
+from vcsched.history.recording import Recording
+from vcsched.history.server import answer_routes
+from vcsched.history.settings import Address, Settings
+from vcsched.history.store.database import UnusableDatabaseError, engine_of
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import LoginError
+from vcsched.kube.http.login import Login
+
+log = logging.getLogger(__name__)
+
+
+def main(settings: Settings) -> int:
+    """Run until SIGTERM or SIGINT; returns the exit code."""
+    logging.getLogger("alembic").setLevel(logging.WARNING)
+    try:
+        asyncio.run(_run(settings))
+    except (UnusableDatabaseError, LoginError, OSError) as error:
+        log.critical("cannot start: %s", error)
+        return 1
+    return 0
+
+
+async def _run(settings: Settings) -> None:
+    engine, login = engine_of(settings.database), Login.load(settings.kubeconfig, "")
+    client = Client(login, qps=50, burst=100)
+    recording = Recording(engine, client, settings)
+
+    async def health(request: web.Request) -> web.Response:
+        lack = recording.lacking() if request.path == "/readyz" else ""
+        return web.Response(status=503, text=f"not ready: {lack}\n") if lack else web.Response(text="ok")
+
+    async with AsyncExitStack() as stack:
+        stack.callback(engine.dispose)
+        await client.open()
+        stack.push_async_callback(client.close)
+        stack.callback(asyncio.create_task(login.keep_fresh()).cancel)
+        answers = answer_routes(engine, Reader(client, settings.reader).admits if settings.reader else is_local)
+        await _serve(stack, settings.address, [*answers, web.get("/healthz", health), web.get("/readyz", health)])
+        await _serve(stack, settings.listen_address, [web.get("/metrics", _metrics)])
+        running = asyncio.create_task(recording.run())
+        for number in (signal.SIGTERM, signal.SIGINT):
+            asyncio.get_running_loop().add_signal_handler(number, running.cancel)
+        with suppress(asyncio.CancelledError):
+            await running
+
+
+async def _metrics(_: web.Request) -> web.Response:
+    return web.Response(body=generate_latest(metrics.REGISTRY), content_type="text/plain; version=0.0.4")
+
+
+async def _serve(stack: AsyncExitStack, address: Address | None, routes: list[web.RouteDef]) -> None:
+    if address is not None:
+        app = web.Application()
+        app.add_routes(routes)
+        runner = web.AppRunner(app, access_log=None, handler_cancellation=True, shutdown_timeout=3.0)
+        await runner.setup()
+        stack.push_async_callback(runner.cleanup)
+        await web.TCPSite(runner, address[0] or None, address[1]).start()

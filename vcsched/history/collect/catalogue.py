@@ -1,0 +1,67 @@
+"""The watched objects other than pods."""
+
+from __future__ import annotations
+
+from typing import Any, TypeVar
+
+from vcsched.cache.derived.membership import Workloads
+from vcsched.history.collect.objects import Owner
+from vcsched.kube.objects import KINDS, Object, ReplicaSet, StatefulSet, Workload, key_of
+from vcsched.kube.objects.workload import Summary
+from vcsched.kube.workloads import kinds
+
+T = TypeVar("T", bound=Object)
+_DEEPEST = 8  # owners may form a cycle
+
+
+class Catalogue:
+    """Objects by uid and by name. `gangs_from` is the scheduler's."""
+
+    def __init__(self, gangs_from: tuple[str, ...]) -> None:
+        self.workloads = Workloads(gangs_from)
+        self.by_uid: dict[str, Object] = {}
+        self._owners: dict[str, Summary] = {}
+        self._by_key: dict[tuple[type, str], Any] = {}
+
+    def add(self, obj: Object) -> None:
+        """Take in an object that was added or changed."""
+        self.by_uid[obj.metadata.uid] = obj
+        if isinstance(obj, Owner):
+            self._owners[obj.metadata.uid] = obj.summary
+        elif isinstance(obj, Workload):
+            self.workloads.add(obj)
+        elif not isinstance(obj, ReplicaSet | StatefulSet):
+            self._by_key[type(obj), key_of(obj)] = obj
+        elif any(map(kinds.is_inherited, obj.metadata.annotations)):
+            resource = KINDS[type(obj)]
+            source = kinds.BY_KIND[resource.api_version, resource.kind]
+            self.workloads.add(kinds.from_metadata(source, resource.api_version, obj.metadata))
+
+    def remove(self, uid: str) -> None:
+        """Forget an object, but not a successor of the same name."""
+        self._owners.pop(uid, None)
+        if (workload := self.workloads.by_uid.get(uid)) is not None:
+            self.workloads.remove(workload)
+        if (obj := self.by_uid.pop(uid, None)) is not None and self.get(type(obj), key_of(obj)) is obj:
+            del self._by_key[type(obj), key_of(obj)]
+
+    def get(self, kind: type[T], key: str) -> T | None:
+        """Return an object that owns no pods by its key."""
+        return self._by_key.get((kind, key))
+
+    def summary(self, uid: str) -> Summary | None:
+        """Return what an owner says about its state; None if it is gone, or of a kind that says nothing."""
+        workload = self.workloads.by_uid.get(uid)
+        return self._owners.get(uid) or (workload.summary if workload is not None else None)
+
+    def controllers(self, obj: Object) -> list[Workload]:
+        """Return the known controller of an object and its controllers, upwards."""
+        chain: list[Workload] = []
+        while len(chain) < _DEEPEST and (owner := self.workloads.by_uid.get(controller_uid(obj))) is not None:
+            chain.append(obj := owner)
+        return chain
+
+
+def controller_uid(obj: Object) -> str:
+    """Return the uid of an object's controller, or ""."""
+    return next((owner.uid for owner in obj.metadata.owner_references if owner.controller), "")

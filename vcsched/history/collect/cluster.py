@@ -1,0 +1,24 @@
+"""Nodes and Queues as an export has them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from vcsched.kube.keys import TAINT_CONTROL_PLANE
+from vcsched.kube.objects import Node, Object, Queue
+from vcsched.kube.workloads.kinds import is_inherited
+
+
+def exported(obj: Object | None) -> dict[str, Any] | None:
+    """Return the fields that a replay reads, which rarely change; None for an object that is left out."""
+    if obj is None:
+        return None
+    meta = {"name": obj.metadata.name, "uid": obj.metadata.uid, "labels": obj.metadata.labels}
+    if isinstance(obj, Queue):
+        meta["annotations"] = {key: text for key, text in obj.metadata.annotations.items() if is_inherited(key)}
+        return {"metadata": meta, "spec": msgspec.to_builtins(obj.spec), "status": {"state": "Open"}}
+    if isinstance(obj, Node) and not any(taint.key == TAINT_CONTROL_PLANE for taint in obj.spec.taints):
+        return {"metadata": meta, "status": {"allocatable": obj.status.allocatable, "capacity": obj.status.capacity}}
+    return None

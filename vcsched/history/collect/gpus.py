@@ -1,0 +1,55 @@
+"""How many GPUs a pod holds. A part of a card counts as a fraction."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+
+from vcsched.history.collect.catalogue import Catalogue
+from vcsched.kube import keys
+from vcsched.kube.objects import Node, Pod, ResourceClaim
+from vcsched.model.rules.sharing.cards import Request, SharingError
+from vcsched.model.rules.sharing.config import NvidiaConfig
+from vcsched.model.rules.sharing.gpu_share import GpuShare
+from vcsched.model.rules.sharing.vgpu import VGPU, Vgpu
+
+_WHOLE = re.compile(r".*/gpu(-number)?|gpu\.intel\.com/(i915|xe)")
+_MIG = re.compile(r"\bmig-([1-7])g")
+_MIG_SLICES = 7
+_VGPU, _GPU_SHARE = Vgpu(NvidiaConfig()), GpuShare(by_memory=True)
+
+
+def gpus_of(known: Catalogue, pod: Pod, request: Mapping[str, float]) -> float:
+    """Return the GPUs of a pod with this request. Shared cards and DRA devices count once they are allocated."""
+    gpus = sum(amount / 1000 * (1 if _WHOLE.fullmatch(name) else _mig_share(name)) for name, amount in request.items())
+    if (node := known.get(Node, pod.spec.node_name)) is not None:
+        with suppress(SharingError):
+            gpus += _shared(pod, node, request)
+    return gpus + _claimed(known, pod)
+
+
+def _mig_share(name: str) -> float:
+    return int(found[1]) / _MIG_SLICES if (found := _MIG.search(name)) else 0.0
+
+
+def _shared(pod: Pod, node: Node, request: Mapping[str, float]) -> float:
+    if keys.VGPU_IDS in pod.metadata.annotations:
+        cards = _VGPU.registered(node, {})
+        shares = _VGPU.shares(pod, Request(VGPU, ()), cards)
+        return sum(min(1.0, grant.memory / cards[card].memory) for card, grant in shares if card in cards)
+    if (memory := request.get(keys.GPU_SHARE_MEMORY)) and (card := _GPU_SHARE.registered(node, {}).get("0")):
+        return memory / 1000 / max(1, card.memory)
+    return 0.0
+
+
+def _claimed(known: Catalogue, pod: Pod) -> float:
+    """A claim that pods share counts for the first of them."""
+    names = {each.resource_claim_name for each in pod.status.resource_claim_statuses}
+    gpus = 0.0
+    for name in names | {each.resource_claim_name for each in pod.spec.resource_claims}:
+        status = (known.get(ResourceClaim, f"{pod.metadata.namespace}/{name}") or ResourceClaim()).status
+        if status.allocation is not None and [each.uid for each in status.reserved_for[:1]] == [pod.metadata.uid]:
+            used = [each for each in status.allocation.devices.results if not each.admin_access]
+            gpus += sum(_mig_share(each.device) or 1 for each in used if each.driver.startswith("gpu."))
+    return gpus

@@ -1,0 +1,121 @@
+"""Which job a pod, a PodGroup or a workload belongs to. Membership and names come from the scheduler's functions."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from vcsched.cache.derived.gangs import describe
+from vcsched.cache.derived.membership import Member, name_of
+from vcsched.history.collect.catalogue import Catalogue, controller_uid
+from vcsched.kube import keys
+from vcsched.kube.objects import Namespace, Object, Pod, PodGroup, PriorityClass, Workload
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.outline import number_in
+from vcsched.kube.workloads.references import has_podgroup, is_generated
+from vcsched.model import podflags
+from vcsched.model.derived import Derived
+from vcsched.model.job_names import named_after
+
+
+@dataclass(slots=True)
+class Identity:
+    """What one object tells about its job.
+
+    `key` is the uid of the object that the job is named after, which stays the same when a controller adds or removes
+    a PodGroup. A gang that has no object to itself has the scheduler's key. `anchors` are the uids of the objects
+    that keep the job without pods, and `owner` is the one among them that tells its state, or "".
+    """
+
+    key: str
+    kind: str
+    name: str
+    queue: str = ""
+    min_member: int = 1
+    priority: int = 0
+    user: str = ""
+    role: str = ""
+    labels: dict[str, str] = field(default_factory=dict)
+    anchors: list[str] = field(default_factory=list)
+    owner: str = ""
+
+
+def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
+    """Return the job of a pod; None while it waits for a group that does not exist."""
+    meta = pod.metadata
+    known.workloads.looked_up = []  # only the scheduler reads it
+    member, group = known.workloads.member(pod), known.get(PodGroup, podflags.job_key(pod))
+    queue = meta.annotations.get(keys.QUEUE_NAME, "")
+    if member is not None and not member.has_podgroup:
+        if member.origin is None and member.name[0] in kinds.BY_NAME and not pod.spec.node_name:
+            return None
+        found = _derived(known, member, queue)
+    elif group is not None:
+        found = _of_group(known, group)
+    elif has_podgroup(meta) and not pod.spec.node_name:
+        return None
+    elif has_podgroup(meta) and not controller_uid(pod):
+        found = Identity(podflags.job_key(pod), "PodGroup", meta.annotations[keys.GROUP_NAME], queue)
+    else:  # also the pods of an ended vcjob, whose PodGroup is deleted
+        queue = queue or (meta.annotations.get(keys.JOB_QUEUE_NAME, "") if has_podgroup(meta) else "")
+        queue = queue or _queue_of_namespace(known, meta.namespace)
+        found = Identity(controller_uid(pod) or meta.uid, *named_after("Pod", meta), queue)
+    if not has_podgroup(meta):
+        stated = meta.annotations.get(keys.GROUP_MIN_MEMBER) or meta.annotations.get(keys.KUEUE_GROUP_SIZE, "")
+        found.min_member = number_in(stated) or found.min_member
+    found.role = member.role if member is not None else podflags.role(pod)
+    found.priority = found.priority or pod.spec.priority or 0
+    found.anchors += [each.metadata.uid for each in known.controllers(pod) if each.summary][-1:]
+    return _completed(known, found, pod)
+
+
+def without_pods(known: Catalogue, obj: Object, scheduler_names: tuple[str, ...]) -> Identity | None:
+    """Return the job that an object is even before it has pods, or None."""
+    if isinstance(obj, PodGroup) and not is_generated(obj.metadata.name, obj.metadata):
+        return _completed(known, _of_group(known, obj), obj)
+    if isinstance(obj, Workload) and obj.summary is not None and obj.summary.scheduler in scheduler_names:
+        owners = known.controllers(obj)
+        if not any(each.summary for each in owners):
+            member = Member("", "", name_of(obj), obj, [obj, *owners])
+            return _completed(known, _derived(known, member, obj.summary.queue), obj)
+    return None
+
+
+def _of_group(known: Catalogue, group: PodGroup) -> Identity:
+    meta, spec = group.metadata, group.spec
+    found = Identity(controller_uid(group) or meta.uid, *named_after("PodGroup", meta), spec.queue, spec.min_member)
+    found.labels, found.user, found.anchors = meta.labels, meta.annotations.get(keys.USER, ""), [meta.uid]
+    found.priority = _priority(known, spec.priority_class_name)
+    return found
+
+
+def _derived(known: Catalogue, member: Member, queue_of_pod: str) -> Identity:
+    describe(derived := Derived(), member)
+    origin, queues = member.origin, [each.metadata.annotations.get(keys.QUEUE_NAME) for each in member.chain]
+    is_group = origin is not None and kinds.BY_NAME[origin.source].family == kinds.GROUPS
+    queues.insert(1 if is_group else 0, queue_of_pod)
+    queue = next(filter(None, queues), "") or _queue_of_namespace(known, member.name[1])
+    found = Identity(member.key, derived.kind, derived.name, queue, labels=derived.labels)
+    if origin is not None and derived.about is not None:
+        found.min_member, found.priority = origin.minimum, _priority(known, origin.priority_class)
+        if member.key.count(":") <= 2:  # otherwise one object has several gangs
+            found.key, found.owner = derived.about.uid, origin.metadata.uid
+    return found
+
+
+def _completed(known: Catalogue, found: Identity, obj: Object) -> Identity:
+    named = known.by_uid.get(found.key, obj).metadata
+    found.labels = obj.metadata.labels | found.labels | named.labels
+    found.user = obj.metadata.annotations.get(keys.USER) or found.user or found.labels.get(keys.USER, "")
+    found.anchors = [uid for uid in (found.key, found.owner, *found.anchors) if uid in known.by_uid]
+    found.owner = next((uid for uid in (found.key, found.owner) if known.summary(uid) is not None), "")
+    return found
+
+
+def _queue_of_namespace(known: Catalogue, name: str) -> str:
+    namespace = known.get(Namespace, name)
+    return namespace.metadata.annotations.get(keys.QUEUE_NAME, "") if namespace is not None else ""
+
+
+def _priority(known: Catalogue, class_name: str) -> int:
+    found = known.get(PriorityClass, class_name)
+    return found.value if found is not None else 0

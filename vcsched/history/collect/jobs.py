@@ -1,0 +1,136 @@
+"""Brings a job's record up to date from its pods and its owner: size, state, end and waiting reasons."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from vcsched.cache.writes.status_writer import DASH
+from vcsched.history.answers import (
+    CANCELLED,
+    COMPLETED,
+    ENDED,
+    FAILED,
+    PENDING,
+    RUNNING,
+    SUSPENDED,
+    UNKNOWN,
+    Entry,
+    Role,
+)
+from vcsched.history.collect.catalogue import Catalogue
+from vcsched.history.collect.pods import TrackedPod, as_text
+from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord
+from vcsched.kube import keys
+from vcsched.kube.objects import PodCondition, PodGroup, PodGroupCondition
+from vcsched.kube.objects.workload import Summary
+from vcsched.model.amounts.resources import quantities
+from vcsched.model.waiting.texts import is_news
+from vcsched.model.work import unix_time
+
+FIRST_NOTES, LAST_NOTES = 10, 20
+_DEADLINE = "DeadlineExceeded"
+_FAILURES = {"OOMKilled": "ran out of memory", _DEADLINE: "reached its time limit", "Error": "failed"}
+_ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
+_STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
+
+
+def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float, gap: float | None) -> None:
+    """Update a record. `gap` is the start of the gap that is being caught up, if any."""
+    summary, progress = known.summary(job.progress.owner), job.progress
+    if summary is None and progress.owner and job.state in ENDED:
+        return
+    _measure(job, pods, known)
+    group = next((obj for uid in progress.anchors if isinstance(obj := known.by_uid[uid], PodGroup)), None)
+    state = _state(job, pods, summary, group)
+    if state in ENDED:
+        _end(job, state, summary or Summary(), now)
+    elif not state:
+        if job.state not in ENDED:
+            _end(job, UNKNOWN if gap else CANCELLED, Summary(), now)
+            job.ended = max(job.submitted, progress.last_end, gap or now)
+    else:
+        if state == SUSPENDED != job.state:
+            _note(job, Entry(at=int(now), what="suspended"))
+        job.state, job.ended, job.reason, job.message, job.exit_code = state, OPEN, "", "", None
+        if state == PENDING:
+            _wait(job, pods, group, now)
+
+
+def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None, group: PodGroup | None) -> str:
+    """Return the state, or "" for a job that was removed before its end. Its owner's word comes before its pods'."""
+    progress = job.progress
+    if summary is not None and summary.state:
+        return summary.state
+    if any(pod.is_running for pod in pods):
+        return RUNNING
+    if summary is not None or any(pod.is_waiting for pod in pods):
+        return PENDING
+    if progress.owner:
+        return ""
+    if progress.succeeded >= job.min_member:
+        return COMPLETED
+    if progress.failure is not None and progress.failure.at >= progress.last_start and progress.last_reason != DELETED:
+        return FAILED
+    if progress.last_reason in ("", EVICTED) and progress.key in progress.anchors:
+        return COMPLETED if group is not None and group.status.phase == COMPLETED else PENDING
+    if not progress.last_reason:
+        return PENDING if group is not None and not pods else ""
+    return _STATE_AFTER.get(progress.last_reason, FAILED)
+
+
+def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
+    progress, failure = job.progress, job.progress.failure
+    stated = max(min(now, unix_time(summary.ended)), progress.last_end)
+    job.state, job.ended = state, max(job.submitted, stated or min(now, job.ended))
+    job.reason, job.message, job.exit_code = "", _ENDINGS.get(state, ""), 0 if state == COMPLETED else None
+    if state != FAILED:
+        return
+    if summary.reason == _DEADLINE:
+        job.reason, job.message = _DEADLINE, f"it {_FAILURES[_DEADLINE]}"
+    elif failure is not None:
+        job.reason, job.exit_code = failure.reason, failure.exit_code
+        job.message = f"pod {failure.pod} {_FAILURES.get(failure.reason, f'failed with {failure.reason}')}"
+        job.message += f" (exit code {failure.exit_code})" if failure.exit_code else ""
+    elif progress.last_reason == EVICTED:
+        job.reason, job.message = EVICTED, "it was evicted and not restarted"
+    else:
+        job.reason, job.message = as_text(summary.reason), as_text(summary.message)
+
+
+def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, now: float) -> None:
+    """Note the scheduler's reason, if it differs from the last one in more than numbers."""
+    said: PodCondition | PodGroupCondition | None = next((pod.why for pod in pods if pod.is_waiting and pod.why), None)
+    if not pods and group is not None:
+        wanted = keys.REASON_UNSCHEDULABLE, "True"
+        said = next((each for each in group.status.conditions if (each.type, each.status) == wanted), None)
+    if said is None:
+        return
+    job.reason, job.message = keys.REASON_UNSCHEDULABLE, as_text(said.message.split(DASH, 1)[-1])
+    last = job.notes[-1] if job.notes else None
+    if last is None or last.at <= job.progress.last_start < int(now) or is_news(last.message, job.message):
+        _note(job, Entry(at=int(now), what="waiting", reason=job.reason, message=job.message))
+
+
+def _note(job: JobRecord, entry: Entry) -> None:
+    """Add an entry. Its time is in whole seconds, since it is sorted among times of the API."""
+    notes = [*job.notes, entry]
+    job.notes = notes[:FIRST_NOTES] + notes[FIRST_NOTES:][-LAST_NOTES:]
+
+
+def _measure(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue) -> None:
+    """Keep the largest set of pods that a job had at one time."""
+    counted = [pod for pod in pods if not pod.is_leaving]
+    if not job.roles and len(counted) < job.min_member:  # they ended before they were seen, and some may be retries
+        workload = known.workloads.by_uid.get(job.progress.owner)
+        counted = list(pods)[: workload.size or None if workload is not None else None]
+    if (size := (len(counted), sum(pod.gpus for pod in counted))) <= (job.pods, job.gpus):
+        return
+    job.pods, job.gpus = size
+    job.cpus = sum(pod.request.get(keys.CPU, 0.0) for pod in counted) / 1000
+    roles: dict[object, Role] = {}
+    for pod in counted:
+        if (key := (pod.role, *pod.request.items())) not in roles:
+            requests = quantities({name: amount for name, amount in pod.request.items() if name != keys.PODS})
+            roles[key] = Role(name=pod.role, pods=0, requests=requests, node_selector=pod.node_selector)
+        roles[key].pods += 1
+    job.roles = list(roles.values())

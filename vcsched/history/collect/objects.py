@@ -1,0 +1,69 @@
+"""The fields that the history reads beyond the scheduler's: how containers, vcjobs and RayJobs have ended."""
+
+from __future__ import annotations
+
+from datetime import datetime
+from typing import Any
+
+from vcsched.history.answers import CANCELLED, COMPLETED, FAILED, SUSPENDED
+from vcsched.kube.objects import Object, pod
+from vcsched.kube.objects.base import Wire, part
+from vcsched.kube.objects.workload import Summary
+from vcsched.kube.workloads.outline import mapping, text
+
+_STATES = {"Completed": COMPLETED, "Failed": FAILED, "Terminated": CANCELLED, "Aborted": SUSPENDED}
+_STATES |= {"SUCCEEDED": COMPLETED, "FAILED": FAILED, "STOPPED": CANCELLED, "Suspended": SUSPENDED}  # of Ray
+
+
+class Terminated(Wire, frozen=True, kw_only=True):
+    """Its message is not read, because it may be a part of the container's log."""
+
+    exit_code: int = 0
+    reason: str = ""
+    finished_at: datetime | None = None
+
+
+class ContainerState(Wire, frozen=True, kw_only=True):
+    terminated: Terminated | None = None
+
+
+class ContainerStatus(pod.ContainerStatus, frozen=True, kw_only=True):
+    state: ContainerState = part(ContainerState)
+    last_state: ContainerState = part(ContainerState)
+
+
+class PodStatus(pod.PodStatus, frozen=True, kw_only=True):
+    reason: str = ""
+    container_statuses: tuple[ContainerStatus, ...] = ()
+    init_container_statuses: tuple[ContainerStatus, ...] = ()
+
+
+class DetailedPod(pod.Pod, frozen=True, kw_only=True):
+    status: PodStatus = part(PodStatus)
+
+    def condition(self, kind: str, status: str = "True") -> pod.PodCondition | None:
+        """Return the condition of a type, if it has this status."""
+        return next((each for each in self.status.conditions if (each.type, each.status) == (kind, status)), None)
+
+
+class Owner(Object, frozen=True, kw_only=True):
+    """A vcjob or a RayJob. They state a phase instead of conditions."""
+
+    status: dict[str, Any] | None = None
+
+    @property
+    def summary(self) -> Summary:
+        """Its state, as a `Workload` has it."""
+        state = mapping(self.status, "state") or self.status
+        phases = [text(state, field) for field in ("phase", "jobDeploymentStatus", "jobStatus")]
+        return Summary(
+            state=next((_STATES[phase] for phase in phases if phase in _STATES), ""),
+            reason=text(state, "reason"),
+            message=text(self.status, "state.message"),  # that of a RayJob quotes its log
+            ended=text(state, "lastTransitionTime") or text(state, "endTime"),
+        )
+
+
+def seconds(time: datetime | None, otherwise: float) -> float:
+    """Return a time in Unix seconds."""
+    return otherwise if time is None else time.timestamp()

@@ -1,0 +1,141 @@
+"""Follows one pod: what it requests, why it waits, and how its run begins and ends."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import suppress
+
+from vcsched.history.answers import COMPLETED, FAILED
+from vcsched.history.collect.catalogue import Catalogue
+from vcsched.history.collect.gpus import gpus_of
+from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
+from vcsched.history.records import DELETED, EVICTED, OPEN, Failure, JobRecord, RunRecord
+from vcsched.kube import keys
+from vcsched.kube.objects import PodCondition
+from vcsched.kube.printable import printable
+from vcsched.model import podflags
+from vcsched.model.amounts.quantity import QuantityError
+from vcsched.model.amounts.requests import pod_request
+from vcsched.model.work import unix_time
+
+_LONGEST_TEXT = 500
+_ONE_EVICTION_S = 60.0  # pods of a job that ran together and are evicted within this time are one eviction
+
+
+def as_text(text: str) -> str:
+    """Return a text from an object as it is stored: bounded, and without the NUL that PostgreSQL refuses."""
+    return printable(text[:_LONGEST_TEXT])
+
+
+class TrackedPod:
+    """A pod of `job`, whose `progress` it updates. `run` is None until it has a node."""
+
+    def __init__(self, job: JobRecord, role: str, run: RunRecord | None = None) -> None:
+        self.job, self.role, self.run = job, role, run
+        self.request: dict[str, float] = {}
+        self.node_selector: dict[str, str] = {}
+        self.gpus = run.gpus if run is not None else 0.0
+        self.why: PodCondition | None = None
+        self.is_leaving = False  # it has ended or is being deleted
+        self._is_measured = run is not None
+        self._is_stopped = False  # it was deleted before it had ended
+        self._checkpoint = self._disrupted = 0.0
+
+    @property
+    def is_running(self) -> bool:
+        return self.run is not None and self.run.ended == OPEN
+
+    @property
+    def is_waiting(self) -> bool:
+        return self.run is None and not self.is_leaving
+
+    def update(self, pod: DetailedPod, known: Catalogue, job_of: Callable[[str], str], now: float) -> None:
+        """Take in a version of the pod. `job_of` returns "namespace/name" of the job that has an object's uid."""
+        has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
+        self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
+        self._is_stopped |= podflags.was_stopped(pod) or (is_deleted and not has_ended)
+        if self.run is None and pod.spec.node_name:
+            self._start(pod, now)
+        self._measure(pod, known)
+        if (run := self.run) is None or not self.is_running:
+            return
+        self._note_eviction(run, pod, job_of, now)
+        statuses = pod.status.container_statuses + pod.status.init_container_statuses
+        if has_ended:
+            self._end_as_reported(run, pod, [end for each in statuses if (end := each.state.terminated)], now)
+        elif crashes := [end for each in statuses if (end := each.last_state.terminated) and end.exit_code]:
+            # With restartPolicy OnFailure no pod fails: its Job deletes it after some of these.
+            self._note_failure(run, seconds(crashes[0].finished_at, now), crashes[0].reason, crashes[0].exit_code)
+
+    def end(self, at: float, reason: str) -> None:
+        """End the run or the wait, unless that is done. A pod that is marked as evicted ends as such."""
+        run, progress = self.run, self.job.progress
+        if run is not None:
+            if not self.is_running:
+                return
+            at = run.ended = max(at, run.started)
+            reason = run.reason = EVICTED if run.cause and reason != COMPLETED else reason
+            progress.succeeded += reason == COMPLETED
+            if reason == EVICTED:
+                marked = max(run.started, min(at, self._disrupted or at))
+                if run.started > progress.evicted or abs(marked - progress.evicted) > _ONE_EVICTION_S:
+                    progress.evicted = marked
+                run.evicted = min(at, progress.evicted)
+                run.lost_since = min(at, max(run.started, self._checkpoint, progress.checkpoint))
+        if at >= progress.last_end:
+            progress.last_end, progress.last_reason = at, reason
+
+    def _start(self, pod: DetailedPod, now: float) -> None:
+        job, meta, bound = self.job, pod.metadata, pod.condition(keys.POD_SCHEDULED)
+        at = seconds((bound.last_transition_time if bound else None) or pod.status.start_time, now)
+        at = max(job.submitted, min(now, at))
+        self.run = RunRecord(
+            uid=meta.uid, job=job.uid, namespace=job.namespace, pod=meta.name, role=self.role,
+            node=pod.spec.node_name, started=at, is_tracked=True,
+        )  # fmt: skip
+        job.started, job.progress.last_start = min(at, job.started or at), max(at, job.progress.last_start)
+        if (job.resumed or 0.0) < job.progress.evicted <= at:
+            job.resumed = at
+
+    def _measure(self, pod: DetailedPod, known: Catalogue) -> None:
+        """Read the pod's amounts until its containers start, since its claims may be seen later than its node."""
+        if not (self.request and self._is_measured):
+            with suppress(QuantityError):
+                self.request, self.node_selector = pod_request(pod), pod.spec.node_selector
+        if not self._is_measured:
+            self.gpus = max(self.gpus, gpus_of(known, pod, self.request))
+            if self.run is not None:
+                self.run.gpus, self.run.cpus = self.gpus, self.request.get(keys.CPU, 0.0) / 1000
+                self._is_measured = pod.status.phase != "Pending"
+
+    def _note_eviction(self, run: RunRecord, pod: DetailedPod, job_of: Callable[[str], str], now: float) -> None:
+        self._checkpoint = unix_time(pod.metadata.annotations.get(keys.LAST_CHECKPOINT, ""))
+        if self.job.min_member > 1:
+            self.job.progress.checkpoint = max(self._checkpoint, self.job.progress.checkpoint)
+        if (target := pod.condition(keys.DISRUPTION_TARGET)) is None:
+            run.cause, run.beneficiary = "the kubelet" if pod.status.reason == EVICTED else "", ""
+            return
+        run.cause, self._disrupted = as_text(target.reason or target.type), seconds(target.last_transition_time, now)
+        if podflags.makes_way(pod) and (ours := pod.condition(keys.EVICTED_FOR)) is not None:
+            run.cause, run.beneficiary = as_text(ours.reason), job_of(ours.message) or run.beneficiary
+
+    def _end_as_reported(self, run: RunRecord, pod: DetailedPod, ends: list[Terminated], now: float) -> None:
+        times = [end.finished_at for end in ends if end.finished_at and end.finished_at.timestamp() > 0]
+        times = times or [each.last_transition_time for each in pod.status.conditions if each.last_transition_time]
+        at = min(now, seconds(max(times, default=pod.status.start_time), now))
+        if self._is_stopped or (run.cause and pod.status.phase == FAILED):
+            self.end(at, DELETED)
+        elif pod.status.phase == FAILED:
+            crash = next((end for end in ends if end.exit_code), Terminated())
+            run.exit_code = crash.exit_code or None
+            self.end(at, as_text(pod.status.reason or crash.reason or "Error"))
+            self._note_failure(run, run.ended, run.reason, run.exit_code)
+        else:
+            run.exit_code = 0
+            self.end(at, COMPLETED)
+
+    def _note_failure(self, run: RunRecord, at: float, reason: str, exit_code: int | None) -> None:
+        """Keep the first failure of the latest attempt: when one rank fails, the others follow with other errors."""
+        old = self.job.progress.failure
+        if old is None or old.at <= run.started or old.started < at < old.at:
+            self.job.progress.failure = Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code)

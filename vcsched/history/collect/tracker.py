@@ -1,0 +1,204 @@
+"""Turns watch events into changes of records. It keeps the jobs that still have objects, and does no I/O."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+from copy import copy
+from itertools import islice
+from typing import Any
+from uuid import NAMESPACE_OID, uuid5
+
+from msgspec.structs import replace
+
+from vcsched.history.answers import UNKNOWN
+from vcsched.history.collect import identity, jobs
+from vcsched.history.collect.catalogue import Catalogue
+from vcsched.history.collect.cluster import exported
+from vcsched.history.collect.objects import DetailedPod, seconds
+from vcsched.history.collect.pods import TrackedPod, as_text
+from vcsched.history.records import DELETED, Batch, JobRecord, Progress
+from vcsched.history.settings import Settings
+from vcsched.kube.link import Deleted, Inbound, Upsert
+from vcsched.kube.objects import Node, Object, PodGroup, Queue, key_of
+from vcsched.model.namespace_queues import queue_name
+
+log = logging.getLogger(__name__)
+
+MOST_LABELS = 64
+
+
+class Tracker:
+    """Goes on from the records that `store.writes.tracked` returns. Jobs are known by `Identity.key`."""
+
+    def __init__(self, settings: Settings, stored: Batch) -> None:
+        self._settings = settings
+        self._known = Catalogue(settings.gangs_from)
+        self._jobs = {job.progress.key: job for job in stored.jobs.values() if job is not None}
+        self._members: dict[str, dict[str, TrackedPod]] = {key: {} for key in self._jobs}
+        self._pods: dict[str, TrackedPod] = {}
+        self._anchored: dict[str, set[str]] = {}  # jobs by the uids of their anchors
+        self._written = {key: _snapshot(job) for key, job in self._jobs.items()}
+        self._exported = stored.objects
+        self._changed: set[str] = set()
+        self._batch = Batch()
+        for key, job in self._jobs.items():
+            for uid in job.progress.anchors:
+                self._anchored.setdefault(uid, set()).add(key)
+        for uid, run in stored.runs.items():
+            if (owner := stored.jobs.get(run.job)) is not None:
+                self._pods[uid] = self._members[owner.progress.key][uid] = TrackedPod(owner, run.role, run)
+
+    def catch_up(self, messages: Sequence[Inbound], now: float, gap: float) -> Batch:
+        """Take in complete lists of all kinds. What they lack has ended unobserved, and counts until `gap` began."""
+        self._known = Catalogue(self._settings.gangs_from)
+        listed = {each.obj.metadata.uid for each in messages if type(each) is Upsert}
+        for uid in [*self._pods.keys() - listed, *self._anchored.keys() - listed]:
+            self._delete(uid, gap, UNKNOWN)
+        self._batch.objects, self._exported = dict.fromkeys(self._exported), {}
+        self._changed.update(self._jobs)
+        return self.take(messages, now, gap)
+
+    def take(self, messages: Sequence[Inbound], now: float, gap: float | None = None) -> Batch:
+        """Take in events, and return the records that they have changed.
+
+        Watches of different kinds are not ordered, so owners are added before their pods and removed after them.
+        """
+        upserts = [each.obj for each in messages if type(each) is Upsert]
+        others = [obj for obj in upserts if type(obj) is not DetailedPod]
+        _for_each(lambda obj, _: self._known.add(obj), others, now)
+        pods = [obj for obj in upserts if type(obj) is DetailedPod]
+        _for_each(self._place, pods, now)
+        _for_each(self._take_owner, others, now)
+        _for_each(self._update, pods, now)  # last, since an evicted pod names another job
+        self._refresh(now, gap)
+        for each in messages:
+            if type(each) is Deleted:
+                self._delete(each.uid, now, DELETED)
+                self._export(each.kind, each.key)
+        self._refresh(now, None)
+        batch, self._batch = self._batch, Batch()
+        batch.seen = now
+        return batch
+
+    def _place(self, pod: DetailedPod, now: float) -> None:
+        """Find a pod's job. That can change while the pod waits, but not because its owner is deleted."""
+        uid = pod.metadata.uid
+        old = self._pods.get(uid)
+        owner = old.job.progress.owner if old is not None else ""
+        if old is not None and (not old.is_waiting or (owner and owner not in self._known.by_uid)):
+            return
+        if (found := identity.of_pod(self._known, pod)) is None:
+            return
+        job = self._job(found, pod, now)
+        job.limit_seconds = pod.spec.active_deadline_seconds or job.limit_seconds
+        if old is not None and old.job is not job:
+            del self._members[old.job.progress.key][uid]
+            self._changed.add(old.job.progress.key)
+            self._discard_if_unused(old.job.progress.key)
+        self._pods[uid] = self._members[found.key][uid] = TrackedPod(job, as_text(found.role))
+        for owner_of_pod in self._known.controllers(pod):
+            if owner_of_pod.summary is not None:
+                self._discard_if_unused(owner_of_pod.metadata.uid)
+
+    def _take_owner(self, obj: Object, now: float) -> None:
+        self._export(type(obj), key_of(obj))
+        anchored = self._anchored.get(obj.metadata.uid, set())
+        self._changed |= anchored
+        found = identity.without_pods(self._known, obj, self._settings.scheduler_names)
+        if found is not None and (not anchored or found.key in anchored):
+            self._job(found, obj, now)
+
+    def _update(self, pod: DetailedPod, now: float) -> None:
+        if (tracked := self._pods.get(pod.metadata.uid)) is not None:
+            before = copy(tracked.run)
+            tracked.update(pod, self._known, self._name_of, now)
+            self._changed.add(tracked.job.progress.key)
+            if tracked.run is not None and tracked.run != before:
+                self._batch.runs[tracked.run.uid] = copy(tracked.run)
+
+    def _delete(self, uid: str, at: float, reason: str) -> None:
+        self._known.remove(uid)
+        for key in self._anchored.pop(uid, ()):
+            progress = self._jobs[key].progress
+            progress.anchors = [each for each in progress.anchors if each != uid]
+            self._changed.add(key)
+        if (pod := self._pods.pop(uid, None)) is not None:
+            pod.end(at, reason)
+            del self._members[pod.job.progress.key][uid]
+            self._changed.add(pod.job.progress.key)
+            if pod.run is not None:
+                self._batch.runs[uid] = replace(pod.run, is_tracked=False)
+
+    def _job(self, found: identity.Identity, obj: Object, now: float) -> JobRecord:
+        """Return the job of an object, which is created or updated with what the object tells."""
+        key, named = found.key, self._known.by_uid.get(found.key, obj).metadata
+        if (job := self._jobs.get(key)) is None:
+            # A key that is no object's uid can be used again, by another job.
+            uid = key if key == named.uid else str(uuid5(NAMESPACE_OID, f"{key} {named.uid}"))
+            job = self._jobs[key] = JobRecord(
+                uid=uid, namespace=named.namespace, kind=as_text(found.kind), name=as_text(found.name), submitted=now,
+                priority=found.priority, progress=Progress(key=key),
+            )  # fmt: skip
+            self._members[key] = {}
+        if not job.queue or isinstance(obj, DetailedPod | PodGroup):  # a workload only predicts these
+            job.queue = as_text(queue_name(found.queue or job.queue or self._settings.default_queue, job.namespace))
+            job.min_member, job.priority = max(1, min(found.min_member, 2**31)), found.priority or job.priority
+        job.submitted = min(job.submitted, seconds(named.creation_timestamp, now))
+        job.user = job.user or as_text(found.user)
+        job.labels = dict(islice((job.labels | found.labels).items(), MOST_LABELS))
+        job.progress.owner = found.owner or job.progress.owner
+        job.progress.anchors = sorted({*job.progress.anchors, *found.anchors})
+        for uid in found.anchors:
+            self._anchored.setdefault(uid, set()).add(key)
+        self._changed.add(key)
+        return job
+
+    def _name_of(self, uid: str) -> str:
+        found = [self._pods[uid].job] if uid in self._pods else [self._jobs[key] for key in self._anchored.get(uid, ())]
+        return f"{found[0].namespace}/{found[0].name}" if found else ""
+
+    def _discard_if_unused(self, key: str) -> None:
+        """Delete the record of what has turned out to be no job, because its pods belong to another."""
+        if (job := self._jobs.get(key)) is not None and job.started is None and not self._members[key]:
+            self._batch.jobs[job.uid] = None
+            self._forget(key)
+
+    def _forget(self, key: str) -> None:
+        for uid in self._jobs.pop(key).progress.anchors:
+            self._anchored[uid].discard(key)
+        del self._members[key]
+        self._written.pop(key, None)
+        self._changed.discard(key)
+
+    def _refresh(self, now: float, gap: float | None) -> None:
+        while self._changed:
+            job = self._jobs[key := self._changed.pop()]
+            jobs.refresh(job, self._members[key].values(), self._known, now, gap)
+            job.is_tracked = bool(self._members[key] or job.progress.anchors)
+            if not job.is_tracked:
+                self._batch.jobs[job.uid] = replace(job, progress=Progress())
+                self._forget(key)
+            elif job != self._written.get(key):
+                self._batch.jobs[job.uid] = self._written[key] = _snapshot(job)
+
+    def _export(self, kind: type[Object], name: str) -> None:
+        if kind in (Node, Queue):
+            key, body = f"{kind.__name__}/{name}", exported(self._known.get(kind, name))
+            if self._exported.pop(key, None) != body:
+                self._batch.objects[key] = body
+            if body is not None:
+                self._exported[key] = body
+
+
+def _for_each(step: Callable[[Any, float], None], objects: Sequence[Object], now: float) -> None:
+    for obj in objects:
+        try:
+            step(obj, now)
+        except Exception:
+            log.exception("%s %s could not be recorded", type(obj).__name__, key_of(obj))
+
+
+def _snapshot(job: JobRecord) -> JobRecord:
+    """Return a copy for the writing thread. It can share lists and dicts, which are replaced and never changed."""
+    return replace(job, progress=copy(job.progress))

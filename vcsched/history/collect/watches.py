@@ -1,0 +1,85 @@
+"""One round of lists and watches of all kinds that the history reads."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Coroutine
+from typing import Any
+
+import msgspec
+
+from vcsched.history.collect.objects import DetailedPod, Owner
+from vcsched.history.settings import Settings
+from vcsched.kube import objects
+from vcsched.kube.http.client import Client
+from vcsched.kube.link import Inbound, Link, Unwatched, Upsert
+from vcsched.kube.objects import KINDS
+from vcsched.kube.settings import IOSettings
+from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.watch.workloads import WorkloadWatches
+from vcsched.kube.workloads.kinds import BY_NAME, OWNERS
+
+log = logging.getLogger(__name__)
+
+_PLAIN: tuple[type[objects.Object], ...] = (
+    objects.PodGroup, objects.Queue, objects.Node, objects.Namespace, objects.PriorityClass, objects.ResourceClaim,
+    objects.ReplicaSet, objects.StatefulSet,
+)  # fmt: skip
+_OWNERS = KINDS[objects.VolcanoJob], BY_NAME["rayjob"].resource("v1")
+
+
+class Watches:
+    """Starts to list at once. Owners are watched for their states, even where they form no gangs.
+
+    `is_broken` says that events may have been missed. The caller then starts a new round, because a pod can only be
+    judged together with an equally fresh list of its owners.
+    """
+
+    def __init__(self, client: Client, settings: Settings) -> None:
+        self.link = Link()
+        self.is_broken = False
+        self._names = settings.scheduler_names
+        kinds = IOSettings(
+            "", "", (), gangs_from=(OWNERS, *settings.gangs_from), workload_kinds=settings.workload_kinds
+        )
+        self._workloads = WorkloadWatches(client, self.link, kinds, lambda each: self._follow(each.run()))
+        self._reflectors: list[Reflector[Any]] = [
+            Reflector(client, DetailedPod, self._put, self._is_ours, vital=True, resource=KINDS[objects.Pod]),
+            *(Reflector(client, Owner, self._put, resource=resource) for resource in _OWNERS),
+        ]
+        for each in self._reflectors:
+            each.known.decode = msgspec.json.Decoder(each.kind).decode
+        self._reflectors += [Reflector(client, kind, self._put, vital=kind is objects.PodGroup) for kind in _PLAIN]
+        runs = self._workloads.run(), *(each.run() for each in self._reflectors)
+        self._tasks = [asyncio.create_task(self._follow(run)) for run in runs]
+
+    @property
+    def is_listed(self) -> bool:
+        """Whether the lists of all kinds are complete."""
+        return all(each.synced for each in self._reflectors) and not self._workloads.lagging()
+
+    async def aclose(self) -> None:
+        """End all watches."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    def _is_ours(self, pod: DetailedPod) -> bool:
+        return pod.spec.scheduler_name in self._names
+
+    def _put(self, message: Inbound) -> None:
+        self.is_broken |= type(message) is Unwatched
+        if self.is_broken:
+            return
+        if type(message) is Upsert and type(message.obj) is not DetailedPod:
+            self.link.put(message)
+        else:
+            self._workloads.gate.put(message)  # it also discovers kinds that were installed since
+
+    async def _follow(self, run: Coroutine[Any, Any, None]) -> None:
+        try:
+            await run
+        except Exception:
+            log.exception("a watch failed unexpectedly")
+            self.is_broken = True

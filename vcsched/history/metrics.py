@@ -1,0 +1,12 @@
+"""The metrics of the history process."""
+
+from prometheus_client import CollectorRegistry, Counter, Gauge, ProcessCollector
+
+REGISTRY = CollectorRegistry()
+ProcessCollector(registry=REGISTRY)
+
+RECORDED = Gauge(
+    "vcsched_history_recorded_timestamp_seconds", "The time up to which the database is complete.", registry=REGISTRY
+)
+UNWRITTEN = Gauge("vcsched_history_unwritten_rows", "Changes that wait for the database.", registry=REGISTRY)
+ERRORS = Counter("vcsched_history_database_errors", "Failed attempts to use the database.", registry=REGISTRY)

@@ -1,0 +1,128 @@
+"""The two loops of the history: one collects changes, the other writes them. Neither waits for the other.
+
+A transaction has the changes together with the time up to which the cluster was observed. After a crash, the gap begins
+at that time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import Callable
+from contextlib import aclosing
+from functools import partial
+from typing import TypeVar
+
+from sqlalchemy import Engine
+from sqlalchemy.exc import SQLAlchemyError
+
+from vcsched.history import metrics
+from vcsched.history.answers import Gap
+from vcsched.history.collect.tracker import Tracker
+from vcsched.history.collect.watches import Watches
+from vcsched.history.records import Batch
+from vcsched.history.settings import Settings
+from vcsched.history.store import writes
+from vcsched.history.store.database import described, migrate
+from vcsched.kube.http.client import Client
+
+log = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+PERIOD_S = 0.5
+IDLE_WRITE_S = 10.0
+EXPIRE_S = 600.0
+MOST_UNWRITTEN = 100_000
+"""With more changed rows in memory, collecting pauses until the database is back."""
+NOT_RUNNING = "the history was not running"
+NO_API = "the API server could not be watched"
+NO_DATABASE = "the database was unavailable"
+
+
+class Recording:
+    """Records the cluster in the database, from `run` until it is cancelled."""
+
+    def __init__(self, engine: Engine, client: Client, settings: Settings) -> None:
+        self._engine = engine
+        self._client = client
+        self._settings = settings
+        self._unwritten = Batch()
+        self._is_watching = False
+        self._outage: float | None = None  # since when the database fails
+        metrics.UNWRITTEN.set_function(lambda: self._unwritten.size())
+
+    def lacking(self) -> str:
+        """Return why nothing is being recorded, or ""."""
+        return (
+            "the database is unavailable" if self._outage else "" if self._is_watching else "the lists are incomplete"
+        )
+
+    async def run(self) -> None:
+        """Raises `UnusableDatabaseError`."""
+        await self._retried(migrate)
+        stored = await self._retried(writes.tracked)
+        tracker, seen = Tracker(self._settings, stored), stored.seen
+        del stored
+        async with asyncio.TaskGroup() as group:
+            group.create_task(self._collect(tracker, seen))
+            group.create_task(self._write())
+
+    async def _collect(self, tracker: Tracker, seen: float | None) -> None:
+        cause = NOT_RUNNING
+        while True:
+            self._note_gap(seen, None, cause)
+            while self._is_full():
+                await asyncio.sleep(PERIOD_S)
+            async with aclosing(Watches(self._client, self._settings)) as watches:
+                while not (watches.is_broken or self._is_full()):
+                    await asyncio.sleep(PERIOD_S)
+                    now = time.time()
+                    if self._is_watching:
+                        self._unwritten.add(tracker.take(watches.link.drain(), seen := now))
+                    elif watches.is_listed and not watches.is_broken:
+                        self._unwritten.add(tracker.catch_up(watches.link.drain(), now, seen or now))
+                        self._note_gap(seen, now, cause)
+                        self._is_watching, seen = True, now
+                        log.info("caught up with the cluster")
+            self._is_watching, cause = False, NO_API if watches.is_broken else NO_DATABASE
+            log.warning("a gap begins: %s", cause)
+
+    async def _write(self) -> None:
+        write_at = expire_at = 0.0
+        while True:
+            await asyncio.sleep(PERIOD_S)
+            if time.monotonic() >= expire_at:
+                before = time.time() - self._settings.retention_days * 86400
+                if not await self._retried(partial(writes.expire, before=before)):
+                    expire_at = time.monotonic() + EXPIRE_S
+            if self._unwritten.size() or time.monotonic() >= write_at:
+                batch, self._unwritten, write_at = self._unwritten, Batch(), time.monotonic() + IDLE_WRITE_S
+                await self._retried(partial(writes.write, batch=batch))
+                if batch.seen is not None:
+                    metrics.RECORDED.set(batch.seen)
+
+    async def _retried(self, work: Callable[[Engine], T]) -> T:
+        """Run a transaction in a thread until it succeeds."""
+        while True:
+            began = time.time()
+            try:
+                result = await asyncio.to_thread(work, self._engine)
+            except SQLAlchemyError as error:
+                metrics.ERRORS.inc()
+                if self._outage is None:
+                    log.error("the database cannot be used, and is tried again: %s", described(error))
+                    self._outage = began
+                await asyncio.sleep(2 * PERIOD_S)
+            else:
+                self._note_gap(self._outage, time.time(), NO_DATABASE)
+                self._outage = None
+                return result
+
+    def _is_full(self) -> bool:
+        return self._outage is not None and self._unwritten.size() > MOST_UNWRITTEN
+
+    def _note_gap(self, since: float | None, until: float | None, cause: str) -> None:
+        if since is not None:
+            self._unwritten.gaps[since] = Gap(since=since, until=until, cause=cause)

@@ -1,0 +1,23 @@
+"""The flags of `vcsched history`, as plain values."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+Address = tuple[str, int]
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The last four say what a job is, and must be the scheduler's."""
+
+    database: str = field(default="", repr=False)
+    retention_days: int = 400
+    kubeconfig: str = ""
+    address: Address | None = None
+    listen_address: Address | None = None
+    reader: str = ""
+    scheduler_names: tuple[str, ...] = ("volcano",)
+    default_queue: str = "default"
+    gangs_from: tuple[str, ...] = ()
+    workload_kinds: str = ""

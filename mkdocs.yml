@@ -26,6 +26,7 @@ nav:
       - NUMA: docs/concepts/numa.md
       - Volumes: docs/concepts/volumes.md
       - Controllers and vcjobs: docs/concepts/controllers.md
+      - Job history: docs/concepts/history.md
       - Glossary: docs/concepts/glossary.md
   - Set up a cluster:
       - Install: docs/tasks/install.md

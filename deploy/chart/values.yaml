@@ -27,6 +27,7 @@ custom:
   cluster_size: burstable
   scheduler_resources: ~
   controller_resources: ~
+  history_resources: ~
 
   scheduler_replicas: 2
   controller_replicas: 2
@@ -65,16 +66,29 @@ custom:
   controller_metrics_enable: true
   controller_extra_args: []
 
+  # Job history and accounting (docs/concepts/history.md). Default: as controller_enable.
+  history_enable: ~
+  history_retention_days: ~ # default: 400
+  history_database_secret: "" # a Secret whose key `uri` has a PostgreSQL URL; default: SQLite
+  # A claim for SQLite. Default: on if a StorageClass is named or is the cluster's default, or if the claim exists.
+  # `helm template` and Argo CD cannot see the cluster: there, set this to true or name a class.
+  history_volume_enable: ~
+  history_storage_class: ""
+  history_volume_size: ~ # default: 10Gi
+
   # A component's own value replaces the default_* one.
   default_affinity: ~ # without one, replicas prefer different nodes
   scheduler_affinity: ~
   controller_affinity: ~
+  history_affinity: ~
   default_tolerations: ~
   scheduler_tolerations: ~
   controller_tolerations: ~
+  history_tolerations: ~
   default_ns: ~ # nodeSelector
   scheduler_ns: ~
   controller_ns: ~
+  history_ns: ~
   default_sc: # the pod's securityContext; on OpenShift without user and group
     runAsNonRoot: true
     runAsUser: 1000
@@ -83,6 +97,7 @@ custom:
       type: RuntimeDefault
   scheduler_sc: ~
   controller_sc: ~
+  history_sc: ~
   default_csc: # the container's securityContext
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
@@ -90,12 +105,15 @@ custom:
       drop: [ALL]
   scheduler_main_csc: ~
   controller_main_csc: ~
+  history_main_csc: ~
 
   common_labels: ~ # on every object but the CRDs
   scheduler_labels: ~
   controller_labels: ~
+  history_labels: ~
   scheduler_podLabels: ~
   controller_podLabels: ~
+  history_podLabels: ~
 
 # Who may submit and ask about jobs in one namespace (docs/tasks/kubectl.md#users-of-one-namespace), such as
 #   - { namespace: vision, subjects: [{ kind: Group, name: vision-team }] }
@@ -115,7 +133,7 @@ network_policy:
   metrics_from:
     - namespaceSelector: {}
   questions_from: [] # who may reach /explain, /when and /plan over the network
-  egress: [] # if given, all other egress is denied: include the API server
+  egress: [] # if given, all other egress is denied: include the API server, and DNS and PostgreSQL for the history
 
 monitoring:
   # Default of all three: on if the cluster has the Prometheus operator's CRDs.

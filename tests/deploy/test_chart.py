@@ -62,6 +62,7 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
         "controller_replicas": 1,
         "webhook_enable": webhook,
         "webhook_cert_manager": True,
+        "history_enable": False,  # it comes with the chart only
         "scheduler_resources": container(expected[SCHEDULER])["resources"],
         "controller_resources": container(expected[THE_CONTROLLERS])["resources"],
     }
@@ -88,7 +89,9 @@ def test_the_package_knows_the_flags_and_the_configuration_of_a_default_installa
     objects = chart()
     configuration = objects["ConfigMap/vcsched-scheduler-configmap"]["data"]["volcano-scheduler.conf"]
 
-    assert container(objects[SCHEDULER])["args"] == shipped.scheduler_flags()
+    *flags, level = shipped.scheduler_flags()
+    history = "--history-url=http://vcsched-history.volcano-system.svc:11252", "--history-token-file=/history/token"
+    assert container(objects[SCHEDULER])["args"] == [*flags, *history, level]
     assert container(objects[THE_CONTROLLERS])["args"] == shipped.controllers_flags()
     assert yaml.safe_load(configuration) == yaml.safe_load(shipped.CONFIGURATION.read_text())
 
@@ -266,7 +269,7 @@ def test_monitoring_is_installed_where_the_operator_is():
 
     assert added == {
         "ServiceMonitor/vcsched-scheduler", "ServiceMonitor/vcsched-controllers", "PrometheusRule/vcsched-alerts",
-        "ConfigMap/vcsched-dashboards",
+        "ServiceMonitor/vcsched-history", "ConfigMap/vcsched-dashboards",
     }  # fmt: skip
 
 
@@ -398,7 +401,8 @@ def test_any_release_name_gives_valid_services_that_alerts_and_webhooks_find(rel
     (volume,) = objects[f"Deployment/{release}-controllers"]["spec"]["template"]["spec"]["volumes"]
 
     assert all(re.fullmatch("[a-z][-a-z0-9]{0,62}", name) for name in services)
-    assert services == {webhooks[0]["clientConfig"]["service"]["name"], *re.findall(r'job=\\"([^\\]+)', rules)}
+    (history,) = re.findall(r"--history-url=http://([^.]+)", str(objects[f"Deployment/{release}-scheduler"]))
+    assert services == {webhooks[0]["clientConfig"]["service"]["name"], history, *re.findall(r'job=\\"([^\\]+)', rules)}
     assert f"Secret/{volume['secret']['secretName']}" in objects
 
 

@@ -38,6 +38,7 @@ SERIES = {
     "VcschedObjectsRefused": {"vcsched_refused_objects": ("0x40", "1x40")},
     "VcschedGangWaitingLong": {"vcsched_longest_wait_seconds": ("0+60x40", "3000+60x40")},
     "VcschedControllersDown": {"up": ("1x40", "0x40")},
+    "VcschedHistoryNotRecording": {"vcsched_history_recorded_timestamp_seconds": ("0+60x40", "60x40")},
 }
 
 
@@ -72,6 +73,7 @@ def test_every_alert_has_a_runbook_entry(rules):
 def test_every_alert_fires_on_its_fault_and_not_otherwise(rules, tmp_path):
     def case(alert, fires):
         job = "vcsched-controllers-service" if "Controllers" in alert else TARGET["job"]
+        job = "vcsched-history-service" if "History" in alert else job
         labels = f'namespace="volcano-system",job="{job}"'
         series = [
             {"series": "{0}{{{labels},{2}}}".format(*name.partition(" "), labels=labels), "values": values[fires]}
@@ -143,7 +145,7 @@ def query(scheduler, rules, tmp_path):
 
 @pytest.mark.slow
 def test_a_real_scrape_has_what_alerts_and_dashboards_ask_for(scheduler, rules, query):
-    alerts = [alert["expr"] for alert in rules["groups"][0]["rules"] if "controllers" not in alert["expr"]]
+    alerts = [alert["expr"] for alert in rules["groups"][0]["rules"] if TARGET["job"] in alert["expr"]]
     panels = list(dashboard_queries())
     selectors = {each for text in alerts + panels for each in re.findall(r"\w+\{[^}]*\}", text)}
 

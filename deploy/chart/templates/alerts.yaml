@@ -65,6 +65,14 @@
   severity: critical
   summary: No replica of the controllers can be scraped.
 {{- end }}
+{{- if and (include "vcsched.hasHistory" .) .Values.custom.scheduler_metrics_enable }}
+{{- $history := printf "namespace=%q,job=%q" .Release.Namespace (include "vcsched.serviceName" (dict "root" . "ending" "history-service")) }}
+- alert: VcschedHistoryNotRecording
+  expr: absent(time() - vcsched_history_recorded_timestamp_seconds{ {{- $history -}} } < 300)
+  for: 5m
+  severity: warning
+  summary: Job history is not being recorded.
+{{- end }}
 {{- end }}
 
 {{- $alerts := include "vcsched.alerts" . | fromYamlArray }}

@@ -64,6 +64,10 @@ data:
             {{- with include "vcsched.featureGates" . }}
             - {{ print "--feature-gates=" . | quote }}
             {{- end }}
+            {{- if include "vcsched.hasHistory" . }}
+            - --history-url=http://{{ include "vcsched.serviceName" (dict "root" . "ending" "history") }}.{{ .Release.Namespace }}.svc:11252
+            - --history-token-file=/history/token
+            {{- end }}
             - -v={{ int $custom.scheduler_log_level }}
             {{- range $custom.scheduler_extra_args }}
             - {{ quote . }}
@@ -79,12 +83,18 @@ data:
           volumeMounts:
             - { name: config, mountPath: /volcano.scheduler }
             - { name: tmp, mountPath: /tmp }
+            {{- if include "vcsched.hasHistory" . }}
+            - { name: history, mountPath: /history }
+            {{- end }}
             {{- if $custom.scheduler_plugins_configmap }}
             - { name: plugins, mountPath: {{ quote $custom.scheduler_plugins_dir }} }
             {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ print .Release.Name "-scheduler-configmap" | quote }} } }
         - { name: tmp, emptyDir: {} }
+        {{- if include "vcsched.hasHistory" . }}
+        - { name: history, projected: { sources: [{ serviceAccountToken: { audience: vcsched-history, path: token } }] } }
+        {{- end }}
         {{- with $custom.scheduler_plugins_configmap }}
         - { name: plugins, configMap: { name: {{ quote . }} } }
         {{- end }}

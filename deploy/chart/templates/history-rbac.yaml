@@ -1,0 +1,23 @@
+{{- /* The history lists and watches these of the scheduler's kinds, and reviews the scheduler's token. */}}
+{{- if include "vcsched.hasHistory" . }}
+{{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims)$" }}
+{{- $watched = print $watched "|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" }}
+{{- if regexMatch "--gangs-from[= ]\\S*groups" (include "vcsched.schedulerFlags" .) }}
+{{- $watched = print $watched "|^scheduling.(x-)?k8s.io/" }}
+{{- end }}
+{{- $verbs := list "list" "watch" }}
+{{- $rules := list (dict "apiGroups" (list "authentication.k8s.io") "resources" (list "tokenreviews") "verbs" (list "create")) }}
+{{- range .Values.custom.scheduler_workload_kinds }}
+{{- $rules = append $rules (dict "apiGroups" (list (dir .apiVersion)) "resources" (list .plural) "verbs" $verbs) }}
+{{- end }}
+{{- range .Files.Get "files/scheduler-rbac.yaml" | splitList "\n---\n" }}
+{{- range $rule := (fromYaml .).rules }}
+{{- range .resources }}
+{{- if and (has "watch" $rule.verbs) (regexMatch $watched (print (first $rule.apiGroups) "/" .)) }}
+{{- $rules = append $rules (dict "apiGroups" $rule.apiGroups "resources" (list .) "verbs" $verbs) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{ include "vcsched.rbac" (dict "root" . "component" "history" "rules" $rules) }}
+{{- end }}

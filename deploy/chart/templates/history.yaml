@@ -1,0 +1,91 @@
+{{- if include "vcsched.hasHistory" . }}
+{{- /* For the shared templates: one replica that is recreated, and a group that may write to the volume. */}}
+{{- $values := toJson .Values | fromJson }}
+{{- $custom := $values.custom }}
+{{- $_ := set $custom "history_replicas" 1 }}
+{{- $_ = set $custom "leader_elect_enable" false }}
+{{- $_ = set $custom "history_metrics_enable" $custom.scheduler_metrics_enable }}
+{{- if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{- $_ = set $custom "default_sc" (merge ($custom.default_sc | default dict) (dict "fsGroup" 1000)) }}
+{{- end }}
+{{- $root := dict "Values" $values "Release" .Release "Chart" .Chart "Files" .Files "Capabilities" .Capabilities }}
+{{- $this := dict "root" $root "component" "history" "prefix" "history" }}
+{{- $claim := include "vcsched.historyClaim" . }}
+{{- with $claim }}
+apiVersion: v1
+kind: PersistentVolumeClaim
+{{ include "vcsched.metadata" $this }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec: {{ . }}
+---
+{{- end }}
+apiVersion: v1
+kind: Service
+{{ include "vcsched.metadata" (merge (dict "name" (include "vcsched.serviceName" (dict "root" . "ending" "history"))) $this) }}
+spec:
+  publishNotReadyAddresses: true # it answers during a gap, too
+  selector:
+    {{- include "vcsched.selector" $this | nindent 4 }}
+  ports:
+    - { name: http, port: 11252, targetPort: healthz }
+---
+{{ include "vcsched.deployment" $this }}
+      containers:
+        - {{ include "vcsched.container" $this | indent 10 | trim }}
+          command: [vcsched, history]
+          args:
+            - --address=:11252
+            - --reader=system:serviceaccount:{{ .Release.Namespace }}:{{ .Release.Name }}-scheduler
+            {{- if $custom.history_metrics_enable }}
+            - --listen-address=:8081
+            {{- end }}
+            {{- with $custom.history_retention_days }}
+            - --retention-days={{ int . }}
+            {{- end }}
+            {{- range include "vcsched.schedulerNames" . | fromJsonArray }}
+            - {{ print "--scheduler-name=" . | quote }}
+            {{- end }}
+            {{- range regexFindAll "--(gangs-from|default-queue|scheduler-name)[= ]\\S+" (include "vcsched.schedulerFlags" .) -1 }}
+            - {{ replace " " "=" . | quote }}
+            {{- end }}
+            {{- with $custom.scheduler_workload_kinds }}
+            - {{ print "--workload-kinds=" (toJson .) | quote }}
+            {{- end }}
+          env:
+            - name: VCSCHED_HISTORY_DATABASE
+              {{- with $custom.history_database_secret }}
+              valueFrom: { secretKeyRef: { name: {{ quote . }}, key: uri } }
+              {{- else }}
+              value: sqlite:////data/history.db
+              {{- end }}
+          ports:
+            - { name: metrics, containerPort: 8081 }
+            - { name: healthz, containerPort: 11252 }
+          volumeMounts:
+            - { name: {{ empty $claim | ternary "scratch" "data" }}, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        {{- if $claim }}
+        - { name: data, persistentVolumeClaim: { claimName: {{ print .Release.Name "-history" | quote }} } }
+        {{- else }}
+        - { name: scratch, emptyDir: {} }
+        {{- end }}
+        - { name: tmp, emptyDir: {} }
+{{- $scheduler := dict "podSelector" (dict "matchLabels" (include "vcsched.selector" (dict "root" . "component" "scheduler") | fromYaml)) }}
+{{- $ingress := list (dict "from" (list $scheduler) "ports" (list (dict "port" 11252))) }}
+{{ include "vcsched.surroundings" (merge (dict "port" 8081 "ingress" $ingress) $this) }}
+{{- if and .Values.network_policy.enable .Values.network_policy.egress }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "vcsched.metadata" (merge (dict "suffix" "-from-scheduler") $this) }}
+spec:
+  podSelector: {{ toJson $scheduler.podSelector }}
+  policyTypes: [Egress]
+  egress:
+    - to: [{ podSelector: { matchLabels: {{ include "vcsched.selector" $this | fromYaml | toJson }} } }]
+      ports: [{ port: 11252 }]
+{{- end }}
+{{- end }}

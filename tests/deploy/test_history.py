@@ -1,0 +1,42 @@
+"""What the chart renders for the history. tests/e2e/test_history.py has what depends on the cluster."""
+
+import yaml
+
+from tests.deploy.rendering import CHART, chart, rights
+from tests.deploy.test_chart import container
+from vcsched.cli.history import history
+
+HISTORY, CLAIM = "Deployment/vcsched-history", "PersistentVolumeClaim/vcsched-history"
+
+
+def test_one_replica_is_recreated_and_only_reads_the_cluster():
+    objects = chart()
+    spec, own = objects[HISTORY]["spec"], rights(objects["ClusterRole/vcsched-history"])
+
+    assert (spec["replicas"], spec["strategy"]) == (1, {"type": "Recreate"})
+    assert own < rights(objects["ClusterRole/vcsched-scheduler"])
+    assert {resource for _, resource, verb, _ in own if verb not in ("list", "watch")} == {"tokenreviews"}
+
+
+def test_the_values_of_a_release_without_history_give_the_same_objects():
+    new = [key for key in yaml.safe_load((CHART / "values.yaml").read_text())["custom"] if key.startswith("history_")]
+
+    assert chart(custom=dict.fromkeys(new)) == chart()  # null removes a key
+
+
+def test_a_named_class_gives_a_claim_and_a_database_secret_none():
+    assert chart(custom={"history_storage_class": "ssd"})[CLAIM]["spec"]["storageClassName"] == "ssd"
+
+    objects = chart(custom={"history_storage_class": "ssd", "history_database_secret": "db"})
+
+    assert CLAIM not in objects
+    assert container(objects[HISTORY])["env"][0]["valueFrom"] == {"secretKeyRef": {"name": "db", "key": "uri"}}
+
+
+def test_the_history_gets_the_schedulers_flags_that_define_a_job():
+    objects = chart(custom={"scheduler_name": ["a", "b"], "scheduler_extra_args": ["--default-queue", "q"]})
+
+    flags = history.make_context("history", [*container(objects[HISTORY])["args"], "--database=x"]).params
+
+    assert (flags["scheduler_names"], flags["default_queue"]) == (("a", "b"), "q")
+    assert flags["gangs_from"] == ("groups", "owners")

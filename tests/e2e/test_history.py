@@ -1,0 +1,102 @@
+"""The history on a real API server, with the chart's role and flags."""
+
+import json
+import subprocess
+from contextlib import closing
+
+import pytest
+import yaml
+
+from tests.deploy.rendering import CHART, chart
+from tests.deploy.test_chart import container
+from tests.e2e.cluster import SYSTEM
+from tests.e2e.conftest import OUR_ACCOUNT
+from tests.e2e.controllers.process import wait
+from tests.e2e.evicting import ADMIT_ALL, runs
+from tests.history.process import History, fetch
+from tests.programs import program
+from vcsched.history.access import AUDIENCE
+from vcsched.kube.keys import TOKEN_HEADER
+
+pytestmark = pytest.mark.controlplane
+
+NAME = "vcsched-history"
+
+
+@pytest.fixture
+def history(installed, kubectl, tmp_path):
+    objects, role = chart(), tmp_path / "role.yaml"
+    kinds = "ServiceAccount", "ClusterRole", "ClusterRoleBinding"
+    role.write_text(yaml.safe_dump_all(objects[f"{kind}/{NAME}"] for kind in kinds))
+    kubectl("apply", "-f", str(role))
+    kubeconfig, flags = installed.service_account_kubeconfig(SYSTEM, NAME), container(objects[f"Deployment/{NAME}"])
+    with closing(History(kubeconfig, tmp_path, f"sqlite:///{tmp_path}/history.db", *flags["args"])) as history:
+        history.start()
+        yield history
+    kubectl("delete", "-f", str(role))
+    assert "no right to list" not in history.log.read_text()
+
+
+def test_a_reclaim_is_recorded_and_its_beneficiary_named_to_who_may_see_it(cluster, daemon, history, kubectl, tmp_path):
+    def token(namespace, account, *flags):
+        return kubectl("create", "token", account, "-n", namespace, *flags).stdout.strip()
+
+    def evictions(**headers):
+        status, text = fetch(f"{scheduler.healthz}/history/job?namespace={home}&name=borrower", **headers)
+        entries = json.loads(text)["entries"] if status == 200 else []
+        return [(each["reason"], each["beneficiary"]) for each in entries if each["what"] == "evicted"]
+
+    home, other, audience = cluster.default_namespace, f"{cluster.default_namespace}-b", f"--audience={AUDIENCE}"
+    cluster.nodes(2, cpu=1)
+    cluster.queue("q1")
+    cluster.queue("q2")
+    cluster.gang("borrower", pods=2, min_member=1, cpu=1, queue="q1")
+    cluster.submit()
+    kubectl("-n", home, "create", "serviceaccount", "ada")
+    kubectl("-n", home, "create", "role", "ada", "--verb=list", "--resource=podgroups.scheduling.volcano.sh")
+    kubectl("-n", home, "create", "rolebinding", "ada", "--role=ada", f"--serviceaccount={home}:ada")
+    (tmp_path / "token").write_text(token(SYSTEM, OUR_ACCOUNT, audience))
+    flags = f"--history-url={history.url}", f"--history-token-file={tmp_path}/token"
+    scheduler = daemon(*flags, configuration=ADMIT_ALL)
+    cluster.wait(lambda: runs(cluster, "borrower") == 2)
+
+    try:
+        cluster.gang("owner", cpu=1, queue="q2", namespace=other)
+        cluster.submit()
+        wait(evictions, [("reclaim", f"{other}/owner")])
+    finally:
+        cluster.api.delete_all("Pod", other, gracePeriodSeconds="0")
+        cluster.api.delete_all("PodGroup", other)
+
+    assert evictions(**{TOKEN_HEADER: token(home, "ada")}) == [("reclaim", "another job")]
+    for wrong in ("", token(home, "ada", audience), token(SYSTEM, OUR_ACCOUNT)):
+        assert history.post("jobs", Authorization=f"Bearer {wrong}")[0] == 403
+
+    history.kill()
+    cluster.gang("later", cpu=1, queue="q2")
+    cluster.submit()
+    cluster.wait(lambda: runs(cluster, "later") == 1)
+    assert fetch(f"{scheduler.healthz}/history/jobs")[0] == 503
+
+
+def test_the_claim_comes_with_a_default_class_and_outlasts_it_and_the_release(installed, kubectl, tmp_path):
+    def helm(*arguments):
+        command = [program("helm"), *arguments, "-n", "claims", f"--kubeconfig={installed.admin}"]
+        return subprocess.check_output(command, env={"HOME": str(tmp_path)}, text=True)
+
+    values = "--set=custom.crds_enable=false,custom.controller_enable=false,custom.history_enable=true"
+    assert "history will not last" in helm("install", "claims", CHART, "--create-namespace", values)
+    meta = {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
+    installed.request("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": "none"})
+    try:
+        assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values")
+    finally:
+        kubectl("delete", "storageclass", "usual")
+    assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values")
+
+    helm("uninstall", "claims")
+
+    claim = installed.request("GET", "/api/v1/namespaces/claims/persistentvolumeclaims/claims-history")
+    assert "deletionTimestamp" not in claim["metadata"]
+    kubectl("-n", "claims", "patch", "pvc", "claims-history", "-p", '{"metadata": {"finalizers": null}}')
+    kubectl("-n", "claims", "delete", "pvc", "claims-history")

@@ -30,7 +30,13 @@ runs = Table(
     Index("runs_by_end", "ended"),
     Index("runs_by_namespace", "namespace", "ended"),
 )
-gaps = Table("gaps", SCHEMA, Column("since", Double, primary_key=True), Column("until", Double), Column("cause", Text))
+gaps = Table(
+    "gaps",
+    SCHEMA,
+    Column("since", Double, primary_key=True, autoincrement=False),
+    Column("until", Double),
+    Column("cause", Text),
+)
 objects = Table("objects", SCHEMA, Column("key", Text, primary_key=True), Column("body", JSON))
 namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
 coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))

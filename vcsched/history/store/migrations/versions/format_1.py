@@ -32,7 +32,12 @@ def upgrade() -> None:
         Index("runs_by_end", "ended"),
         Index("runs_by_namespace", "namespace", "ended"),
     )
-    op.create_table("gaps", Column("since", Double, primary_key=True), Column("until", Double), Column("cause", Text))
+    op.create_table(
+        "gaps",
+        Column("since", Double, primary_key=True, autoincrement=False),
+        Column("until", Double),
+        Column("cause", Text),
+    )
     op.create_table("objects", Column("key", Text, primary_key=True), Column("body", JSON))
     op.create_table("namespaces", Column("name", Text, primary_key=True))
     op.create_table("coverage", Column("since", Double), Column("seen", Double))

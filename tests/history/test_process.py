@@ -1,15 +1,22 @@
 """The process against the embedded API server, while it, its database or that server fails."""
 
+import asyncio
 import json
+import time
 from contextlib import closing
 
 import pytest
 
 from tests.e2e.controllers.process import wait
-from tests.history.conftest import SQLITE_ONLY
+from tests.history.conftest import SQLITE_ONLY, ask
 from tests.history.postgres import PASSWORD
 from tests.history.process import History, fetch
+from tests.history.served import sample
+from vcsched.history import recording, settings
 from vcsched.history.recording import NO_API, NO_DATABASE, NOT_RUNNING
+from vcsched.history.store.writes import write
+from vcsched.kube.http.client import Client
+from vcsched.kube.http.login import Login
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
@@ -96,3 +103,36 @@ def test_an_outage_of_the_api_server_is_a_gap_while_it_lasts_and_afterwards(serv
 
     wait(lambda: states(history), CAUGHT_UP)
     assert gaps(history) == [(NO_API, True)]
+
+
+@pytest.mark.parametrize("url", ["postgresql"], indirect=True)
+def test_old_jobs_expire_and_a_full_buffer_pauses_collecting(server, engine, postgres, monkeypatch, caplog):
+    monkeypatch.setattr(recording, "MOST_UNWRITTEN", -1)
+    monkeypatch.setattr(recording, "PERIOD_S", 0.05)
+    old = sample(time.time() - 2 * 86400)
+    write(engine, old)
+
+    def names():
+        return sorted(job.name for job in ask(engine, "jobs").jobs)
+
+    def story():
+        wait(names, ["serve"])
+        postgres.stop()
+        try:
+            server.create(World().pod("buffered"))
+            wait(lambda: f"a gap begins: {NO_DATABASE}" in caplog.text)
+            server.create(World().pod("listed"))
+        finally:
+            postgres.start()
+        wait(names, ["buffered", "listed", "serve"])
+
+    async def record():
+        client = Client(Login.load("", server.url))
+        await client.open()
+        running = asyncio.create_task(recording.Recording(engine, client, settings.Settings(retention_days=1)).run())
+        await asyncio.to_thread(story)
+        running.cancel()
+        await asyncio.gather(running, return_exceptions=True)
+        await client.close()
+
+    asyncio.run(record())

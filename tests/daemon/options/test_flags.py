@@ -40,6 +40,8 @@ def test_without_flags_everything_has_the_reference_s_default() -> None:
         "healthz_address": ":11251",
         "enable_healthz": False,
         "page_address": "",
+        "history_url": "",
+        "history_token_file": "",
         "enable_metrics": False,
         "enable_pprof": False,
         "priority_class": True,

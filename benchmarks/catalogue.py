@@ -17,6 +17,7 @@ from benchmarks.measures import (
     devices,
     divided,
     endtoend,
+    history,
     hopeless,
     idle,
     lone_pod,
@@ -95,6 +96,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "divided": divided.divided,
         "start": start.start,
         "owners": owners.owners,
+        "history": history.history,
     },
     "topology": {
         "placement": topology.placement,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 import click
@@ -14,10 +15,11 @@ from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
 from vcsched.cli.submit import checks, manifest, options
 from vcsched.cli.workloads import Found
+from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.kinds import JOB
-from vcsched.kube.workloads.outline import Obj
+from vcsched.kube.workloads.outline import Obj, at
 
 
 @click.command(
@@ -87,6 +89,7 @@ def create(objects: list[Obj], wanted: Obj) -> tuple[Found, Obj]:
             if not wanted["force"]:
                 raise click.ClickException(printable(f"the job cannot run: {never} (--force submits it anyway)"))
             planned = {"never": never}
+        _name_user(cluster, objects[0])
         return Found(JOB, JOB.resource("v1"), _post(cluster, objects)), planned
 
 
@@ -122,6 +125,17 @@ def _try(objects: list[Obj], daemon: str, token: str, output: str) -> None:
         say(f"the job cannot run: {never}")
     if not all(each["starts"] for each in planned):
         raise SystemExit(1)
+
+
+def _name_user(cluster: Cluster, job: Obj) -> None:
+    """Annotate the pods with the user's name for the history, because Kubernetes does not record who made a Job."""
+    api = "authentication.k8s.io/v1"
+    with suppress(ApiError):
+        review = cluster.request(
+            "POST", f"/apis/{api}/selfsubjectreviews", {"apiVersion": api, "kind": "SelfSubjectReview"}
+        )
+        if user := at(review, "status.userInfo.username"):
+            job["spec"]["template"]["metadata"]["annotations"][keys.USER] = user
 
 
 def _post(cluster: Cluster, objects: list[Obj]) -> Obj:

@@ -35,8 +35,6 @@ def records():
         add_job(
             batch, f"old/j{number}", now - 240 * HOUR, now - 239 * HOUR, user=ODD, message="\x1b[2J"
         ).kind = "Solver"
-    for node in World().nodes(2, cpu=8, resources={"nvidia.com/gpu": 4}):
-        batch.objects[f"Node/{node['metadata']['name']}"] = node
     return batch
 
 

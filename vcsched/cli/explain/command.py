@@ -66,8 +66,10 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
     is_whole = about.kind != "pod" or job.get("kind") == "Pod"
     if is_whole and job.get("state") in ("Failed", "Completed") and output in ("table", "wide"):
         with suppress(click.ClickException):
-            show_timeline(find_timeline(Target("job", job["name"], job["kind"]), namespace, daemon, token), output)
-            return
+            timeline = find_timeline(Target("job", job["name"], job["kind"]), namespace, daemon, token)
+            if timeline["job"]["state"] == job["state"]:  # the history may lag behind
+                show_timeline(timeline, output)
+                return
     show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
 
 

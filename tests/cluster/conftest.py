@@ -4,16 +4,16 @@ import json
 
 import pytest
 
-from tests.cluster.kubectl import IMAGE, JOBS, ROOT, SLOT, SYSTEM, get, kubectl, name_of
+from tests.cluster.kubectl import IMAGE, JOBS, OTHER, ROOT, SLOT, SYSTEM, get, kubectl, name_of
 
 collect_ignore_glob = [] if IMAGE else ["test_*.py"]
 
 
 @pytest.fixture(scope="module")
 def empty_cluster():
-    """The tests delete the CRDs and both namespaces afterwards, so they refuse a cluster that has any of them."""
+    """The tests delete the CRDs and their namespaces afterwards, so they refuse a cluster that has any of them."""
     names = [name_of(each) for kind in ("crd", "namespaces") for each in get(kind)]
-    if taken := [name for name in names if name in (SYSTEM, JOBS) or name.endswith(".volcano.sh")]:
+    if taken := [name for name in names if name in (SYSTEM, JOBS, OTHER) or name.endswith(".volcano.sh")]:
         pytest.exit(f"the cluster has {taken[0]}; these tests need one without Volcano or vcsched", 2)
     node = name_of(next(node for node in get("nodes") if not node["spec"].get("taints")))
 
@@ -26,7 +26,7 @@ def empty_cluster():
     kubectl("create", "namespace", SYSTEM, "--save-config")
     kubectl("label", "namespace", SYSTEM, "pod-security.kubernetes.io/enforce=restricted")
     yield
-    kubectl("delete", "namespace", JOBS)
+    kubectl("delete", "namespace", JOBS, OTHER, "--ignore-not-found")
     kubectl("delete", "--ignore-not-found", "-k", ROOT / "deploy" / "first")
     offer(None)
 

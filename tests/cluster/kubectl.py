@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 IMAGE = os.environ.get("VCSCHED_TEST_IMAGE", "")
 VCSCHED = str(Path(sys.executable).with_name("vcsched"))
-SYSTEM, JOBS = "volcano-system", "vcsched-test"
+SYSTEM, JOBS, OTHER = "volcano-system", "vcsched-test", "vcsched-test-other"
 SLOT = "vcsched.io/test-slot"
 """An extended resource, of which one node gets 8: the cluster is full when the tests say so, whatever its size."""
 

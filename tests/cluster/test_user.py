@@ -6,6 +6,7 @@ import pty
 import signal
 import subprocess
 import urllib.request
+from contextlib import contextmanager
 
 import pytest
 
@@ -26,7 +27,7 @@ from tests.cluster.kubectl import (
 )
 from tests.cluster.test_helm import helm, install, phase, vcjob
 
-GPU = "vcsched.io/test-gpu"
+GPU = "test.vcsched.io/gpu"
 POD = f"--image {IMAGE} --cpu 10m --gpu-resource {GPU}"
 TRAIN = """
 import os, signal, sys, time
@@ -52,7 +53,13 @@ class User:
 
 @pytest.fixture(scope="module")
 def user(empty_cluster, tmp_path_factory):
-    """Two nodes have one GPU each."""
+    with granted(tmp_path_factory.mktemp("user") / "kubeconfig") as made:
+        yield made
+
+
+@contextmanager
+def granted(path, *flags):
+    """Install the chart, and yield a user whose kubeconfig is at `path`. Two nodes have one GPU each."""
 
     def offer(count):
         patch = json.dumps({"status": {"capacity": {GPU: count}, "allocatable": {GPU: count}}})
@@ -61,13 +68,12 @@ def user(empty_cluster, tmp_path_factory):
 
     offer("1")
     grant = {"namespace": JOBS, "subjects": [{"kind": "ServiceAccount", "name": "user", "namespace": JOBS}]}
-    install("--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1")
+    install("--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1", *flags)
     leader()
     kubectl("create", "serviceaccount", "user")
     config = json.loads(kubectl("config", "view", "--minify", "--flatten", "-o", "json"))
     config["users"][0]["user"] = {"token": kubectl("create", "token", "user").strip()}
     config["contexts"][0]["context"]["namespace"] = JOBS
-    path = tmp_path_factory.mktemp("user") / "kubeconfig"
     path.write_text(json.dumps(config))
     yield User(path)
     helm("uninstall", "vcsched")
@@ -75,14 +81,19 @@ def user(empty_cluster, tmp_path_factory):
     offer(None)
 
 
-def test_a_job_on_two_nodes_with_a_volume_is_followed_through_an_eviction(user, tmp_path):
+def prepare_data():
+    """Create what `TRAIN` reads, and return the options of `submit` for it."""
     both, size = {"accessModes": ["ReadWriteMany"], "storageClassName": ""}, {"storage": "1Mi"}
     volume = both | {"capacity": size, "hostPath": {"path": "/tmp"}}
     claim = both | {"resources": {"requests": size}, "volumeName": JOBS}
     for kind, spec in ("PersistentVolume", volume), ("PersistentVolumeClaim", claim):
         apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": JOBS}, "spec": spec})
     kubectl("create", "secret", "generic", "words", "--from-literal=WORD=hello")
-    data, out = f"--volume {JOBS}:/data:ro --workdir /data --secret words --secret words:/keys", tmp_path / "out"
+    return f"--volume {JOBS}:/data:ro --workdir /data --secret words --secret words:/keys"
+
+
+def test_a_job_on_two_nodes_with_a_volume_is_followed_through_an_eviction(user, tmp_path):
+    data, out = prepare_data(), tmp_path / "out"
 
     submit = user.start(out, f"submit {POD} {data} --name train --pods 2 --gpus 1 --time 1h -f python -uc", TRAIN)
     wait(lambda: out.read_text().count("] /data True hello hello\n") == 2 or submit.poll())
@@ -161,6 +172,7 @@ def test_the_user_reads_and_suspends_a_vcjob_and_finds_it_on_the_page(user):
             assert text in urllib.request.urlopen(url + path).read()
     assert user.run("suspend mine").stdout == "vcjob/mine suspended\n"
     wait(lambda: phase("mine") == "Aborted")
+    wait(lambda: "vcjob/mine" in user.run("jobs --state suspended").stdout)
 
 
 @pytest.mark.usefixtures("user")

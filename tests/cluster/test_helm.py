@@ -107,7 +107,7 @@ def test_install_train_upgrade_and_uninstall():
         apply(lost)
     assert pods_of_long() == before
     ours = live("app.kubernetes.io/name=vcsched", SYSTEM)
-    assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in ours] == [0] * 4
+    assert [pod["status"]["containerStatuses"][0]["restartCount"] for pod in ours] == [0] * 5
 
     helm("uninstall", "vcsched", "--wait")
     wait(lambda: not get("pods", namespace=SYSTEM))

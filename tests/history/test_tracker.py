@@ -118,6 +118,16 @@ def test_a_name_that_is_used_again_is_a_new_job(world):
     assert [(job.state, job.cpu_hours) for job in world.ask("jobs").jobs] == [("Running", 2), ("Cancelled", 2)]
 
 
+def test_a_pod_that_names_an_owner_in_another_namespace_is_billed_to_its_own(world):
+    job, *_ = run_job(world)
+    pod = world.pod("copy", namespace="other", owner=job, node="n-0", cpu=5)
+    pod["metadata"]["creationTimestamp"] = stamp_of(world.now)
+    world.sync()
+    world.now += HOUR
+
+    assert {row.key: row.cpu_hours for row in world.ask("usage", by="namespace").rows} == {"default": 4, "other": 5}
+
+
 def test_a_suspended_job_has_not_ended(world):
     job, *pods = run_job(world)
     job["spec"]["suspend"] = True

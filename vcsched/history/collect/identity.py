@@ -104,9 +104,12 @@ def _derived(known: Catalogue, member: Member, queue_of_pod: str) -> Identity:
 
 def _completed(known: Catalogue, found: Identity, obj: Object) -> Identity:
     named = known.by_uid.get(found.key, obj).metadata
+    if named.namespace != obj.metadata.namespace:  # a copied manifest may name an owner in another namespace
+        found.key, found.owner, named = obj.metadata.uid, "", obj.metadata
     found.labels = obj.metadata.labels | found.labels | named.labels
     found.user = obj.metadata.annotations.get(keys.USER) or found.user or found.labels.get(keys.USER, "")
-    found.anchors = [uid for uid in (found.key, found.owner, *found.anchors) if uid in known.by_uid]
+    anchors = [known.by_uid[uid].metadata for uid in (found.key, found.owner, *found.anchors) if uid in known.by_uid]
+    found.anchors = [each.uid for each in anchors if each.namespace == named.namespace]
     found.owner = next((uid for uid in (found.key, found.owner) if known.summary(uid) is not None), "")
     return found
 

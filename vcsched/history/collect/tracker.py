@@ -174,7 +174,10 @@ class Tracker:
     def _refresh(self, now: float, gap: float | None) -> None:
         while self._changed:
             job = self._jobs[key := self._changed.pop()]
-            jobs.refresh(job, self._members[key].values(), self._known, now, gap)
+            try:
+                jobs.refresh(job, self._members[key].values(), self._known, now, gap)
+            except Exception:
+                log.exception("the state of job %s/%s could not be recorded", job.namespace, job.name)
             job.is_tracked = bool(self._members[key] or job.progress.anchors)
             if not job.is_tracked:
                 self._batch.jobs[job.uid] = replace(job, progress=Progress())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from benchmarks import small, startup
+from benchmarks import small, startup, teams_cost
 from benchmarks.campus import measure as campus
 from benchmarks.campus import memory, questions, restricted
 from benchmarks.cloud import measure as cloud
@@ -110,7 +110,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "packing-shares": sharing.mixes,
     },
     "trace": {"waiting": waiting.waiting, "teams": teams.teams},
-    "replay": {"openb": replay.openb, "month": replay.month},
+    "replay": {"openb": replay.openb, "month": replay.month, "teams-cost": teams_cost.teams},
     "e2e": {
         "startup": startup.startup,
         "lone-pod": lone_pod.lone_pod,
@@ -137,6 +137,7 @@ TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
     },
     "444572a": {
         ("e2e", "startup"): {"CPU to the first bind": 1 / 2, "CPU of jobs": 1 / 5},
+        ("replay", "teams-cost"): {"four days": 1 / 10},
         ("cloud", "shipped"): {"steady session": 1 / 8},
         ("cloud", "evict-pods"): {
             "steady session": 1 / 10,

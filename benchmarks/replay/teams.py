@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from benchmarks.figures import Figure, amount
 from benchmarks.replay.waiting import SHIPPED
+from benchmarks.teams_cost import FOLDER
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import HOUR_S, History
 from vcsched.cli.replay.sources import read
@@ -28,7 +29,6 @@ from vcsched.framework.registry import Registry
 from vcsched.kube.objects import Node, Queue
 from vcsched.model.amounts import resources
 
-FOLDER = Path(os.environ.get("TEAMS") or Path(__file__).parents[3] / "shared" / "traces" / "teams")
 CONFIGURATIONS = ("shipped", "reclaim", "gangreclaim")
 PERIOD_S = 300.0
 LARGE_PODS = 4  # a gang's pods have 8 GPUs each

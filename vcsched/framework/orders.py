@@ -207,7 +207,8 @@ def revalidate_lines(ssn: Session) -> None:
 def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Queue], bool]) -> dict[Queue, Job]:
     """Return for each queue that `of` accepts its first pending job in job order that `accepts` accepts.
 
-    Where the job order is cached, a line of blocked jobs is read only up to its first accepted job.
+    Where the job order is cached, a line of blocked jobs is read only up to its first accepted job, or up to the
+    best of the other lines.
     """
     cluster, key = ssn.cluster_state, ssn.job_order.sort_key()
     first: dict[Queue, Job] = {}
@@ -226,6 +227,7 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
             offer(job)
     place = _with_defaults(key) if key is not None and ssn.job_order.lasts else None
     revalidate_lines(ssn)
+    best: dict[Queue, tuple[Any, ...]] = {}
     for queue, line in ssn.blocked_jobs.lines():
         if not of(queue):
             continue
@@ -233,9 +235,11 @@ def first_pending(ssn: Session, accepts: Callable[[Job], bool], of: Callable[[Qu
             for job in line:
                 offer(job)
         else:
-            for _, job in line.in_order(place):
-                if offer(job):
+            for position, job in line.in_order(place):
+                if queue in best and best[queue] <= position:
                     break
+                if offer(job):
+                    best[queue] = position
     return first
 
 

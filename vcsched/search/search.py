@@ -138,8 +138,7 @@ class NodeSearch:
         if state is None or not state.is_near():
             return self.state(ask)
         try:
-            for row in rows:
-                state.refresh_row(ask, row, scored=scored)
+            state.refresh_rows(ask, list(rows), scored=scored)
         except BaseException:
             self._forget(ask.shape)
             raise

@@ -36,7 +36,9 @@ if TYPE_CHECKING:
 OWN_BYTES, ANSWER_BYTES = 12 << 10, 250  # memory besides the columns: fixed, and for each cached answer
 # The most changed rows that `pick` updates one by one. That costs 1 µs a row, and all rows at once half a millisecond.
 MOVE_LIMIT = 256
-MANY = 8  # if more than one row in this many has changed, all rows are recomputed
+# If more than one row in this many has changed, all are recomputed by sample. Live filters need columns by row anyway.
+MANY = 8
+FEW_LIVE = 4  # job filters take as long for this many rows, one by one, as for all rows at once
 FEW = 16  # if fewer than one row in this many is feasible, the other rows are scored only when they are read
 
 
@@ -93,7 +95,7 @@ class ShapeState:
                 many = room.all_since(self._room_at) if few is None else None
                 if few is not None:
                     self._repair(ask, few)
-                elif many is None or self.room.weighs_all or MANY * len(many) > self.n:
+                elif many is None or self.room.weighs_all or (MANY * len(many) > self.n and not self.live.filters):
                     self._ask_room(ask)
                 else:
                     self._repair_many(ask, many)
@@ -101,19 +103,23 @@ class ShapeState:
             self.changed += 1
 
     def is_near(self) -> bool:
-        """Return whether `refresh_row` is enough to read a row: at most free resources have changed since the last
+        """Return whether `refresh_rows` is enough to read a row: at most free resources have changed since the last
         `refresh`, and no rule makes one row depend on others."""
         if self.room.weighs_all or self.live.looks_far or self.n != self.cluster_state.nodes.n:
             return False
         return self.node.is_current and not self.node.watches and self._node_changed == self.node.changed
 
-    def refresh_row(self, ask: Ask, row: int, *, scored: bool) -> None:
-        """Bring one row up to date, including its total score if `scored`. Requires `is_near`."""
-        if self._room_at != self.cluster_state.room_log.position:
+    def refresh_rows(self, ask: Ask, rows: list[int], *, scored: bool) -> None:
+        """Bring some rows up to date, including their total scores if `scored`. Requires `is_near`."""
+        for row in rows if self._room_at != self.cluster_state.room_log.position else ():
             takes = self._judge_room(ask, row)
             if scored:
                 self._score_room(ask, row, takes)
-        self.live.judge(ask, self.cluster_state, row)
+        if len(rows) > FEW_LIVE and self.live.is_vectorised:
+            self.changed += self.live.refresh(ask, self.cluster_state)
+            return
+        for row in rows:
+            self.live.judge(ask, self.cluster_state, row)
 
     def pick(self, ask: Ask, chance: Callable[[int], int]) -> int:
         """Return the best row whose idle resources fit the task, updating only `tops`. This is the fast path of a

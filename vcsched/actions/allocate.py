@@ -94,9 +94,9 @@ class Allocate:
                     self._overused(ssn, queue, chosen, turns)
                 elif tasks := work.get(chosen) or self._begin(ssn, chosen):
                     work[chosen] = tasks
-                    before = ssn.cluster_state.changes
+                    before = len(chosen.pending)
                     more = self._place(ssn, chosen, tasks)
-                    if ssn.cluster_state.changes != before:
+                    if len(chosen.pending) < before and ssn.job_ready(chosen):
                         turns.served(queue)
             if not is_overused:
                 turns.again(queue, chosen if more else None)

@@ -188,8 +188,10 @@ class Statement:
         """Send the binds and evictions. Pipelined tasks hold their resources only until the session ends."""
         ssn = self._ssn
         lost: dict[str, str] | None = None
+        is_lasting = False
         for op in self.ops:
             task: Task = op.task
+            is_lasting = is_lasting or op.kind != PIPELINE
             task.attempt = None
             op.state = COMMITTED
             if op.kind == ALLOCATE:
@@ -206,7 +208,7 @@ class Statement:
                     ssn.cache.evictor.evict(task, op.reason, self.beneficiary, lost.get(task.job_key, ""))
                 if op.node is not None:
                     ssn.cluster_state.freed_log.rows.append(op.node.row)
-        if self.ops:
+        if is_lasting:  # otherwise every session repeats it, and would retry all that failed
             ssn.committed([op.task for op in self.ops if op.kind == ALLOCATE])
         self.ops = []
 

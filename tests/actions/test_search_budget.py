@@ -1,11 +1,15 @@
-"""Victim searches that fail share a budget, and hold up neither the session nor a job that can be helped."""
+"""Searches that start no job share a budget, and hold up neither the session nor a job that can be helped."""
 
 from __future__ import annotations
 
 import pytest
 
 from tests.harness import SessionWorld
+from tests.matrix.cluster import Cluster
+from tests.matrix.configuration import configuration
+from tests.matrix.needs import VgpuMemory
 from vcsched.framework.search_budget import SearchBudget
+from vcsched.kube import keys
 
 HOPELESS = 12
 PREEMPT = """
@@ -80,3 +84,92 @@ def test_a_failed_search_is_repeated_although_new_ones_keep_exceeding_the_budget
                 turns.append(search)
 
     assert turns.count("old") == 6
+
+
+def test_a_costly_search_is_not_repeated_after_every_change_but_within_half_a_minute():
+    world = SessionWorld(PREEMPT)
+    world.priority_class("high", 100)
+    world.nodes(150, cpu=1)
+    for number in range(150):
+        world.running(f"busy{number}", on=f"n-{number}", cpu=1)
+    urgent(world, "large", pods=151, cpu=1)
+    assert steps_of_session(world) > 0
+    assert steps_of_session(world) == 0
+
+    world.node("added", cpu=1)
+    world.now += 30
+    world.session()
+
+    assert len(world.evicted()) == 150
+
+
+def test_a_search_through_domains_continues_in_the_next_session():
+    cluster = Cluster(configuration(evicts="preempt"))
+    for rack in "abcd":
+        cluster.node(rack, cpu=3, labels={"rack": rack})
+        cluster.gang(f"low-{rack}", cpu=2, priority_class="low", node_selector={"rack": rack})
+    for rack in "abc":  # amounts do not show that these racks are of no use
+        cluster.gang(f"port-{rack}", cpu=1, priority_class="high", node_selector={"rack": rack}, ports=[80])
+    cluster.step(times=3)
+    cluster.scheduler.search_budget = SearchBudget(1)
+    urgent(cluster, "train", cpu=2, ports=[80], group_annotations={keys.TOPOLOGY_REQUIRED: "rack"})
+
+    cluster.step(0, times=3)  # without time, the budget does not grow
+    assert not cluster.victims
+    cluster.step(0, times=2)
+    assert [victim.node for victim in cluster.victims] == ["d"]
+    cluster.settle()
+
+    assert cluster.nodes_of("train") == ["d"]
+
+
+def test_reservation_plans_beyond_the_budget_are_made_in_the_next_sessions():
+    cluster = Cluster(configuration())
+    cluster.nodes(12, cpu=1)
+    for number in range(12):
+        cluster.gang(f"busy{number}", cpu=1)
+    cluster.step(times=2)
+    for team in "abc":
+        cluster.queue(team)
+        cluster.gang(team, pods=2, cpu=1, queue=team, min_resources=None)
+    cluster.step()
+    cluster.scheduler.search_budget = SearchBudget(1)
+
+    reserved = []
+    for seconds in (3600, 0, 0):
+        cluster.step(seconds)
+        reserved.append(sum(cluster.job(team).reserved is not None for team in "abc"))
+
+    assert reserved == [1, 2, 3]
+
+
+def test_pods_of_other_pools_are_not_tried_as_victims_for_a_shared_gpu():
+    def steps_beside(others):
+        cluster = Cluster(configuration(plugins=VgpuMemory.plugins, evicts="gangpreempt"))
+        for number in range(others):
+            cluster.node(f"cpu{number}", cpu=1, labels={"pool": "cpu"})
+            cluster.gang(f"batch{number}", cpu=1, priority_class="low", node_selector={"pool": "cpu"})
+        cluster.vgpus(cluster.node("shared", cpu=8, labels={"pool": "gpu"}), 2, memory=16_000)
+        card = {"requests": {keys.VGPU_NUMBER: 1, keys.VGPU_MEMORY: 10_000}, "node_selector": {"pool": "gpu"}}
+        cluster.gang("notebooks", pods=2, min_member=1, priority_class="low", min_resources=None, **card)
+        cluster.step(times=3)
+        urgent(cluster, "new", **card)
+        cluster.settle()
+        assert cluster.nodes_of("new") == ["shared"]
+        return cluster.scheduler.search_budget.other_steps
+
+    assert steps_beside(20) == steps_beside(1)
+
+
+def test_pods_that_wait_for_terminating_ones_do_not_make_failed_searches_repeat(world):
+    world.scheduler.search_budget = SearchBudget()
+    world.node("small", cpu=2)
+    world.pod("leaving", node="small", cpu=1)["metadata"]["deletionTimestamp"] = "2027-01-15T08:00:30Z"
+    world.gang("elastic", pods=2, min_member=1, cpu=1)
+    world.session(3)
+    log = world.cache.cluster_state.room_log
+    before = log.position
+
+    world.session()
+
+    assert 0 < log.position - before < HOPELESS

@@ -20,11 +20,9 @@ MAX_AGE_S = 30.0
 """How long a failure counts. Time itself changes some answers, such as the back-off between queues that reclaim from
 each other."""
 
-_ANY = -1
-
 
 class _Failure(NamedTuple):
-    changes: int  # `ClusterState.changes` at the time, or `_ANY`
+    changes: int  # `ClusterState.changes` at the time
     basis: Hashable  # what the answer depends on beside the nodes; None: anything
     position: int  # in the log of the index
     pipelined: IntArray  # rows where other tasks were pipelined, which ends with the session
@@ -42,6 +40,7 @@ class FailedAttempts:
     def __init__(self) -> None:
         self._failures: dict[Hashable, _Failure] = {}
         self.deferrals: dict[Hashable, Deferral | None] = {}  # told to the equal jobs that are not tried
+        self._paused: set[Hashable] = set()
         self._until = 0.0
 
     def begin(self, ssn: Session) -> None:
@@ -49,6 +48,7 @@ class FailedAttempts:
         if self._until <= ssn.steady:
             self._until = ssn.steady + MAX_AGE_S
             self._failures.clear()
+            self._paused.clear()
             self.deferrals.clear()
 
     def add(self, ssn: Session, key: Hashable, index: VictimIndex | None = None, queue: Queue | None = None) -> None:
@@ -62,18 +62,17 @@ class FailedAttempts:
             pipelined = state.nodes.pipelined[PODS, : state.nodes.n].nonzero()[0]
             self._failures[key] = _Failure(state.changes, _basis(ssn, index, queue), index.position(), pipelined)
 
-    def pause(self, ssn: Session, key: Hashable, *, wakes: bool = True) -> None:
-        """Record an attempt that is not worth repeating after every change. It stands until the table is emptied, and
-        with `wakes` a session runs then."""
-        if ssn.cluster_state.uses_caches:
-            self._failures[key] = _Failure(_ANY, None, 0, np.zeros(0, dtype=np.int64))
-            if wakes:
-                ssn.wake_in(self._until - ssn.steady)
+    def pause(self, key: Hashable) -> None:
+        """Let a recorded attempt stand until the table is emptied: it is too costly to repeat after every change."""
+        if key in self._failures:
+            self._paused.add(key)
 
     def stands(self, ssn: Session, key: Hashable) -> bool:
-        """Return whether the attempt has failed, and nothing has changed since."""
+        """Return whether the attempt has failed, and nothing has changed since or it is paused."""
         failure = self._failures.get(key)
-        return failure is not None and failure.changes in (_ANY, ssn.cluster_state.changes)
+        if failure is None:
+            return False
+        return failure.changes == ssn.cluster_state.changes or (key in self._paused and ssn.search_budget.put_off())
 
     def rows_to_repeat(self, ssn: Session, key: Hashable, index: VictimIndex, queue: Queue, rows: IntArray) -> IntArray:
         """Return those of the rows on which the attempt could succeed now."""

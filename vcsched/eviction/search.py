@@ -33,6 +33,7 @@ from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
+from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature, standing, task_signature
 from vcsched.model.status import PIPELINED
 from vcsched.placement.backtracking import order_matters
@@ -60,8 +61,8 @@ PRICED_NODES = 64
 LARGE_PLAN = 32
 """A deferred plan with more pods and victims than this is not made again after every change."""
 
-MANY_DRY_RUNS = 2_000
-"""A gang whose dry runs have evicted this many pods without a plan is not tried again for a while."""
+MANY_STEPS = 500
+"""Nor is a search that has failed after more steps than this (see `framework.search_budget`)."""
 
 PARTNER_SCORE = 1e9
 """Added to the score of a node with further pods of a segment or sub-group that has lost one to the same job."""
@@ -75,6 +76,7 @@ class VictimSearch:
 
     def __init__(self) -> None:
         self._failed = FailedAttempts()
+        self._searched: dict[Job, set[str]] = {}  # the domains that an interrupted search has ruled out
         self._free: dict[Shape, IntArray] = {}
         self._free_at = -1, -1
         self._partner_rows: set[int] = set()
@@ -84,6 +86,7 @@ class VictimSearch:
         self.ssn, self.rules = rules.ssn, rules
         self._committer = EvictionCommitter(rules.ssn, rules.action, reprieves=self.reprieves())
         self._failed.begin(rules.ssn)
+        self._searched = {job: names for job, names in self._searched.items() if job.pending}
         self._planner: GangPlanner | None = None
 
     def end(self) -> None:
@@ -103,19 +106,18 @@ class VictimSearch:
         before = job.deferral
         search = self.rules.action, signature
         if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search):
-            start = self._steps()
+            start = steps_taken(ssn)
             self._for_job(job, signature)
-            if not job.counts[PIPELINED] and ssn.cluster_state.uses_caches:
-                ssn.search_budget.failed(search, self._steps() - start)
+            if not job.counts[PIPELINED]:
+                ssn.search_budget.failed(search, steps := steps_taken(ssn) - start)
+                if steps > MANY_STEPS and job not in self._searched:
+                    self._failed.pause(signature)
             self._failed.deferrals[signature] = job.deferral
         job.deferral = self._failed.deferrals.get(signature) or job.deferral
         if job.deferral is not None and job.deferral.holds(ssn.now):
             ssn.wake_at(job.deferral.until)
             if before is None or not before.holds(ssn.now):
                 ssn.accounting.touch(job)
-
-    def _steps(self) -> int:
-        return self.ssn.cluster_state.room_log.position + (self._planner.considered if self._planner else 0)
 
     def _for_job(self, job: Job, signature: Hashable) -> None:
         ssn = self.ssn
@@ -152,11 +154,12 @@ class VictimSearch:
     def _for_whole_gang(self, job: Job, tasks: list[Task], signature: Hashable) -> None:
         planner = self._planner = self._planner or GangPlanner(self.rules)
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
-        statement = planner.plan(job, tasks)
+        searched = self._searched.pop(job, set())
+        statement = planner.plan(job, tasks, searched)
         if self._is_deferred(job, statement, signature) or self._committer.settle(statement, job, is_reprieved=True):
             return
-        if planner.evictions > MANY_DRY_RUNS:
-            self._failed.pause(self.ssn, signature)
+        if planner.is_interrupted:
+            self._searched[job] = searched
         else:
             self._failed.add(self.ssn, signature)
 
@@ -169,10 +172,9 @@ class VictimSearch:
             return False
         is_large = len(statement.ops) > LARGE_PLAN
         statement.rollback()
+        self._failed.add(self.ssn, signature)
         if is_large:
-            self._failed.pause(self.ssn, signature, wakes=False)
-        else:
-            self._failed.add(self.ssn, signature)
+            self._failed.pause(signature)
         return True
 
     def _is_limited_by_node(self, task: Task) -> bool:
@@ -283,7 +285,11 @@ class VictimSearch:
         one plan. It competes with the plans of the candidate nodes, whose victims count against the limit as well.
         """
         ssn = self.ssn
-        has_a_node = len(self.free_rows(ctx.ask)) > 0
+        free, (index, kinds) = self.free_rows(ctx.ask), self.rules.index(ctx.ask)
+        has_a_node = len(free) > 0
+        is_all_reserved = has_a_node and ssn.reserved_against is not None and ssn.reserved_against(ctx.ask, free).all()
+        if is_all_reserved and not index.could_fit(ssn, ctx.ask, kinds):
+            return False
         while True:
             trial = ssn.statement()
             units = evict_within_limit(ctx, trial, limit)

@@ -98,11 +98,13 @@ class WithoutLeaving:
                 tasks += node.tasks.values()
             self._leaving = [t for t in tasks if t.status == RELEASING and not (t.hidden or t.lingers)]
 
-    def __enter__(self) -> None:
+    def __enter__(self) -> bool:
+        """Hide them, and return whether there are any."""
         for task in self._leaving:
             self._accounting.place(task, RELEASING, task.node, hidden=True)
         if self._kinds:
             self._kinds = [kind for kind in self._kinds if kind.hide_leftovers(self._node)]
+        return bool(self._leaving or self._kinds)
 
     def __exit__(self, _kind: object, _error: object, _traceback: object) -> None:
         for kind in self._kinds:
@@ -115,10 +117,13 @@ def takes(ssn: Session, ask: Ask, node: Node) -> bool:
     """Return whether the task fits the node without a further eviction, once its terminating pods are gone."""
     if not has_room(ssn, ask.task, node):
         return False
-    if not ssn.search.reasons_at(ask, node.row, room=False):
-        return True
-    with WithoutLeaving(ssn, node, ask):
-        return not ssn.search.reasons_at(ask, node.row, room=False)
+    return not ssn.search.reasons_at(ask, node.row, room=False) or _passes_later(ssn, ask, node)
+
+
+def _passes_later(ssn: Session, ask: Ask, node: Node) -> bool:
+    """Return whether filters that refuse a node now will accept it once its terminating pods are gone."""
+    with WithoutLeaving(ssn, node, ask) as differs:
+        return differs and not ssn.search.reasons_at(ask, node.row, room=False)
 
 
 def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: NodeSet = ALL_NODES) -> Node | None:
@@ -137,9 +142,11 @@ def free_node(ssn: Session, ask: Ask, rows: IntArray | None = None, within: Node
     leaving = state.future_ok & ~state.node.refused & (nodes.releasing[PODS, : nodes.n] > 0)
     if not np.count_nonzero(leaving):
         return None
-    candidates: list[int] = ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0])).tolist()
-    for row in candidates:
-        node = ssn.cluster_state.node_at[row]
-        if node is not None and takes(ssn, ask, node):
+    candidates = ssn.search.tolerable(ask, room=True, rows=within.among(leaving.nonzero()[0]))
+    if ssn.reserved_against is not None:
+        candidates = candidates[~ssn.reserved_against(ask, candidates)]
+    for row in candidates.tolist():
+        node: Node | None = ssn.cluster_state.node_at[row]
+        if node is not None and _passes_later(ssn, ask, node):
             return node
     return None

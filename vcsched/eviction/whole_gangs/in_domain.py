@@ -33,12 +33,19 @@ MOST_FURTHER: Final = 256
 MOST_DRY_RUNS: Final = 48
 """Enumerated sets that are tried for one number of broken gangs."""
 
+MOST_FAILURES: Final = 2 * MOST_DRY_RUNS
+"""After so many enumerated sets have failed in a domain, none that break more gangs are tried."""
+
+PLACEMENT_STEPS: Final = 10
+"""The cost of asking the placer, beside its changes, in the steps of `framework.search_budget`."""
+
 ENOUGH_PLANS: Final = 8
 """Enumerated sets that are compared once they have succeeded."""
 
 
 class InDomain:
-    """The search in one node set. `place` pipelines the pods there and returns the statement, or None."""
+    """The search in one node set. `place` pipelines the pods there and returns the statement, or None.
+    `is_long` ends the enumeration."""
 
     def __init__(
         self,
@@ -48,11 +55,13 @@ class InDomain:
         minimum: int,
         nodes: NodeSet,
         place: Callable[[], Statement | None],
+        is_long: Callable[[], bool],
     ) -> None:
         self._ssn, self._rules, self._ctx = rules.ssn, rules, ctx
-        self._shapes, self._minimum, self._nodes, self._place = shapes, minimum, nodes, place
+        self._shapes, self._minimum, self._nodes, self._place_pods = shapes, minimum, nodes, place
+        self._is_long = is_long
         self._slots_decide = True  # whether enough slots have always been enough for the pods
-        self.evictions = 0  # made in dry runs
+        self._failures = 0  # of the dry runs of enumerated sets
 
     def cheapest(self, offers: list[Offer], enumeration: Enumeration, highest: float) -> GangPlan | None:
         """Return the cheapest plan that takes no priority above `highest`, or None."""
@@ -69,6 +78,10 @@ class InDomain:
             if best is not None:
                 return best
         return None
+
+    def _place(self) -> Statement | None:
+        self._ssn.search_budget.other_steps += PLACEMENT_STEPS
+        return self._place_pods()
 
     def _slots(self) -> Slots:
         return Slots(self._ssn, self._shapes, self._minimum, self._nodes)
@@ -135,15 +148,19 @@ class InDomain:
 
         extra = 0 if self._slots_decide and len(self._shapes) == 1 else 2
         for count in range(sum([offer.breaks for offer in offers]) + 1):
-            if best is not None and best.cost.gangs < count:
+            if self._failures >= MOST_FAILURES or (best is not None and best.cost.gangs < count):
                 break
             plans = 0
             for chosen in sorted(enumeration.breaking(count, slots, offers, extra), key=estimate)[:MOST_DRY_RUNS]:
+                if self._is_long():
+                    return best
                 if best is not None and total_work(chosen) > best.cost.work:
                     break
                 if (plan := self._dry_run(chosen)) is not None:
                     best = plan if best is None or plan.cost < best.cost else best
                     plans += 1
+                else:
+                    self._failures += 1
                 if plans == ENOUGH_PLANS:
                     break
         return best
@@ -155,7 +172,6 @@ class InDomain:
 
     def _conclude(self, statement: Statement, placed: Statement | None) -> GangPlan | None:
         """Undo a dry run. If the pods were placed and the action has no objection, return it as a plan."""
-        self.evictions += len(statement.ops)
         if placed is not None:
             statement.absorb(placed)
         if placed is not None and give_back_needless(self._ssn, statement, self._rules.action):

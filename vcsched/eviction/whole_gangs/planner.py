@@ -14,13 +14,15 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from vcsched.columns.journal import PIPELINE, Op
 from vcsched.columns.node_set import ALL_NODES
 from vcsched.eviction.whole_gangs.in_domain import InDomain
 from vcsched.eviction.whole_gangs.offers import offers_of
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded
 from vcsched.eviction.whole_gangs.selection import Enumeration
 from vcsched.eviction.whole_gangs.slots import PendingPods, wanted_pods
-from vcsched.model.status import PENDING
+from vcsched.framework.search_budget import steps_taken
+from vcsched.model.status import PENDING, PIPELINED
 from vcsched.placement.domain_choice import open_domains
 from vcsched.placement.domain_search import pods_wanted
 from vcsched.placement.placer import GangPlacer
@@ -43,6 +45,13 @@ if that yields no plan, or if they could lower its priority."""
 JOB_BUDGET, SESSION_BUDGET = 4_000, 40_000
 """Sets of victims that are enumerated for one job, and for all jobs of one action."""
 
+PROSPECT_STEPS: Final = 50
+"""The cost of counting the slots of all nodes, in the steps of `framework.search_budget`."""
+
+LONG_STEPS: Final = 8_000
+"""After so many steps, a search enumerates no further sets of victims, and keeps the plan that it has unless the
+next narrower domain has one as cheap."""
+
 
 class Prospects:
     """What the victim index promises for some pending pods: `slots[shape][level]` by node row."""
@@ -52,10 +61,13 @@ class Prospects:
         self.shapes: list[PendingPods] = wanted_pods(ssn, tasks)
         self.index, kinds = rules.index(self.shapes[0].ask)
         self.index.read_all()
+        ssn.search_budget.other_steps += PROSPECT_STEPS
+        self.rows: IntArray = self.index.rows_with_victims(kinds)
+        for wanted in self.shapes:
+            wanted.rule_out_unchanging(ssn, self.rows)
         free = self.index.free_by_level(kinds)
         self.slots: list[list[FloatArray]] = [[wanted.slots(amounts) for amounts in free] for wanted in self.shapes]
         self.now: list[FloatArray] = [wanted.slots(ssn.node_table.future) for wanted in self.shapes]
-        self.rows: IntArray = self.index.rows_with_victims(kinds)
 
     def first_level(self, minimum: int, constraint: Constraint | None) -> IntArray:
         """Return, for each domain, the first level at which it holds so many pods; the number of levels if none."""
@@ -80,8 +92,7 @@ class Prospects:
 
 
 class GangPlanner:
-    """The planner of one action in one session. `evictions` counts those of the dry runs for the last job, and
-    `considered` the possible victims of all jobs."""
+    """The planner of one action in one session. `is_interrupted` says whether the budget has ended the last search."""
 
     def __init__(self, rules: VictimRules) -> None:
         ssn = self._ssn = rules.ssn
@@ -90,13 +101,14 @@ class GangPlanner:
         self._most_domains = arguments.int("maxDomains", 8, least=1)
         self._allows_whole = arguments.bool("allowWholeBundle", True)
         self._budget = SESSION_BUDGET
-        self.evictions = self.considered = 0
+        self.is_interrupted = False
 
-    def plan(self, job: Job, tasks: list[Task]) -> Statement:
+    def plan(self, job: Job, tasks: list[Task], searched: set[str]) -> Statement:
         """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
-        is found."""
+        is found. The widest domains whose names are in `searched` are left out, and those that fail are added."""
         ssn, statement = self._ssn, self._ssn.statement()
-        self._job, self.evictions = job, 0
+        self._job, self._searched, self._start = job, searched, steps_taken(ssn)
+        self._has_begun = self.is_interrupted = False
         self._search = GangPlacer(ssn, AFTER_EVICTIONS).parts
         self._enumeration = Enumeration(budget := min(JOB_BUDGET, self._budget))
         layout, minimum = ssn.topology.layout(job) or ssn.topology.plain(job), pods_wanted(ssn, job)
@@ -125,11 +137,13 @@ class GangPlanner:
         best: GangPlan | None = None
         where, plans = tree.root, 0
         for domain in [domain for domain in domains if is_widest[domain.index]][: 4 * self._most_domains]:
+            if best is None and not part.title and not self._takes_up(domain):
+                continue
             plan = self._in_domain(part, tasks, minimum, domain, constraint, prospects, best)
             plans += plan is not None or best is not None
             if plan is not None and (best is None or plan.cost < best.cost):
                 best, where = plan, domain
-            if plans == self._most_domains or (best is not None and not best.cost.pods):
+            if plans == self._most_domains or (best is not None and (not best.cost.pods or self._is_long())):
                 break
         if best is None or not best.cost.pods:
             return best
@@ -140,7 +154,24 @@ class GangPlanner:
             plan = self._in_domain(part, tasks, minimum, domain, constraint, prospects, best)
             if plan is not None and (plan.cost, domain.tier) < (best.cost, where.tier):
                 best, where = plan, domain
+            if self._is_long():
+                break
         return best
+
+    def _is_long(self) -> bool:
+        """Return whether the search has taken so many steps that it no longer improves a plan."""
+        return steps_taken(self._ssn) - self._start > LONG_STEPS
+
+    def _takes_up(self, domain: Domain) -> bool:
+        """Return whether to search a domain for a gang that has no plan yet, and if so note it as searched."""
+        if domain.name in self._searched:
+            return False
+        if self._has_begun and not self._ssn.search_budget.allows_more(steps_taken(self._ssn) - self._start):
+            self.is_interrupted = True
+            return False
+        self._has_begun = True
+        self._searched.add(domain.name)
+        return True
 
     def _in_domain(
         self,
@@ -157,13 +188,13 @@ class GangPlanner:
         ssn, nodes = self._ssn, ALL_NODES if domain is None else domain.nodes
         ctx = self._rules.context(prospects.shapes[0].ask)
         place = partial(self._search.place_part, part, tasks, minimum, domain, constraint)
-        search = InDomain(self._rules, ctx, prospects.shapes, minimum, nodes, place)
+        search = InDomain(self._rules, ctx, prospects.shapes, minimum, nodes, place, self._is_long)
         highest = np.inf if rival is None else rival.cost.priority
 
         def among(rows: IntArray) -> GangPlan | None:
             on_rows = [node for row in rows.tolist() if (node := ssn.cluster_state.node_at[row]) is not None]
             victims = [task for node in on_rows for task, _ in prospects.index.victims_on(node)]
-            self.considered += len(victims)
+            ssn.search_budget.other_steps += len(victims)
             offers = offers_of(ctx, victims, allows_whole=self._allows_whole)
             return search.cheapest(offers, self._enumeration, highest)
 
@@ -183,7 +214,6 @@ class GangPlanner:
             plan = among(rows) or plan
         if plan is None and rival is None and len(rows) < len(prospects.rows):
             plan = among(prospects.rows) if self._is_at_limit(tasks, minimum) else None
-        self.evictions += search.evictions
         return plan
 
     def _are_local(self, shapes: list[PendingPods]) -> bool:
@@ -200,8 +230,11 @@ class GangPlanner:
         anywhere = next(iter(ssn.nodes.values()))
         try:
             for task in tasks[:minimum]:
-                if self._rules.limit_victims(ssn.search.ask(task)) is not None or statement.pipeline(task, anywhere):
+                if self._rules.limit_victims(ssn.search.ask(task)) is not None:
                     return True
+                if statement.pipeline(task, anywhere):  # that node lacks its devices, which says nothing of the queue
+                    statement.ops.append(Op(PIPELINE, task, anywhere))
+                    ssn.accounting.place(task, PIPELINED, anywhere)
             return False
         finally:
             statement.rollback()

@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.columns.space import PODS
 from vcsched.model.status import HOLDING
 from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.node_set import NodeSet
-    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.framework.session import Session
     from vcsched.model.form import Shape
     from vcsched.model.task import Task
@@ -41,6 +42,18 @@ class PendingPods:
         if ssn.reserved_against is not None and ssn.pre_predicate(ask.task) is None:
             rows = self.usable.nonzero()[0]
             self.usable[rows[ssn.reserved_against(ask, rows)]] = False
+
+    def rule_out_unchanging(self, ssn: Session, with_victims: IntArray) -> None:
+        """Rule out the nodes that no pod will leave, and whose held resources do not suit these pods. Amounts miss
+        that, for example where the free memory of shared GPUs is spread over several cards."""
+        if not self.ask.task.held or self.ask.task.nominated:
+            return
+        stays = ssn.node_table.releasing[PODS, : len(self.usable)] == 0
+        stays[with_victims] = False
+        if (stays & (self.slots(ssn.node_table.future) > 0)).any():
+            for column in ssn.search.state(self.ask).filters:
+                if column.filter.reads == "room":
+                    self.usable &= ~stays | (column.codes == 0)
 
     def slots(self, free: FloatArray) -> FloatArray:
         """Return how many such pods fit each node, given its free amounts."""

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from math import inf
+from operator import itemgetter
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from vcsched.placement.domain_choice import open_domains
-from vcsched.plugins.reservation.plan import DOMAINS, EndsOf, Plan, make_plan
+from vcsched.plugins.reservation.plan import DOMAINS, Outlook, Plan, earliest_start, make_plan
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
@@ -18,36 +20,44 @@ if TYPE_CHECKING:
 
 
 def plan_in_domains(
-    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None
+    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], outlook: Outlook, among: list[int] | None
 ) -> Plan | None:
-    """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does. Up to `DOMAINS`
-    plans are compared, in the domains that have the most free slots now."""
+    """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does.
+
+    The `DOMAINS` domains with the most free slots now are compared by amounts, and trials only confirm the earliest.
+    If all of them fail, the next ones follow.
+    """
+    constraint = part.constraint
+    if constraint is None or not constraint.is_hard:
+        return _plan_parts(ssn, part, tasks, taken, outlook, among)
+    domains = _domains(ssn, part, tasks, taken, among)
     best: Plan | None = None
-    plans = 0
-    for rows in _domains(ssn, part, tasks, taken, among):
-        plan = _plan_parts(ssn, part, tasks, taken, ends_of, rows)
-        if plan is not None:
-            plans += 1
-            best = plan if best is None or plan.at < best.at else best
-        if plans == DOMAINS:
-            break
+    while domains and best is None:
+        compared, domains = domains[:DOMAINS], domains[DOMAINS:]
+        starts = [(earliest_start(ssn, tasks, rows, outlook.ends_of), rows) for rows in compared]
+        for start, rows in sorted(starts, key=itemgetter(0)):
+            if start >= (inf if best is None else best.at):
+                break
+            plan = _plan_parts(ssn, part, tasks, taken, outlook, rows)
+            if plan is not None and (best is None or plan.at < best.at):
+                best = plan
     return best
 
 
 def _plan_parts(
-    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], ends_of: EndsOf, rows: list[int] | None
+    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], outlook: Outlook, rows: list[int] | None
 ) -> Plan | None:
     """Plan the inner parts one after another, on different nodes."""
     if not any(
         each.constraint is not None and each.constraint.is_hard for inner in part.parts for each in inner.walk()
     ):
-        return make_plan(ssn, tasks, taken, ends_of, rows)
+        return make_plan(ssn, tasks, taken, outlook, rows)
     whole, wanted = Plan(0.0, {}), set(tasks)
     for inner in part.parts:
         own = [task for task in inner.tasks if task in wanted]
         if not own:
             continue
-        plan = plan_in_domains(ssn, inner, own, {*taken, *whole.parts}, ends_of, rows)
+        plan = plan_in_domains(ssn, inner, own, {*taken, *whole.parts}, outlook, rows)
         if plan is None:
             return None
         whole = Plan(max(whole.at, plan.at), whole.parts | plan.parts)
@@ -56,14 +66,15 @@ def _plan_parts(
 
 def _domains(
     ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], among: list[int] | None
-) -> list[list[int] | None]:
+) -> list[list[int]]:
     """Return the rows of each widest allowed domain whose empty nodes would hold the tasks, within `among`."""
     constraint, table = part.constraint, ssn.node_table
-    if constraint is None or not constraint.is_hard:
-        return [among]
+    assert constraint is not None
     tree = constraint.tree
     usable = np.ones(table.n) if among is None else np.isin(np.arange(table.n), among).astype(np.float64)
     usable[[ssn.nodes[name].row for name in taken if name in ssn.nodes]] = 0.0
+    shapes = {ask.shape: ask for ask in map(ssn.search.ask, tasks)}
+    usable[np.all([ssn.search.state_at(ask, ()).node.refused for ask in shapes.values()], axis=0)] = 0.0
     possible, free = open_domains(part, None)[1], np.zeros(len(tree.domains))
     for request in {task.request: None for task in tasks}:
         count = sum([task.request is request for task in tasks])

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import heapq
 import math
+from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterable
 from contextlib import closing
 from operator import attrgetter, itemgetter
@@ -20,10 +21,10 @@ import numpy as np
 
 from vcsched.columns.node_set import NodeSet
 from vcsched.model import readiness
-from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.trial import Trial
+from vcsched.plugins.reservation.endless import EndlessPods
 from vcsched.plugins.reservation.trial import total_request
 from vcsched.search.summary import EPSILON
 
@@ -47,6 +48,13 @@ DOMAINS = 8
 
 SOONEST_S = 60.0
 """The least time for which a plan holds, even if its nodes are free already."""
+
+
+class Outlook(NamedTuple):
+    """When running pods end, as one gang sees it, and what those hold that never do."""
+
+    ends_of: EndsOf
+    endless: EndlessPods
 
 
 class NodePlan(NamedTuple):
@@ -141,7 +149,7 @@ def needed_by(job: Job) -> list[Task]:
 
 
 def make_plan(
-    ssn: Session, tasks: Iterable[Task], taken: Collection[str], ends_of: EndsOf, among: list[int] | None = None
+    ssn: Session, tasks: Iterable[Task], taken: Collection[str], outlook: Outlook, among: list[int] | None = None
 ) -> Plan | None:
     """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
 
@@ -156,7 +164,7 @@ def make_plan(
     closed = taken
     for _ in range(DOMAINS):
         with closing(Trial(ssn)) as trial:
-            planner = _Planner(ssn, trial, closed, ends_of, among)
+            planner = _Planner(ssn, trial, closed, outlook, among)
             if all(planner.place_all(alike) for alike in groups):
                 return planner.plan()
         if not planner.domain:
@@ -167,8 +175,20 @@ def make_plan(
     if len(tasks) < 2 or ssn.compat.first_choice_stands or not order_matters(ssn, tasks):
         return None
     with closing(Trial(ssn)) as trial:
-        planner = _Planner(ssn, trial, taken, ends_of, among)
+        planner = _Planner(ssn, trial, taken, outlook, among)
         return planner.plan() if planner.place_together(tasks) else None
+
+
+def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], ends_of: EndsOf) -> float:
+    """Return a lower bound on the time of a plan on these nodes, from the amounts of the most frequent request."""
+    request, count = Counter([task.request for task in tasks]).most_common(1)[0]
+    timelines = [_Timeline(ssn, node, ends_of) for row in rows if (node := ssn.cluster.node_at[row]) is not None]
+    slots = sorted([(timeline.when(request, ssn.now), number) for number, timeline in enumerate(timelines)])
+    for _ in range(count - 1):
+        timeline = timelines[slots[0][1]]
+        timeline.kept = {column: timeline.kept.get(column, 0.0) + amount for column, amount in request.items}
+        heapq.heapreplace(slots, (timeline.when(request, ssn.now), slots[0][1]))
+    return max(slots[0][0], ssn.now + SOONEST_S)
 
 
 class _Planner:
@@ -178,12 +198,12 @@ class _Planner:
     """
 
     def __init__(
-        self, ssn: Session, trial: Trial, taken: Container[str], ends_of: EndsOf, among: list[int] | None
+        self, ssn: Session, trial: Trial, taken: Container[str], outlook: Outlook, among: list[int] | None
     ) -> None:
         self._ssn = ssn
         self._trial = trial
         self._taken = taken
-        self._ends_of = ends_of
+        self._ends_of, self._endless = outlook
         self._among = among
         self._timelines: dict[int, _Timeline] = {}
         self._at = ssn.now + SOONEST_S
@@ -248,9 +268,10 @@ class _Planner:
         for column, amount in request.items:
             rows = rows[ssn.node_table.alloc[column, rows] > amount - EPSILON]
         slots: list[tuple[float, int]] = []
+        self._endless.refresh()
         for row in (_nearest_first(ssn, rows, request) if len(rows) > count else rows).tolist():
             node = ssn.cluster.node_at[row]
-            if node is None or node.name in self._taken or not _could_hold(ssn, node, request):
+            if node is None or node.name in self._taken or not self._endless.leave_enough(node, request):
                 continue
             slots.append((self._timeline_of(node).when(request, ssn.now), row))
             if len(slots) == count:
@@ -323,18 +344,6 @@ def _move(refused: list[tuple[float, int]], slots: list[tuple[float, int]]) -> N
     """Move all refused slots back to the heap."""
     while refused:
         heapq.heappush(slots, refused.pop())
-
-
-def _could_hold(ssn: Session, node: Node, request: Request) -> bool:
-    """Return whether a request fits on a node beside the pods that never end."""
-    alloc = ssn.node_table.cells.alloc
-    left = {column: alloc[column][node.row] - amount for column, amount in request.items}
-    for task in node.tasks.values():
-        if never_ends(task):
-            for column, amount in task.request.items:
-                if column in left:
-                    left[column] -= amount
-    return all(amount > -EPSILON for amount in left.values())
 
 
 def _nearest_first(ssn: Session, rows: IntArray, request: Request) -> IntArray:

@@ -141,7 +141,7 @@ class Rules:
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
         """Return for each row whether the filter refuses the pod whatever is evicted, which spares the dry run."""
-        if not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
+        if self._upkeep.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
             return np.zeros(len(rows), dtype=np.bool_)
         asker = self.asker(self.standing(ask.task), ask.form)
         refused: BoolArray = self._table.withholds(asker, ask.request, self._ssn.node_table.idle, rows)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.framework.orders import by_queue, first_pending
 from vcsched.framework.plugin import ABSTAIN, PERMIT
+from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.upkeep import AGAIN_S
@@ -26,6 +27,8 @@ LOOK_S: Final = 10.0
 """The interval between searches for jobs that have waited too long."""
 BACK_OFF_S: Final = 30.0
 """The back-off after a job's first failed plan. It doubles with each further one, up to `AGAIN_S`."""
+SIZE_S: Final = 300.0
+"""How long the size of a plan that exceeded the budget stands in for a new plan."""
 TRIES: Final = 8
 """The number of jobs of one queue that a search tries while their plans fail."""
 
@@ -35,6 +38,13 @@ class BackOff(NamedTuple):
 
     until: float
     length_s: float
+
+
+class TooLarge(NamedTuple):
+    """The nodes of a plan that the budget of reservations refused, and the monotonic time until which they count."""
+
+    nodes: int
+    until: float
 
 
 class Selection:
@@ -52,6 +62,8 @@ class Selection:
         self._back_offs: dict[str, BackOff] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
         self._pauses: dict[str, BackOff] = {}
+        self._too_large: dict[str, TooLarge] = {}  # by job uid
+        self._first_step = 0  # of the current search
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
@@ -71,6 +83,8 @@ class Selection:
         self.admits.clear()
         self._back_offs = {uid: each for uid, each in self._back_offs.items() if each.until + AGAIN_S > steady}
         self._pauses = {name: each for name, each in self._pauses.items() if each.until + AGAIN_S > steady}
+        self._too_large = {uid: each for uid, each in self._too_large.items() if each.until > steady}
+        self._first_step = steps_taken(self._ssn)
         self._look_among(gangs=True)
         if not self._ssn.compat.fixed_reservations:
             self._look_among(gangs=False)
@@ -89,7 +103,9 @@ class Selection:
             queues = set()
             for job in sorted(first.values(), key=_precedence):
                 if not job.pending_phase:
-                    if self._fails(job) and job.queue is not None:
+                    if not ssn.search_budget.allows_more(steps_taken(ssn) - self._first_step):
+                        self._look_at = ssn.steady  # the next session goes on, past the jobs that now back off
+                    elif self._fails(job) and job.queue is not None:
                         queues.add(job.queue)
                 elif budget.allows(ssn, self._table, job, 1):
                     self.admits.add(job.key)
@@ -133,13 +149,16 @@ class Selection:
         """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
         a reservation."""
         ssn, upkeep = self._ssn, self._upkeep
-        if not budget.allows(ssn, self._table, job, 1):
+        last = self._too_large.get(job.uid)
+        if not budget.allows(ssn, self._table, job, 1 if last is None else last.nodes):
             return False
         plan = upkeep.plan_for(job)
         if plan is not None and (len(plan.parts) > 1 or self._is_starving(job) or upkeep.has_known_end(plan)):
             self._back_offs.pop(job.uid, None)
             if budget.allows(ssn, self._table, job, len(plan.parts)):
                 upkeep.reserve(job, plan)
+            else:
+                self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
         if plan is None or budget.is_gang(ssn, job):
             self._back_offs[job.uid] = _longer(self._back_offs.get(job.uid), ssn.steady)

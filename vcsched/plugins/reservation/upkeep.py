@@ -15,14 +15,16 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.framework.faults import FAULTS
+from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.plugins.reservation import budget, owners
 from vcsched.plugins.reservation.domains import plan_in_domains
+from vcsched.plugins.reservation.endless import EndlessPods
 from vcsched.plugins.reservation.kept import ActiveReservation
-from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
+from vcsched.plugins.reservation.plan import Outlook, Plan, make_plan, needed_by
 from vcsched.plugins.reservation.trial import queue_would_allow
 from vcsched.search.summary import EPSILON
 
@@ -56,6 +58,7 @@ class Upkeep:
     """
 
     _ssn: Session
+    _endless: EndlessPods
 
     def __init__(self, table: ReservationTable, guests: Guests, stalls: Stalls, learns: bool) -> None:
         self._stalls = stalls
@@ -78,7 +81,7 @@ class Upkeep:
 
     def begin(self, ssn: Session) -> list[Job]:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
-        self._ssn = ssn
+        self._ssn, self._endless = ssn, EndlessPods(ssn)
         self.is_planning = False
         self.restored = []
         self._no_nodes.clear()
@@ -104,11 +107,9 @@ class Upkeep:
         moving: dict[ActiveReservation, None] = {}
         if not self._ssn.compat.fixed_reservations:
             moving = dict.fromkeys(self._due_for_move() + [kept for kept in old if _floats(kept)][:1])
-        for kept in moving:
-            if self._stands(kept):
-                self._plan_again(kept, renew=kept.is_suspect or kept.plan.at <= self._ssn.now)
+        tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
         for kept in suspect + old:
-            if self._stands(kept) and kept not in moving and not self._holds(kept):
+            if self._stands(kept) and kept not in tried and not self._holds(kept):
                 self._plan_again(kept, renew=True)
 
     def end_started(self) -> None:
@@ -227,6 +228,16 @@ class Upkeep:
         ]
         return sorted(due, key=lambda kept: (-kept.priority, kept.number))[:MOVES]
 
+    def _try_to_move(self, kept: ActiveReservation) -> bool:
+        """Look for better nodes if the session's search budget allows it, and return whether it does."""
+        ssn, search = self._ssn, ("reservation", kept.uid)
+        if not ssn.search_budget.allows(search):
+            return False
+        start = steps_taken(ssn)
+        self._plan_again(kept, renew=kept.is_suspect or kept.plan.at <= ssn.now)
+        ssn.search_budget.failed(search, steps_taken(ssn) - start)
+        return True
+
     def _holds(self, kept: ActiveReservation) -> bool:
         """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
@@ -317,9 +328,9 @@ class Upkeep:
             if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
                 return None
             if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
-                return plan_in_domains(ssn, layout.gang, tasks, taken, partial(self._expected_ends, job), among)
+                return plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among)
             if among is not None:
-                return make_plan(ssn, tasks, taken, partial(self._expected_ends, job), among)
+                return make_plan(ssn, tasks, taken, self._outlook(job), among)
             return self._plan_anywhere(job, tasks, taken)
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
@@ -338,10 +349,13 @@ class Upkeep:
         signature = job.priority, frozenset(taken), frozenset(shapes.items())
         if signature in self._no_nodes:
             return None
-        plan = make_plan(ssn, tasks, taken, partial(self._expected_ends, job))
+        plan = make_plan(ssn, tasks, taken, self._outlook(job))
         if plan is None:
             self._no_nodes.add(signature)
         return plan
+
+    def _outlook(self, job: Job) -> Outlook:
+        return Outlook(partial(self._expected_ends, job), self._endless)
 
     def _known_end(self, job: Job, task: Task, now: float) -> float | None:
         if self._guests.is_guest_of(job, task):

@@ -236,7 +236,9 @@ class _Search:
 
     def _spend(self, steps: int) -> None:
         self.steps -= steps
-        EFFORT.units += STEP * steps if self._equal else 0
+        if self._equal:
+            EFFORT.units += STEP * steps
+            EFFORT.steps += steps
         if self.steps < 0:
             raise TooManyStepsError
 

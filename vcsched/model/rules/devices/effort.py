@@ -7,10 +7,10 @@ STEP = 250
 
 
 class Effort:
-    """`units` are those of `cel.cost`."""
+    """`units` are those of `cel.cost`, and `steps` counts backtracking alone."""
 
     def __init__(self) -> None:
-        self.units = 0
+        self.units = self.steps = 0
 
 
 EFFORT = Effort()

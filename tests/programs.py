@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 TOOLS = Path(__file__).parents[1] / "build" / "tools"
-INSTALLED_BY_CI = (TOOLS / "conda" / "bin", TOOLS / "usr" / "bin", TOOLS / "postgresql" / "bin")
+INSTALLED_BY_CI = (TOOLS / "conda" / "bin", TOOLS / "usr" / "bin")
 REQUIRED = "VCSCHED_REQUIRE_PROGRAMS"
 
 

@@ -37,7 +37,7 @@ def test_an_evicted_job_a_failed_one_and_a_shell_are_found_after_their_objects_a
     output(user, f"replay --history -o {tmp_path}/replay.html")
     assert json.loads((tmp_path / "replay.json").read_text())["runs"][0]["figures"]["started"] == len(ENDS)
     with forwarded(*user.command, "ui", "--port=0") as url, sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=program("chromium"), args=["--no-sandbox"])
+        browser = playwright.chromium.launch(executable_path=program("chromium"))
         check_page(browser.new_page(), url)
 
 

@@ -18,7 +18,7 @@ PASSWORD = "never-in-a-log"
 class Postgres:
     def __init__(self):
         self._programs = Path(program("postgres")).resolve().parent
-        self._folder = tempfile.mkdtemp(prefix="vcsched-postgres-")
+        self._folder = tempfile.mkdtemp(prefix="vcsched-postgres-", dir="/tmp")  # which any user can reach
         self._as = {"user": "nobody" if os.geteuid() == 0 else None, "cwd": self._folder}  # it refuses to run as root
         if self._as["user"]:
             shutil.chown(self._folder, "nobody")

@@ -13,8 +13,6 @@ from vcsched.history.settings import Settings
 from vcsched.kube.workloads import described
 from vcsched.kube.workloads.kinds import GROUPS, OWNERS
 
-_SAME = "As the scheduler's."
-
 
 def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for text in texts for name in text.split(",") if name)
@@ -39,10 +37,17 @@ def _names(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> tup
 @click.option("--address", default="127.0.0.1:11252", callback=parse_address, help="Answers, /healthz and /readyz.")
 @click.option("--listen-address", default="", callback=parse_address, help="Serve /metrics, such as :8081.")
 @click.option("--reader", default="", help="The scheduler's user name. Without it, only this machine is answered.")
-@click.option("--scheduler-name", "scheduler_names", multiple=True, default=["volcano"], callback=_names, help=_SAME)
-@click.option("--default-queue", default="default", help=_SAME)
-@click.option("--gangs-from", multiple=True, callback=_names, help=_SAME)
-@click.option("--workload-kinds", default="", help=_SAME)
+@click.option(
+    "--scheduler-name",
+    "scheduler_names",
+    multiple=True,
+    default=["volcano"],
+    callback=_names,
+    help="Scheduler names whose jobs are recorded, as for the scheduler.",
+)
+@click.option("--default-queue", default="default", help="Queue of jobs that name none, as for the scheduler.")
+@click.option("--gangs-from", multiple=True, callback=_names, help="Sources of gangs, as for the scheduler.")
+@click.option("--workload-kinds", default="", help="Further kinds of workloads, as for the scheduler.")
 def history(kubeconfig: str, **flags: Any) -> None:
     """Run the process that records job history. `vcsched jobs --all` and `vcsched usage` read it."""
     if not {GROUPS, OWNERS}.issuperset(flags["gangs_from"]):

@@ -92,5 +92,5 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         age(job["ageSeconds"]),
         job["position"] or "-",
         start if job["state"] == "Pending" else "-",
-        why["sentence" if wide else "stage"] if why else "-",
+        "; ".join(filter(None, (why and why["sentence" if wide else "stage"], job.get("progress")))) or "-",
     )

@@ -5,14 +5,18 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
+import msgspec
 import pytest
 
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, indexed, job_set, made
 from tests.workloads.test_captured import Replay
+from vcsched.cli import jobs
+from vcsched.cli.explain import podgroup
 from vcsched.cli.when import _lines
 from vcsched.daemon.questions import board
 from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
@@ -88,3 +92,60 @@ def test_when_says_that_an_mpijob_has_completed_although_its_workers_run() -> No
     answer = Branch(partial(when, world.cache, world.scheduler, {"key": "default/a"})).answer(60.0)
 
     assert list(_lines(answer, False)) == ["default/a: it has completed"]
+
+
+def explained(world: WorkloadWorld, kind: str) -> str:
+    answer = explain(world.cache, world.scheduler, {"kind": kind, "key": "default/a"})
+    return "\n".join(podgroup.lines(msgspec.to_builtins(answer)))
+
+
+@pytest.mark.parametrize(
+    ("owner", "said"),
+    [
+        ("batch.volcano.sh/v1alpha1", "a vcjob replaces failed pods only by a policy; without one, cancel it"),
+        ("batch/v1", "it waits for a replacement"),
+        ("", "nothing replaces a pod that has no controller; create it again"),
+    ],
+)
+def test_a_gang_that_lacks_a_failed_pod_is_ahead_of_nobody(world: WorkloadWorld, owner: str, said: str) -> None:
+    world.nodes(1, cpu=2)
+    gang = world.gang("a", pods=2, cpu=1)
+    for pod, phase in zip(gang.pods, ("Running", "Failed"), strict=True):
+        pod["spec"]["nodeName"], pod["status"]["phase"] = "n-0", phase
+    for each in (gang.group, *gang.pods) if owner else ():
+        each["metadata"]["ownerReferences"] = [owner_reference(made(owner, "Job", "a", {}))]
+    world.gang("next", pods=2, cpu=1)
+    world.session()
+
+    listed = Branch(partial(listing, world.cache, world.scheduler, {})).answer(60.0)["jobs"]
+
+    assert {each["name"]: each["position"] for each in listed} == {"next": 1, "a": None}
+    assert f"2 pods created, 1 placed, needs 2, 1 failed\nwhy    1 pod failed, and {said}" in explained(
+        world, "podgroup"
+    )
+
+
+@pytest.mark.parametrize("phase", ["Running", "Succeeded"])
+def test_an_array_shows_its_progress_also_between_two_tasks(world: WorkloadWorld, phase: str) -> None:
+    world.nodes(1, cpu=8)
+    job, pod = everything(made("batch/v1", "Job", "a", indexed(1) | {"completions": 6}))
+    pod["spec"]["nodeName"], pod["status"] = "n-0", {"phase": phase}
+    world.create(job, pod)
+    world.create(job | {"status": {"succeeded": 1, "failedIndexes": "0,2-3"}})
+
+    _, line = jobs._lines("default", Branch(partial(listing, world.cache, world.scheduler, {})).answer(60.0), False)
+
+    assert (line.split()[2], line.split("  ")[-1].strip()) == ("Running", "1 of 6 tasks succeeded, 3 failed")
+    assert "array  1 of 6 tasks succeeded, 3 failed" in explained(world, "job")
+
+
+def test_a_queue_does_not_count_ended_jobs(world: WorkloadWorld) -> None:
+    world.nodes(1, cpu=8)
+    for phase in ("Running", "Succeeded", "Failed"):
+        (pod,) = world.gang(phase.lower(), pods=1, cpu=1).pods
+        pod["spec"]["nodeName"], pod["status"]["phase"] = "n-0", phase
+    world.session()
+
+    assert [each.jobs for each in queues(world.cache, world.scheduler, {}).queues] == [1]
+    assert board.overview(world.cache, world.scheduler, {})["queues"]["jobs"] == [1]
+    assert explain(world.cache, world.scheduler, {"kind": "queue", "key": "default"}).jobs == 1

@@ -111,7 +111,9 @@ def _leads_to(helped: dict[str, Any]) -> str:
 
 def gang(held: dict[str, Any]) -> str:
     """How many pods of a gang there are and how many it needs."""
-    text = f"{number(held['created'], 'pod')} created, {held['placed']:,} placed, needs {held['needs']:,}"
+    failed = held["statuses"].get("failed", 0)
+    text = f"{number(held['created'] + failed, 'pod')} created, {held['placed']:,} placed, needs {held['needs']:,}"
+    text += f", {failed:,} failed" if failed else ""
     return row("gang", text + "".join(f", {held[key]:,} {key}" for key in ("gated", "invalid") if held.get(key)))
 
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
-from vcsched.daemon.questions.states import SUSPENDED, state_of, trouble_of
+from vcsched.daemon.questions.states import SUSPENDED, count_live, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
 from vcsched.model import readiness
@@ -72,7 +72,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         "queues": {
             "name": [queue.name for queue in queues],
             "parent": [at.get(queue.obj.spec.parent, -1) for queue in queues],
-            "jobs": [len(queue.jobs) for queue in queues],
+            "jobs": [count_live(cache, queue.jobs.values()) for queue in queues],
             "waits": [waits[queue.name] for queue in queues],
             **columns,
         },

@@ -10,7 +10,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
-from vcsched.daemon.questions.states import state_of, trouble_of
+from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
@@ -41,6 +41,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         priority=job.priority,
         state=state_of(cache, job),
         trouble=trouble_of(cache, job),
+        progress=progress_of(cache, job),
         phase=job.phase or "Pending",
         age_seconds=age(cache, job.created),
         gang=_gang(job),

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
-from vcsched.daemon.questions.states import PENDING
+from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.framework.queues.statuses import charged_devices
 from vcsched.model.amounts import resources
@@ -37,7 +37,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         exists=found is not None,
         is_open=found is not None and found.is_open(scheduler.compat.stateless_queue_closed),
         state=found.obj.status.state if found is not None else "",
-        jobs=len(jobs),
+        jobs=count_live(cache, jobs.values()),
         waiting=listed(cache, scheduler.compat, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
     )

@@ -12,6 +12,7 @@ from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
+from vcsched.daemon.questions.states import count_live
 from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
@@ -41,7 +42,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
                 queue.name,
                 depth,
                 waits[queue.name],
-                len(queue.jobs),
+                count_live(cache, queue.jobs.values()),
                 state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
                 **_amounts(scheduler, queue, name, column, written),
             )

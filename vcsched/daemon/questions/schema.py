@@ -141,7 +141,8 @@ class Helps(Answer):
 class AboutPodGroup(Versioned):
     """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup. `kind`, `name`: of its workload.
     `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
-    `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver."""
+    `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver.
+    `progress`: how many tasks of an array have ended."""
 
     pod_group: str
     name: str
@@ -164,6 +165,7 @@ class AboutPodGroup(Versioned):
     kind: str = "PodGroup"
     state: str = ""
     trouble: Trouble | None = None
+    progress: str = ""
 
 
 class PodClaim(Answer):
@@ -357,7 +359,8 @@ class Estimate(Versioned):
 
 class ListedJob(Answer):
     """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
-    among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated."""
+    among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
+    `progress`: as in `explain`."""
 
     pod_group: str
     namespace: str
@@ -374,6 +377,7 @@ class ListedJob(Answer):
     why: Reason | None
     starts_in_seconds: int | None = None
     trouble: Trouble | None = None
+    progress: str = ""
 
 
 class JobList(Versioned):

@@ -5,6 +5,7 @@ Both are computed for an answer, from the job's pods and its workload. `containe
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from vcsched.daemon.questions.schema import Trouble
@@ -42,12 +43,24 @@ def state_of(cache: SchedulerCache, job: Job) -> str:
         if summary.scheduler or not is_over:
             return FAILING
         return COMPLETED if job.has_started() else FAILED
+    if summary.progress:  # an array goes on between two tasks, until its Job says otherwise
+        return RUNNING if is_over and job.has_started() else PENDING
     return COMPLETED if job.phase == "Completed" or (is_over and job.has_started()) else PENDING
 
 
 def is_stopped(cache: SchedulerCache, job: Job) -> bool:
     """Return whether a job is suspended or has ended, and has no pod left that waits."""
     return not job.pending and state_of(cache, job) in STOPPED
+
+
+def count_live(cache: SchedulerCache, jobs: Iterable[Job]) -> int:
+    """Count the jobs that have not ended, or still have pods that wait or run."""
+    return sum(1 for job in jobs if job.pending or readiness.holding(job.counts) or state_of(cache, job) not in ENDED)
+
+
+def progress_of(cache: SchedulerCache, job: Job) -> str:
+    """Return how many tasks of an array have ended; "" for any other job."""
+    return _summary(cache, job).progress
 
 
 def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
@@ -63,7 +76,7 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
         last = max(failed, key=lambda task: (task.created, task.name)).name if failed else ""
         if state == FAILED:
             return Trouble("failed", "it has failed" + (f": {summary.message}" if summary.message else ""), last)
-        return Trouble("pod failed", f"{_pods(failed)} failed, and it waits for a replacement", last)
+        return Trouble("pod failed", f"{_pods(failed)} failed, and {_after_failure(name, failed)}", last)
     if state == PENDING:
         if summary.scheduler and job.key not in cache.cluster_state.jobs:
             advice = f"if the API server refuses them, `kubectl describe {name} -n {job.namespace}` shows why"
@@ -74,6 +87,18 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
     if unready := [task for task in job.tasks.values() if task.status == status.RUNNING and _is_unready(task)]:
         return Trouble("not ready", f"{_pods(unready)} started, but not ready", unready[0].name)
     return None
+
+
+def _after_failure(name: str, failed: list[Task]) -> str:
+    """Return whether failed pods are replaced, and otherwise what to do. The policies of a vcjob are not known here."""
+    if name.startswith("vcjob/"):
+        return (
+            "a vcjob replaces failed pods only by a policy; without one, cancel it and submit it again with "
+            "`policies: [{event: PodFailed, action: RestartJob}]`"
+        )
+    if any(owner.controller for task in failed for owner in task.pod.metadata.owner_references):
+        return "it waits for a replacement"
+    return "nothing replaces a pod that has no controller; create it again, or cancel the job"
 
 
 def _summary(cache: SchedulerCache, job: Job) -> Summary:

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.schema import Ahead
-from vcsched.daemon.questions.states import is_stopped
+from vcsched.daemon.questions.states import PENDING, state_of
 from vcsched.daemon.trials.life import Life
 from vcsched.framework import orders
 from vcsched.framework.reporting.shortages import named
@@ -60,8 +60,8 @@ def is_in_line(job: Job) -> bool:
 
 
 def in_line(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
-    """Return the jobs that are in line, without those of which only the PodGroup is left."""
-    return [job for job in jobs if is_in_line(job) and not is_stopped(cache, job)]
+    """Return the jobs that are in line, without stopped or failing ones that have no pod to place."""
+    return [job for job in jobs if is_in_line(job) and (job.pending or state_of(cache, job) == PENDING)]
 
 
 def _may_grow(ssn: Session, job: Job) -> bool:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
-from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, state_of, trouble_of
+from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
 from vcsched.daemon.trials.ahead import in_line
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
@@ -132,6 +132,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         position=position,
         why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or awaits_pods else None,
         trouble=trouble_of(cache, job),
+        progress=progress_of(cache, job),
     )
 
 

@@ -51,6 +51,7 @@ class Summary(Wire, frozen=True, kw_only=True):
     queue: str = ""
     reason: str = ""  # of its failure
     ended: str = ""  # a time, as it is written
+    progress: str = ""  # of an array, such as "2 of 6 tasks succeeded"
 
 
 class Workload(Object, frozen=True, kw_only=True):

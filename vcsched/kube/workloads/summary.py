@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import re
+
 from vcsched.kube import keys
 from vcsched.kube.objects.workload import Summary
-from vcsched.kube.workloads.outline import Obj, PodSet, at, items, mapping, text
+from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, items, mapping, text
 
 _LONGEST_MESSAGE = 300
 
@@ -28,4 +30,20 @@ def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
         queue=str(mapping(template, "metadata.annotations").get(keys.QUEUE_NAME, "")),
         reason=text(failure, "reason")[:_LONGEST_MESSAGE],
         ended=text(failure or success, "lastTransitionTime"),
+        progress=_progress(obj),
     )
+
+
+def _progress(obj: Obj) -> str:
+    """Return the progress of an array, which is a Job whose tasks run in turns or may fail one by one; else ""."""
+    try:
+        tasks, at_once = count(obj, "spec.completions", 0), count(obj, "spec.parallelism", 1)
+        said = f"{count(obj, 'status.succeeded', 0):,} of {tasks:,} tasks succeeded"
+    except FieldError:
+        return ""
+    fail_alone = at(obj, "spec.backoffLimitPerIndex") is not None and at(obj, "spec.maxFailedIndexes") != 0
+    if tasks < 2 or not (fail_alone or tasks > at_once):
+        return ""
+    ranges = re.findall(r"(\d+)(?:-(\d+))?", text(obj, "status.failedIndexes"))
+    failed = sum(int(last or first) - int(first) + 1 for first, last in ranges)
+    return f"{said}, {failed:,} failed" if failed else said

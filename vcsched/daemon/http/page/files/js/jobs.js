@@ -129,7 +129,8 @@ function tell(told, again) {
     <h2>${answer.name}</h2>
     <p class="soft">
       <a href="#/queues/${answer.queue}">${answer.queue}</a> · priority ${answer.priority} ·
-      ${gang.placed} of ${gang.created} pods placed, needs ${gang.needs}
+      ${gang.placed} of ${gang.created + (gang.statuses.failed ?? 0)} pods placed, needs ${gang.needs}
+      ${answer.progress ? `· ${answer.progress}` : ""}
     </p>
     <p class="reason">${(trouble ?? why)?.sentence ?? "Nothing holds it back."}</p>
     ${answer.domain ? html`<p class="domain">Its pods are in <b>${answer.domain}</b>.</p>` : ""}

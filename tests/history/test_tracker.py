@@ -1,5 +1,6 @@
 """What the history makes of the objects of a job."""
 
+import msgspec
 import pytest
 
 from tests.history.conftest import SQLITE_ONLY
@@ -7,6 +8,7 @@ from tests.history.served import HOUR
 from tests.history.world import HistoryWorld
 from tests.workloads import operators
 from tests.workloads.test_captured import CAPTURED, Replay
+from vcsched.cli.explain.timeline import _lines
 from vcsched.history.collect.jobs import FIRST_NOTES, LAST_NOTES
 from vcsched.history.store.writes import tracked
 from vcsched.kube import keys
@@ -35,6 +37,10 @@ def run_job(world):
 
 def true(kind, reason=""):
     return [{"type": kind, "status": "True", "reason": reason}]
+
+
+def timeline(world):
+    return "\n".join(_lines(msgspec.to_builtins(world.ask("job", namespace="default", name="train")), False))
 
 
 def assert_same_jobs(world):
@@ -179,6 +185,7 @@ def test_a_drained_gang_loses_its_work_since_the_checkpoint_in_one_eviction(worl
 
     (row,) = world.ask("usage").rows
     assert (world.only_job().evictions, row.cpu_hours, row.lost_cpu_hours) == (1, 2, 0.5)
+    assert "2 pods by a node drain or another eviction request" in timeline(world)
 
 
 def test_a_refused_eviction_is_none(world):
@@ -221,3 +228,29 @@ def test_gpus_of_other_vendors_parts_of_cards_and_claims_are_counted(world):
 
     jobs = sorted(world.ask("jobs").jobs, key=lambda job: job.name)
     assert [job.gpus for job in jobs] == [2, 3 / 7, 0.5, 0, 0.25, 1, 0]
+
+
+def test_an_array_runs_until_its_job_ends_and_all_its_tasks_are_counted(world):
+    job = operators.made("batch/v1", "Job", "train", operators.indexed(3) | {"completions": 5})
+    world.create(job)
+    assert timeline(world).endswith("\nno pod has started")
+    for index, code in enumerate((0, 0, 0, 0, 9)):
+        world.create(pod := operators.pod(f"train-{index}", operators.template(), job))
+        world.now += HOUR
+        world.exit(pod, code)
+        assert world.only_job().state == "Running"
+
+    world.set_status(job, conditions=true("Failed"), succeeded=4, failedIndexes="4")
+    world.delete(job)
+
+    assert "Failed: 4 of 5 tasks succeeded, 1 failed; pod train-4 failed (exit code 9)\n5 pods used" in timeline(world)
+
+
+def test_an_image_that_cannot_be_pulled_is_in_the_timeline_once(world):
+    job, *pods = run_job(world)
+    for reason in ("ContainerCreating", "ErrImagePull", "ImagePullBackOff"):
+        for pod in pods:
+            world.set_status(pod, containerStatuses=[{"image": "typo:1", "state": {"waiting": {"reason": reason}}}])
+    world.delete(job, *pods)
+
+    assert timeline(world).count("the image typo:1 cannot be pulled") == 1

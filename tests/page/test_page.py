@@ -218,6 +218,7 @@ def test_nodes_have_names_domains_resources_and_pods(page: Page, address: str) -
 
 def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, address: str) -> None:
     assert "the history was not running" in look(page, address, "history")
+    expect(page.get_by_text("Records may be missing for 5 min from")).to_be_visible()
     page.locator("a.job", has_text="train").click()
     expect(page.get_by_label("Timeline")).to_contain_text("evicted 2 pods by reclaim for speech/urgent")
     page.get_by_role("link", name="Failed", exact=True).click()

@@ -51,7 +51,8 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     yield f"{job['name']}  queue {job['queue']}  priority {job['priority']}  {job['state']}"
     for entry in answer["entries"]:
         yield f"{moment(entry['at'])}  {entry['what']:<9}  {entry['message']}".rstrip()
-    yield f"{number(job['pods'], 'pod')} used {job['gpuHours']:,.2f} GPU-hours and {job['cpuHours']:,.2f} CPU-hours"
+    hours = f"{job['gpuHours']:,.2f} GPU-hours and {job['cpuHours']:,.2f} CPU-hours"
+    yield f"{number(answer['runCount'], 'pod')} used {hours}" if runs else "no pod has started"
     if wide and runs:
         yield from table(("POD", "NODE", "STARTED", "RAN", "EXIT", "REASON"), map(_cells, runs))
         if more := answer["runCount"] - len(runs):

@@ -44,6 +44,8 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
     state = _state(job, pods, summary, group)
     if state in ENDED:
         _end(job, state, summary or Summary(), now)
+        if summary is not None and summary.progress:
+            job.message = "; ".join(filter(None, (summary.progress, job.message)))
     elif not state:
         if job.state not in ENDED:
             _end(job, UNKNOWN if gap else CANCELLED, Summary(), now)
@@ -54,6 +56,8 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
         job.state, job.ended, job.reason, job.message, job.exit_code = state, OPEN, "", "", None
         if state == PENDING:
             _wait(job, pods, group, now)
+        elif state == RUNNING:
+            _note_images(job, pods, now)
 
 
 def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None, group: PodGroup | None) -> str:
@@ -63,8 +67,11 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
         return summary.state
     if any(pod.is_running for pod in pods):
         return RUNNING
-    if summary is not None or any(pod.is_waiting for pod in pods):
+    if any(pod.is_waiting for pod in pods):
         return PENDING
+    if summary is not None:  # its controller takes a moment to create the next task or to report the end
+        has_task_ended = summary.progress and progress.last_reason not in ("", EVICTED, DELETED)
+        return RUNNING if has_task_ended or progress.last_reason == COMPLETED else PENDING
     if progress.owner:
         return ""
     if progress.succeeded >= job.min_member:
@@ -111,8 +118,16 @@ def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, 
         _note(job, Entry(at=int(now), what="waiting", reason=job.reason, message=job.message))
 
 
+def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> None:
+    """Note each image that cannot be pulled, once. The time is exact, so that it follows a start in the same second."""
+    for image in sorted({pod.missing_image for pod in pods} - {""}):
+        message = f"the image {image} cannot be pulled"
+        if all(note.message != message for note in job.notes):
+            _note(job, Entry(at=now, what="waiting", reason="ErrImagePull", message=message))
+
+
 def _note(job: JobRecord, entry: Entry) -> None:
-    """Add an entry. Its time is in whole seconds, since it is sorted among times of the API."""
+    """Add an entry. It is sorted among times of the API, which are in whole seconds."""
     notes = [*job.notes, entry]
     job.notes = notes[:FIRST_NOTES] + notes[FIRST_NOTES:][-LAST_NOTES:]
 

@@ -23,11 +23,17 @@ class Terminated(Wire, frozen=True, kw_only=True):
     finished_at: datetime | None = None
 
 
+class Waiting(Wire, frozen=True, kw_only=True):
+    reason: str = ""
+
+
 class ContainerState(Wire, frozen=True, kw_only=True):
+    waiting: Waiting = part(Waiting)
     terminated: Terminated | None = None
 
 
 class ContainerStatus(pod.ContainerStatus, frozen=True, kw_only=True):
+    image: str = ""
     state: ContainerState = part(ContainerState)
     last_state: ContainerState = part(ContainerState)
 

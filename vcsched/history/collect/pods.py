@@ -19,6 +19,7 @@ from vcsched.model.amounts.requests import pod_request
 from vcsched.model.work import unix_time
 
 _LONGEST_TEXT = 500
+_PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
 _ONE_EVICTION_S = 60.0  # pods of a job that ran together and are evicted within this time are one eviction
 
 
@@ -36,6 +37,7 @@ class TrackedPod:
         self.node_selector: dict[str, str] = {}
         self.gpus = run.gpus if run is not None else 0.0
         self.why: PodCondition | None = None
+        self.missing_image = ""
         self.is_leaving = False  # it has ended or is being deleted
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
@@ -61,6 +63,8 @@ class TrackedPod:
             return
         self._note_eviction(run, pod, job_of, now)
         statuses = pod.status.container_statuses + pod.status.init_container_statuses
+        missing = (each.image for each in statuses if each.state.waiting.reason in _PULL_ERRORS)
+        self.missing_image = as_text(next(missing, ""))
         if has_ended:
             self._end_as_reported(run, pod, [end for each in statuses if (end := each.state.terminated)], now)
         elif crashes := [end for each in statuses if (end := each.last_state.terminated) and end.exit_code]:

@@ -18,6 +18,15 @@ from vcsched.model.work import hours_text
 MOST_RUNS = 1_000
 _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
+_CAUSES = {
+    "EvictionByEvictionAPI": "a node drain or another eviction request",
+    "PreemptionByScheduler": "a scheduler's preemption",
+    "DeletionByTaintManager": "a NoExecute taint of the node",
+    "DeletionByDeviceTaintManager": "a NoExecute taint of a device",
+    "DeletionByPodGC": "the loss of the node",
+    "TerminationByKubelet": "the kubelet (node pressure, shutdown or a critical pod)",
+    "DisruptionTarget": "an unknown cause",
+}
 
 
 def timeline(query: Query) -> Timeline:
@@ -75,7 +84,8 @@ def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:
     statement = statement.where(runs.c.job == job.uid, runs.c.evicted.is_not(None)).group_by(*same).order_by(*same)
     for at, cause, key, count, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
         whom, lost = query.shown(key), hours_text(gpu_hours, cpu_hours)
-        message = f"{_pods(count)} by {cause}" + (f" for {whom}" if whom else "") + (f"; {lost} lost" if lost else "")
+        message = f"{_pods(count)} by {_CAUSES.get(cause, cause)}"
+        message += (f" for {whom}" if whom else "") + (f"; {lost} lost" if lost else "")
         yield Entry(at=at, what="evicted", reason=cause, message=message, beneficiary=whom)
 
 

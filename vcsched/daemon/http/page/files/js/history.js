@@ -64,7 +64,7 @@ function timeline(answer) {
   const { job, entries } = answer;
   return html`
     <h2>${job.namespace}/${job.name}</h2>
-    <p class="note soft">${job.kind} · priority ${job.priority} · ${count(job.pods, "pod")} · ${hours(job)}</p>
+    <p class="note soft">${job.kind} · priority ${job.priority} · ${count(answer.runCount, "pod")} started · ${hours(job)}</p>
     ${gaps(answer)}
     <ul class="timeline" aria-label="Timeline">
       ${entries.map(({ at, what, message }) => html`<li><small>${moment(at, "medium")}</small><b>${what}</b> ${message}</li>`)}

@@ -1,7 +1,7 @@
 // What the views of the job history share: the period, times, and the gaps in the records.
 
 import { html, nothing } from "../lib/lit-html.js";
-import { count } from "./words.js";
+import { age, count } from "./words.js";
 
 const PERIODS = { 1: "24 hours", 7: "7 days", 30: "30 days", 365: "365 days" };
 const NAMED_GAPS = 3;
@@ -22,10 +22,12 @@ export const periods = (days, link) => html`<div class="tools">${chips(PERIODS, 
 
 export const moment = (at, timeStyle = "short") => new Date(at * 1000).toLocaleString("en-GB", { dateStyle: "medium", timeStyle });
 
+const during = ({ since, until }) => (until ? `for ${age(Math.ceil(until - since))} from ${moment(since)}` : `since ${moment(since)}`);
+
 export const gaps = (answer, since = Infinity) => html`
   ${since < answer.recordedSince ? html`<p class="note soft">The history begins on ${moment(answer.recordedSince)}.</p>` : ""}
   ${answer.gaps
     .slice(-NAMED_GAPS)
-    .map((gap) => html`<p class="note">Records may be missing from ${moment(gap.since)} to ${gap.until ? moment(gap.until) : "now"}: ${gap.cause}.</p>`)}
+    .map((gap) => html`<p class="note">Records may be missing ${during(gap)}: ${gap.cause}.</p>`)}
   ${answer.gaps.length > NAMED_GAPS ? html`<p class="note">These are the last of ${count(answer.gaps.length, "gap")}.</p>` : ""}
 `;

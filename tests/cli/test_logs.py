@@ -9,12 +9,13 @@ import yaml
 from click.testing import CliRunner
 
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
-from tests.workloads.operators import definition, pod, template
+from tests.workloads.operators import definition, made, pod, template
 from tests.workloads.test_captured import CAPTURED
 from vcsched.cli.logs import progress
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
+from vcsched.kube.http.errors import ApiError
 from vcsched.simulator.cluster import ApiServer, kubeconfig
 from vcsched.simulator.workers.controllers import Controllers
 
@@ -107,7 +108,35 @@ def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
     assert "[0] from t-0" in done.stdout
 
 
+def forbid_all_but_pods(monkeypatch):
+    request = Client.request
+
+    async def checked(self, method, path, *more, **named):
+        if "/namespaces/" in path and "/pods" not in path:
+            raise ApiError(403, "Forbidden", f"{path} is forbidden")
+        return await request(self, method, path, *more, **named)
+
+    monkeypatch.setattr(Client, "request", checked)
+
+
+@pytest.mark.parametrize("name", ["replicaset/web-5d8f", "deployment/web", "web-5d8f", "-f web"])
+def test_the_logs_of_a_deployment_need_no_right_to_read_it(serve, tmp_path, name):  # noqa: F811
+    sets = [made("apps/v1", "ReplicaSet", each, {}) for each in ("web-5d8f", "web-api-77c4")]
+    pods = [pod(f"p{number}", template(), each) | {"status": ended(0)} for number, each in enumerate(sets)]
+    pods[0]["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
+    answers = {"apis": "{}", "pods": json.dumps({"items": pods}), "log": "2026-01-01T00:00:01Z hello"}
+
+    def answer(request):
+        last = urlsplit(request.path).path.rpartition("/")[2]
+        return (200, answers[last].encode()) if last in answers else (403, b"{}")
+
+    (tmp_path / "config").write_text(kubeconfig(serve(answer)))
+
+    assert CliRunner().invoke(main, f"--kubeconfig={tmp_path / 'config'} logs {name}").output == "[p0] hello\n"
+
+
 @pytest.mark.slow
+@pytest.mark.parametrize("reads_only_pods", [False, True])
 @pytest.mark.parametrize(
     ("recording", "name", "prefix"),
     [
@@ -122,7 +151,9 @@ def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
         ("ray-multi-host", "-f pods/plain", "other"),
     ],
 )
-def test_logs_has_exactly_the_pods_that_an_operator_made_for_a_job(recording, name, prefix, tmp_path, monkeypatch):
+def test_logs_has_exactly_the_pods_that_an_operator_made_for_a_job(
+    recording, name, prefix, reads_only_pods, tmp_path, monkeypatch
+):
     async def lines(_, path, *__, **___):
         yield [f"2026-01-01T00:00:01Z {path.split('/')[-2]}".encode()]
 
@@ -135,6 +166,8 @@ def test_logs_has_exactly_the_pods_that_an_operator_made_for_a_job(recording, na
     custom = {(each["apiVersion"], kind) for (kind, _), each in latest.items() if "." in each["apiVersion"]}
     monkeypatch.setattr(Controllers, "run", lambda _: asyncio.Event().wait())  # they would replace the recorded pods
     monkeypatch.setattr(Client, "lines", lines)
+    if reads_only_pods:
+        forbid_all_but_pods(monkeypatch)
     with ApiServer([*(definition(*each) for each in custom if each[1] != "PodGroup"), *latest.values()]) as server:
         done = CliRunner().invoke(main, f"--kubeconfig={server.write_kubeconfig(tmp_path / 'config')} logs {name}")
 

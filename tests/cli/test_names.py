@@ -101,6 +101,54 @@ def test_cancel_ends_pods_groups_and_sets_with_what_would_create_their_pods_agai
     done = run("cancel pod/solo pods/plain podgroup/g replicaset/web-1 statefulset/db")
 
     assert (done.exit_code, done.stdout.count("cancelled")) == (0, 5), done.output
+    assert done.stderr.splitlines() == [
+        "pods/plain was deleted together with pod/plain-0",
+        "podgroup/g was deleted together with job/j, pod/g-0",
+        "replicaset/web-1 was deleted together with deployment/web",
+    ]
     wait(lambda: names("Pod") == before - {"solo", "plain-0"})
     assert not names("Deployment", "apps/v1") | names("Job", "batch/v1") | names("PodGroup", keys.SCHEDULING_API)
     assert "db" not in names("StatefulSet", "apps/v1")
+
+
+def test_cancel_refuses_a_replicaset_during_a_rollout(run, server):
+    web = made("apps/v1", "Deployment", "web", {"replicas": 2}) | {"status": {"replicas": 3}}
+    server.load([web, made("apps/v1", "ReplicaSet", "web-1", {"replicas": 2}, ownerReferences=[owner_reference(web)])])
+
+    done = run("cancel rs/web-1")
+
+    assert (done.exit_code, done.output) == (
+        1,
+        "Error: replicaset/web-1: it is a part of deployment/web; cancel that\n",
+    )
+    assert [len(server.objects(kind, "apps/v1")) for kind in ("Deployment", "ReplicaSet")] == [1, 1]
+
+
+def test_cancel_refuses_a_podgroup_whose_controller_has_other_pods(run, server):
+    (solver,) = server.objects("Solver", "example.com/v1")
+    member = template() | {"metadata": {"annotations": {keys.GROUP_NAME: "g"}}}
+    server.load([made(keys.SCHEDULING_API, "PodGroup", "g", {"minMember": 1}), pod("a-1", member, solver)])
+
+    done = run("cancel podgroup/g")
+
+    assert (done.exit_code, done.output) == (1, "Error: podgroup/g: it is a part of solver/a; cancel that\n")
+    assert len(server.objects("Solver", "example.com/v1")) == len(server.objects("PodGroup", keys.SCHEDULING_API)) == 1
+
+
+def test_commands_say_that_a_job_has_ended_or_is_deleted(run, server):
+    server.load([made(VCJOB, "Job", "v", {}) | {"status": {"state": {"phase": "Completed"}}}])
+
+    suspend, tried, cancel, logs = map(run, ("suspend v", "cancel v --dry-run", "cancel v", "logs v"))
+
+    assert (suspend.exit_code, suspend.stdout, "it has already completed" in suspend.stderr) == (1, "", True)
+    assert "would be deleted" in tried.stderr
+    assert cancel.stdout == "vcjob/v cancelled\n"
+    assert cancel.stderr == "vcjob/v had already completed, and was deleted with its logs\n"
+    assert "logs are deleted with their pods, but `vcsched explain v -n default`" in logs.stderr
+
+
+def test_a_job_may_have_the_short_name_of_a_kind(run, server):
+    server.load([made("batch/v1", "Job", "vj", indexed(1))])
+
+    assert run("suspend vj").output == "job/vj suspended\n"
+    assert "no job matches a=b" in run("suspend vj -l a=b").stderr

@@ -51,6 +51,8 @@ def test_a_user_of_one_namespace_submits_asks_and_cancels(installed, cluster, da
         assert run(f"suspend t -n {home}").output == "job/t suspended\n"
         assert run(f"cancel t -n {home} --dry-run").exit_code == 0
         assert run(f"cancel t -n {home}").output == "job/t cancelled\n"
+        assert "there is no pod of deployment web" in run(f"logs deployment/web -n {home}").stderr
+        assert "forbidden" in run("logs deployment/web -n default").stderr
         assert "forbidden" in run("submit --image a -n default").stderr
 
         # The proxy lets the user in, and has no pod to send to: this control plane runs none.

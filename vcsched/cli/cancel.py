@@ -7,12 +7,22 @@ from typing import Any
 import click
 
 from vcsched.cli.cluster import Cluster
+from vcsched.cli.explain.words import listed
 from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
-from vcsched.cli.targets import kind_of
-from vcsched.cli.workloads import PLAIN, POD, WORKLOADS, Found, change_all, find_one, served_kinds
+from vcsched.cli.workloads import (
+    PLAIN,
+    POD,
+    WORKLOADS,
+    Found,
+    change_all,
+    controller_of,
+    end_of,
+    find_one,
+    served_kinds,
+)
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod
-from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.kube.workloads.outline import at, items
 
 
 @click.command(epilog="Example: vcsched cancel job/train   or: vcsched cancel -l sweep=17")
@@ -26,7 +36,8 @@ def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
     if found.replica is not None:
         _remove_replica(cluster, found, query)
         return
-    for each in _objects_of(cluster, found):
+    objects = _objects_of(cluster, found)
+    for each in objects:
         # Without a policy, the API server leaves the pods of a Job running. With a body, it ignores the query.
         options = {"propagationPolicy": "Background", "preconditions": {"uid": each.obj["metadata"]["uid"]}}
         try:
@@ -34,6 +45,11 @@ def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
         except ApiError as error:
             if error.status != 404:  # it may have gone with an earlier one
                 raise
+    deleted = "would be deleted" if query else "was deleted"
+    if end := end_of(found.obj):
+        click.echo(f"{found} had already {end}, and {deleted} with its logs", err=True)
+    if others := [str(each) for each in objects if each is not found]:
+        click.echo(f"{found} {deleted} together with {listed(others[::-1], 10)}", err=True)  # controllers first
 
 
 def _objects_of(cluster: Cluster, found: Found) -> list[Found]:
@@ -41,7 +57,7 @@ def _objects_of(cluster: Cluster, found: Found) -> list[Found]:
     if found.source not in (*PLAIN, *GROUPS):
         return [found]
     namespace, name = found.obj["metadata"]["namespace"], found.obj["metadata"]["name"]
-    if owner := _controller(found.obj):
+    if owner := controller_of(found.obj):
         if owner[0] == "deployment":
             whole = find_one(cluster, {}, owner[0], namespace, owner[1])
             replicas = at(found.obj, "spec.replicas")
@@ -52,22 +68,14 @@ def _objects_of(cluster: Cluster, found: Found) -> list[Found]:
         return [found]
     pods = items(cluster.request("GET", KINDS[Pod].path(namespace)), "items")
     members = [pod for pod in pods if group_name(found.source, pod) == name]
-    owners = {owner for pod in members if (owner := _controller(pod)) and owner[0] not in ("pod", "podgroup")}
-    if shared := owners & {_controller(pod) for pod in pods if group_name(found.source, pod) != name}:
+    owners = {owner for pod in members if (owner := controller_of(pod)) and owner[0] not in ("pod", "podgroup")}
+    if shared := owners & {controller_of(pod) for pod in pods if group_name(found.source, pod) != name}:
         raise click.ClickException(f"it is a part of {'/'.join(min(shared))}; cancel that")
-    objects = [Found(POD, KINDS[Pod], pod) for pod in members if _controller(pod) not in owners]
+    objects = [Found(POD, KINDS[Pod], pod) for pod in members if controller_of(pod) not in owners]
     versions = served_kinds(cluster) if owners else {}
     for kind, own in sorted(owners):
         objects += _objects_of(cluster, find_one(cluster, versions, kind, namespace, own))
     return objects if found.source in LABELLED else [*objects, found]
-
-
-def _controller(obj: Obj) -> tuple[str, str] | None:
-    """Return the kind and the name of an object's controller."""
-    for owner in items(obj, "metadata.ownerReferences"):
-        if owner.get("controller"):
-            return kind_of(f"{owner['kind']}.{owner['apiVersion']}") or owner["kind"].lower(), owner["name"]
-    return None
 
 
 def _remove_replica(cluster: Cluster, found: Found, query: dict[str, str]) -> None:

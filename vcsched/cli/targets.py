@@ -13,7 +13,7 @@ from vcsched.cli.asking import NotAllowedError, NotFoundError, ask, namespace_or
 from vcsched.cli.options import ALL_NAMESPACES, NAMESPACE, SELECTOR, together
 from vcsched.kube.workloads.kinds import BY_NAME, OWNERS
 
-_SHORT = {
+SHORT_NAMES = {
     "pg": "podgroup", "po": "pod", "q": "queue", "no": "node", "vj": "vcjob", "cj": "cronjob", "deploy": "deployment",
     "rs": "replicaset", "sts": "statefulset", "lws": "leaderworkerset", "sparkapp": "sparkapplication",
     "wf": "workflow",
@@ -25,7 +25,7 @@ KINDS = (*_OWN, "vcjob", "deployment", *(name for name, source in BY_NAME.items(
 def kind_of(word: str) -> str:
     """Return the kind that a word names in any form that kubectl takes, or ""."""
     name, _, group = word.lower().partition(".")
-    name = _SHORT.get(name, name if name in KINDS else name.removesuffix("s"))
+    name = SHORT_NAMES.get(name, name if name in KINDS else name.removesuffix("s"))
     if name == "job" and group.startswith("batch.volcano"):
         return "vcjob"
     return name if name in KINDS else ""

@@ -8,16 +8,16 @@ from typing import Any, NamedTuple
 import click
 
 from vcsched.cli import kueue_workloads, pod_groups
-from vcsched.cli.asking import OUTPUT, show
+from vcsched.cli.asking import OUTPUT, NotFoundError, show
 from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
-from vcsched.cli.targets import kind_of, suggested_kind
+from vcsched.cli.targets import SHORT_NAMES, kind_of, suggested_kind
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, Resource, VolcanoJob
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.discovery import served
-from vcsched.kube.workloads.outline import at, items, number_in
+from vcsched.kube.workloads.outline import Obj, at, items, number_in, text
 
 VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs")
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
@@ -27,6 +27,9 @@ PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deploym
 """Kinds that every cluster has, and that are found only by kind and name."""
 _SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
 """Kinds that are no jobs. They are changed only if their kind is named."""
+_PHASES = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
+_ENDS = {"complete": "completed", "completed": "completed", "succeeded": "completed"}
+_ENDS |= {"failed": "failed", "terminated": "failed"}
 
 WORKLOADS = together(
     click.argument("words", nargs=-1, metavar="[KIND/NAME... | KIND NAME... | NAME...]"),
@@ -58,13 +61,28 @@ class Found(NamedTuple):
         )
 
 
+def controller_of(obj: Obj) -> tuple[str, str] | None:
+    """Return the kind and the name of an object's controller."""
+    for owner in items(obj, "metadata.ownerReferences"):
+        if owner.get("controller"):
+            return kind_of(f"{owner['kind']}.{owner['apiVersion']}") or owner["kind"].lower(), owner["name"]
+    return None
+
+
+def end_of(obj: Obj) -> str:
+    """Return "completed" or "failed" for a workload that has ended, and otherwise ""."""
+    states = [text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"]
+    states += [text(obj, path) for path in _PHASES]
+    return next((_ENDS[each.lower()] for each in states if each.lower() in _ENDS), "")
+
+
 Change = Callable[[Cluster, Found, dict[str, str]], None]
 """Changes one workload; the last argument is the query of its requests."""
 
 
 def change_all(change: Change, done: str, /, **given: Any) -> None:
     """Apply a change to each workload that the arguments name. One that fails does not stop the others."""
-    kind, names = _named(given["words"])
+    kind, names = _named(given["words"], given["selector"])
     selector, everywhere = given["selector"], given["all_namespaces"]
     if bool(names) == bool(selector) or (names and everywhere):
         raise click.UsageError("give either names, such as job/train, or a selector with -l; -A needs a selector")
@@ -98,9 +116,10 @@ def change_all(change: Change, done: str, /, **given: Any) -> None:
         raise SystemExit(1)
 
 
-def _named(words: Sequence[str]) -> tuple[str, list[tuple[str, str]]]:
+def _named(words: Sequence[str], selector: str) -> tuple[str, list[tuple[str, str]]]:
     """Return the kind that is given for all, and each name with its kind; "" stands for any kind."""
-    kind = kind_of(words[0]) if words and "/" not in words[0] else ""
+    is_name = len(words) == 1 and not selector and words[0] in SHORT_NAMES
+    kind = kind_of(words[0]) if words and "/" not in words[0] and not is_name else ""
     names = []
     for word in words[bool(kind) :]:
         own, slash, name = word.rpartition("/")
@@ -154,9 +173,7 @@ def find_one(cluster: Cluster, versions: dict[kinds.Source, str], kind: str, nam
         sets = _listed(cluster, versions, kind, namespace, {"fieldSelector": f"metadata.name={stem}"})
         found = [each._replace(replica=replica) for each in sets if replica < (at(each.obj, "spec.replicas") or 0)]
     if not found:
-        raise click.ClickException(
-            f"there is no {kind or 'job'} {name} in namespace {namespace}; see `vcsched jobs -A`"
-        )
+        raise NotFoundError(f"there is no {kind or 'job'} {name} in namespace {namespace}; see `vcsched jobs -A`")
     if found[1:]:
         raise click.ClickException(f"{name} is ambiguous; write {' or '.join(map(str, found))}")
     return found[0]
@@ -204,6 +221,8 @@ def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, qu
 
 def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, value: bool) -> None:
     """Suspend or resume a workload. Its controller then deletes or creates the pods."""
+    if value and (end := end_of(found.obj)):
+        raise click.ClickException(f"it has already {end}, so there is nothing to suspend")
     if found.source is VCJOB:
         if value or at(found.obj, "status.state.phase") in ("Aborting", "Aborted"):
             send_command(cluster, "AbortJob" if value else "ResumeJob", found.resource, found.obj, query)

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import click
 
-from vcsched.cli.cluster import connected
+from vcsched.cli.asking import NotFoundError
+from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.logs.by_pods import find_by_pods
 from vcsched.cli.logs.progress import Progress
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.options import CLUSTER, NAMESPACE, checked_name, default_namespace
 from vcsched.cli.targets import kind_of
-from vcsched.cli.workloads import find_one, served_kinds
+from vcsched.cli.workloads import Found, find_one, served_kinds
+from vcsched.kube.http.errors import ApiError
 
 
 @click.command(epilog="Example: vcsched logs -f job/train --rank 0")
@@ -31,5 +34,24 @@ def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | Non
         raise click.UsageError(f"a {kind} has no pods of its own; name one of its jobs")
     namespace = checked_name(namespace or default_namespace(), "namespace")
     with connected() as cluster:
-        found = find_one(cluster, served_kinds(cluster), kind, namespace, checked_name(name, "name"))
+        found = _find(cluster, kind, namespace, checked_name(name, "name"))
         cluster.run(Logs(Progress(cluster.client, found, rank), follow=follow, tail=tail).print())
+
+
+def _find(cluster: Cluster, kind: str, namespace: str, name: str) -> Found:
+    """Return a job by its object, or else by its pods. Raises `click.ClickException` or `ApiError`."""
+    try:
+        return find_one(cluster, served_kinds(cluster), kind, namespace, name)
+    except NotFoundError:
+        found, missing = None if kind else find_by_pods(cluster, "", namespace, name), "no"
+    except ApiError as error:
+        if error.status != 403:
+            raise
+        found, missing = find_by_pods(cluster, kind, namespace, name), "no pod of"
+    if found is None:
+        word = f"{kind}/{name}" if kind else name
+        raise NotFoundError(
+            f"there is {missing} {kind or 'job'} {name} in namespace {namespace}; logs are deleted with their pods, "
+            f"but `vcsched explain {word} -n {namespace}` says how a deleted job ended"
+        )
+    return found

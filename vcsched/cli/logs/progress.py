@@ -11,8 +11,9 @@ from typing import Any
 import click
 import msgspec
 
+from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
-from vcsched.cli.workloads import VCJOB, Found
+from vcsched.cli.workloads import POD, VCJOB, Found, end_of
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
@@ -26,17 +27,6 @@ POLL_S = 1.0
 """The time between two lists of up to 100 pods. It grows with their number."""
 OUTAGE_S = 120.0
 """Requests are retried for so long."""
-
-_NAME_LABELS = {
-    "job": keys.BATCH_JOB_NAME,
-    "vcjob": keys.JOB_NAME,
-    "jobset": keys.JOBSET_NAME,
-    "trainjob": keys.JOBSET_NAME,
-    "mpijob": keys.KUBEFLOW_JOB_NAME,
-}
-_PHASES = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
-_ENDS = {"complete": "completed", "completed": "completed", "succeeded": "completed"}
-_ENDS |= {"failed": "failed", "terminated": "failed"}
 
 
 def rank(pod: Obj) -> int | None:
@@ -72,8 +62,10 @@ class Progress:
     async def refresh(self) -> None:
         """After a pause, read the job and then its pods, so that the pods of an ended job are final."""
         await asyncio.sleep(self._pause_s)
+        source = self.found.source
+        has_only_pods = source in LABELLED or source.family == BY_PODS
         try:
-            obj = self.obj if self.found.source in LABELLED else await self._get(self.found.path)
+            obj = self.obj if has_only_pods else await self._get(self.found.path)
         except ApiError as error:
             if error.status != 404:
                 raise
@@ -81,13 +73,11 @@ class Progress:
         if at(obj, "metadata.uid") != self.obj["metadata"]["uid"]:
             self.end = "was deleted"
             return
-        states = [text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"]
-        states += [text(obj, path) for path in _PHASES]
-        self.obj, self.end = obj, next((_ENDS[each.lower()] for each in states if each.lower() in _ENDS), "")
-        pods = [obj] if self.found.source.name == "pod" else await self._list_pods()
-        if self.found.source in GROUPS and not self.end:  # only Volcano's PodGroups have a phase for the end
+        self.obj, self.end = obj, end_of(obj)
+        pods = [obj] if source is POD else await self._list_pods()
+        if (has_only_pods or source in GROUPS) and not self.end:  # only Volcano's PodGroups have a phase for the end
             phases = {text(pod, "status.phase") for pod in pods}
-            if phases == {"Succeeded"} or (self.found.source in LABELLED and phases <= {"Succeeded", "Failed"}):
+            if phases == {"Succeeded"} or (has_only_pods and phases <= {"Succeeded", "Failed"}):
                 self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
         self.pods = [pod for pod in pods if self.only_rank is None or rank(pod) == self.only_rank]
         self.pods.sort(key=lambda pod: (rank(pod) or 0, pod["metadata"]["creationTimestamp"]))
@@ -124,7 +114,10 @@ class Progress:
     async def _list_pods(self) -> list[Obj]:
         """List by label where the kind has one. Pods that a deleted job of the same name has left are skipped."""
         source, meta = self.found.source, self.obj["metadata"]
-        key = _NAME_LABELS.get(source.name, source.label)
+        if source.family == BY_PODS:
+            pods = items(await self._get(KINDS[Pod].path(self.namespace)), "items")
+            return [pod for pod in pods if (source.name, meta["name"]) in jobs_of(pod)]
+        key = NAME_LABELS.get(source.name, source.label)
         labels = mapping(self.obj, "spec.selector.matchLabels") or ({key: meta["name"]} if key else {})
         if self.found.replica is not None:
             labels = labels | {keys.LWS_GROUP_INDEX: str(self.found.replica)}

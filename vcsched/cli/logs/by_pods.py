@@ -1,0 +1,63 @@
+"""Finds a job by what its pods say, for a user who may not read its object or gives no kind."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+
+import click
+
+from vcsched.cli.cluster import Cluster
+from vcsched.cli.pod_groups import GROUPS, group_name
+from vcsched.cli.workloads import POD, Found, controller_of
+from vcsched.kube import keys
+from vcsched.kube.objects import KINDS, Pod
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.outline import Obj, items, mapping
+
+BY_PODS = "pods"
+"""The `family` of such a job's source."""
+NAME_LABELS = {
+    "job": keys.BATCH_JOB_NAME,
+    "vcjob": keys.JOB_NAME,
+    "jobset": keys.JOBSET_NAME,
+    "trainjob": keys.JOBSET_NAME,
+    "mpijob": keys.KUBEFLOW_JOB_NAME,
+}
+_MADE_BY = {
+    "replicaset": ("deployment", r"(.+)-\w+"),
+    "raycluster": ("rayjob", r"(.+?)(?:-raycluster)?-\w{5}"),
+    "job": ("rayjob", r"(.+)"),
+}
+"""By the kind of a pod's controller: the kind that may have made that, and where its name is in the controller's."""
+
+
+def jobs_of(pod: Obj) -> Iterator[tuple[str, str | None]]:
+    """Yield the kind and name of everything that a pod may belong to, its controller first."""
+    labels = mapping(pod, "metadata.labels")
+    kind, name = controller_of(pod) or (POD.name, pod["metadata"]["name"])
+    yield kind, name
+    if kind in _MADE_BY and (match := re.fullmatch(_MADE_BY[kind][1], name)):
+        yield _MADE_BY[kind][0], match[1]
+    yield from ((each, labels.get(key)) for each, key in NAME_LABELS.items())
+    yield from ((each.name, labels.get(key)) for key, each in kinds.BY_LABEL.items())
+    yield from ((each.name, group_name(each, pod)) for each in GROUPS)
+    if keys.LWS_NAME in labels:
+        yield kinds.LEADER_WORKER_SET.name, f"{labels[keys.LWS_NAME]}-{labels.get(keys.LWS_GROUP_INDEX)}"
+
+
+def find_by_pods(cluster: Cluster, kind: str, namespace: str, name: str) -> Found | None:
+    """Return the job of this name if it has pods. Without a kind, it is the first that has all pods of that name."""
+    members: dict[str, set[str]] = defaultdict(set)
+    for pod in items(cluster.request("GET", KINDS[Pod].path(namespace)), "items"):
+        for own_kind, own_name in jobs_of(pod):
+            if own_name == name and kind in ("", own_kind):
+                members[own_kind].add(pod["metadata"]["name"])
+    if not members:
+        return None
+    kind = max(members, key=lambda each: len(members[each]))
+    if any(pods - members[kind] for pods in members.values()):
+        raise click.ClickException(f"{name} is ambiguous; write {' or '.join(f'{each}/{name}' for each in members)}")
+    meta = {"namespace": namespace, "name": name, "uid": name}
+    return Found(POD._replace(name=kind, family=BY_PODS), KINDS[Pod], {"metadata": meta})

@@ -100,3 +100,13 @@ def test_a_pod_that_only_waits_for_its_victims_gets_no_advice() -> None:
 
     assert world.evicted() == ["default/low-0"]
     assert helps(world, "high") == []
+
+
+def test_drained_nodes_are_to_be_uncordoned_and_not_tolerated(world: SessionWorld) -> None:
+    for node in world.nodes(2, cpu=4, taints=["node.kubernetes.io/unschedulable:NoSchedule"]):
+        node["spec"]["unschedulable"] = True
+    world.gang("one", pods=1, cpu=1)
+    world.gang("two", pods=2, cpu=3)
+    world.session()
+
+    assert (helps(world, "one")[0], helps(world, "two")[0]) == ("uncordon node n-0", "uncordon the 2 cordoned nodes")

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
-from vcsched.kube.keys import HOSTNAME
+from vcsched.kube.keys import HOSTNAME, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
@@ -63,6 +63,7 @@ def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
     """Yield the alternatives of each idea about the job and its queue; the first that works is the advice."""
     if needed := needed_by(job):
         yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
+        yield _uncordoned(cluster_state)
         yield from ([idea] for idea in _more_share(cluster_state, job, needed))
 
 
@@ -128,7 +129,7 @@ def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[
 def _repelling(cluster_state: ClusterState, task: Task) -> Iterator[Taint]:
     nodes = list(cluster_state.nodes_by_name.values())
     for node in nodes[:: len(nodes) // ENOUGH + 1]:
-        if node.obj.spec.taints:
+        if node.obj.spec.taints and not node.obj.spec.unschedulable:
             taint = untolerated(node.obj.spec.taints, task.form.spec.tolerations)
             if taint is not None:
                 yield taint
@@ -140,6 +141,19 @@ def _pods(job: Job, **changes: object) -> list[Inbound]:
 
 
 # ------------------------------------------------------------------ the cluster
+
+
+def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
+    """Uncordon one of the first cordoned nodes, or all of them."""
+    nodes = []
+    for node in cluster_state.nodes_by_name.values():
+        if node.obj.spec.unschedulable:
+            taints = tuple(each for each in node.obj.spec.taints if each.key != TAINT_UNSCHEDULABLE)
+            nodes.append(replace(node.obj, spec=replace(node.obj.spec, unschedulable=False, taints=taints)))
+    for each in nodes[:ALTERNATIVES]:
+        yield Idea(f"uncordon node {each.metadata.name}", upserts([each]))
+    if 1 < len(nodes) <= MOST_NODES:
+        yield Idea(f"uncordon the {len(nodes)} cordoned nodes", upserts(nodes))
 
 
 def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task]) -> Iterator[Idea]:

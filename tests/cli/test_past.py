@@ -15,6 +15,7 @@ from tests.history.served import HOUR, add_job, sample, served
 from tests.workloads.operators import indexed, made
 from vcsched.cli.main import main
 from vcsched.cli.past import questions
+from vcsched.daemon.questions.schema import Estimate, Reason
 from vcsched.history.answers import JobPage
 from vcsched.simulator.cluster import ApiServer
 from vcsched.simulator.world import World
@@ -149,6 +150,8 @@ def test_the_history_is_replayed_on_the_cluster_s_nodes(run, tmp_path, monkeypat
 
     assert "worst 60.0 min" in done.stdout, done.output  # without reclaim, urgent waits for the second hour of train
     assert json.loads((tmp_path / "r.json").read_text())["runs"][0]["figures"]["started"] == 4
+    assert "built-in configuration, not the cluster's" in done.stderr
+    assert "built-in" not in run(f"replay --history --since 1d --conf shipped -o {tmp_path}/s.html").output
     assert "the history was not running" in (tmp_path / "r.html").read_text()
     assert "no job that ran" in run(f"replay --history --until 2001-01-01 -o {tmp_path}/r.html").stderr
 
@@ -164,3 +167,21 @@ def test_without_the_history_only_its_commands_fail(serve, status, said):  # noq
     assert (plain.exit_code, plain.stderr) == (0, "")
     assert ("there is no job a" in unknown.stderr, said in unknown.stderr) == (True, status == 503)
     assert [(each.exit_code, said in each.stderr) for each in failed] == [(1, True)] * 2
+
+
+@pytest.mark.parametrize("started", [False, True])
+@pytest.mark.parametrize(("end", "status"), [("completed", 0), ("failed", 1)])
+def test_the_status_of_when_is_that_of_an_ended_job(serve, started, end, status):  # noqa: F811
+    answer = msgspec.json.encode(Estimate("x/a", started, why=Reason(end, f"it has {end}")))
+
+    done = CliRunner().invoke(main, f"when x/a --daemon={serve(lambda _: (200, answer))}")
+
+    assert (done.exit_code, done.output) == (status, f"x/a: it has {end}\n")
+
+
+def test_when_says_how_many_earlier_estimates_were_right(serve):  # noqa: F811
+    answer = msgspec.json.encode(Estimate("x/a", False, 60, (60, 60), held=(1, 2), reliable=True))
+
+    done = CliRunner().invoke(main, f"when x/a --daemon={serve(lambda _: (200, answer))}")
+
+    assert "1 of 2 earlier estimates in this cluster proved right" in done.stdout

@@ -38,6 +38,7 @@ def test_a_full_cluster_refuses_only_what_can_never_run_and_tells_when_the_rest_
         "--gpus 4 -q small": "queue small may use nvidia.com/gpu 2; the job needs 4",
         "--priority-class hihg": "there is no PriorityClass hihg",
         "--volume dta:/data": "there is no PersistentVolumeClaim dta",
+        "--name full": "give another --name, or delete it and its logs with `vcsched cancel job/full -n default`",
         "--secret tokn": "there is no Secret tokn",
     }.items():
         done = stage.run(f"submit --image a {flags}")
@@ -50,6 +51,7 @@ def test_a_full_cluster_refuses_only_what_can_never_run_and_tells_when_the_rest_
     )
     stage.run("cancel full")
     stage.until("jobs", "job/next default Running 3/5")
+    assert "0 of 5 tasks succeeded" in stage.run("jobs").stdout
     stage.run("cancel next")
     stage.until("jobs", "No jobs")
 

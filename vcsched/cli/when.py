@@ -12,6 +12,8 @@ from vcsched.cli.explain.words import age, ahead, number, row
 from vcsched.cli.jobs import show_jobs
 from vcsched.cli.targets import TARGET, Target, answer_about, target
 
+_STATUS_OF_ENDED = {"completed": 0, "failed": 1}
+
 
 @click.command(epilog="Example: vcsched when job/llama -n research")
 @TARGET
@@ -22,7 +24,8 @@ def when(
     """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
     pending jobs with their expected starts.
 
-    The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate.
+    The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate or the job
+    has failed, and with 0 if it runs or has completed.
     """
     about = target(words, namespace, daemon, is_listing=all_namespaces or bool(selector))
     if about is None or about.kind == "queue":
@@ -35,8 +38,13 @@ def when(
         raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
     answer = answer_about(lambda each: _estimate(each, daemon, token), about, words[0], namespace, daemon, token)
     show(answer, output, _lines)
-    if not (answer["started"] or (answer["reliable"] and answer["seconds"] is not None)):
-        raise SystemExit(1)
+    is_estimated = answer["reliable"] and answer["seconds"] is not None
+    if status := _STATUS_OF_ENDED.get(_stage(answer), 0 if answer["started"] or is_estimated else 1):
+        raise SystemExit(status)
+
+
+def _stage(answer: dict[str, Any]) -> str:
+    return str(answer["why"]["stage"]) if answer.get("why") else ""
 
 
 def _estimate(about: Target, daemon: str, token: str) -> Any:
@@ -50,7 +58,7 @@ def _estimate(about: Target, daemon: str, token: str) -> Any:
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     name = answer["job"]
-    if answer["started"] and answer.get("why"):
+    if _stage(answer) in _STATUS_OF_ENDED or (answer["started"] and answer.get("why")):
         yield f"{name}: {answer['why']['sentence']}"
         return
     if answer["started"]:
@@ -60,7 +68,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     ground, (low, high) = answer["ground"], answer["between"]
     if answer["seconds"] is None:
         why = answer["why"]
-        if why and why["stage"] not in ("no pods", "pod failed", "failed", "completed"):  # not up to the scheduler
+        if why and why["stage"] not in ("no pods", "pod failed"):  # not up to the scheduler
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")
@@ -68,7 +76,9 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     if not answer["reliable"]:
         unknown = ground["ended"] - ground["known"]
         rests = f"{unknown:,} of the pods before it have unknown run times, and too few jobs have ended to guess"
-        yield f"{name}: no estimate; " + (f"of {judged} estimates only {held} held" if judged >= 5 else rests)
+        yield f"{name}: no estimate; " + (
+            f"only {held} of {judged} earlier ones proved right" if judged >= 5 else rests
+        )
         return
     about, latest = age(answer["seconds"]), age(high) if high is not None else "an unknown time"
     between = f", between {age(low)} and {latest}" if (age(low), latest) != (about, about) else ""
@@ -82,4 +92,4 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     if wide:
         yield row("", f"finished jobs on which the other run times are based: {answer['learnedFrom']:,}")
     if judged:
-        yield row("held", f"{held} of {judged} estimates before")
+        yield row("past", f"{held} of {number(judged, 'earlier estimate')} in this cluster proved right")

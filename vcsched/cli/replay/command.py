@@ -33,6 +33,10 @@ from vcsched.kube.printable import printable
 
 FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 LONGEST_PERIOD_S = 7 * 86400.0
+_NOT_THE_CLUSTERS = (
+    "Warning: this replays the built-in configuration, not the cluster's. For that, give --conf the file from "
+    "`kubectl get configmap -n volcano-system volcano-scheduler-configmap -o yaml`; `--conf shipped` is the chart's."
+)
 
 
 @click.command(epilog="Example: vcsched replay jobs.csv --nodes nodes.csv --conf today.conf --conf tomorrow.conf")
@@ -46,7 +50,7 @@ LONGEST_PERIOD_S = 7 * 86400.0
     "files",
     type=ConfigurationPath(),
     multiple=True,
-    help="A scheduler.conf, or `shipped`; may be repeated, to compare them.",
+    help="A scheduler.conf, or `shipped`; may be repeated, to compare them. Default: the built-in one.",
 )
 @click.option("--plugins-dir", default="", help="Directory of custom plugins, as for the scheduler.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
@@ -94,6 +98,8 @@ def replay(
         raise click.ClickException(printable(str(error))) from None
     for note in workload.notes:
         click.echo(printable(note), err=True)
+    if source is None and not files:
+        click.echo(_NOT_THE_CLUSTERS, err=True)
     runs = []
     for name, configuration in configurations:
         began = time.perf_counter()

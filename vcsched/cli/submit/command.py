@@ -143,7 +143,15 @@ def _post(cluster: Cluster, objects: list[Obj]) -> Obj:
     job, *services = objects
     name, namespace = job["metadata"]["name"], job["metadata"]["namespace"]
     jobs = f"/apis/batch/v1/namespaces/{namespace}/jobs"
-    made: Obj = cluster.request("POST", jobs, job)
+    try:
+        made: Obj = cluster.request("POST", jobs, job)
+    except ApiError as error:
+        if error.reason != "AlreadyExists":
+            raise
+        raise click.ClickException(
+            f"job/{name} already exists, and keeps its name after it has ended; give another --name, or delete it and "
+            f"its logs with `vcsched cancel job/{name} -n {namespace}`"
+        ) from None
     for service in services:
         owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": made["metadata"]["uid"]}
         service["metadata"]["ownerReferences"] = [owner]

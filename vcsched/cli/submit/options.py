@@ -102,8 +102,8 @@ POD = together(
     click.option(
         "--gpu-resource", default=keys.NVIDIA_GPU, show_default=True, help="Resource name that --gpus requests."
     ),
-    click.option("--cpu", default="1", show_default=True, callback=_quantity, help="CPUs of each pod."),
-    click.option("--memory", default="", callback=_memory, help="Memory of each pod, such as 64Gi."),
+    click.option("--cpu", default="1", show_default=True, callback=_quantity, help="CPU request of each pod."),
+    click.option("--memory", default="", callback=_memory, help="Memory request of each pod, such as 64Gi; no limit."),
     click.option("-q", "--queue", default="", help="Default: the namespace's queue, or the default queue."),
     click.option("--priority-class", default="", help="The name of a PriorityClass."),
     click.option("--gpu-type", default="", help="Only nodes with this GPU-TYPE of `vcsched nodes`."),

@@ -311,3 +311,44 @@ def test_plan_states_the_gpu_hours_that_the_eviction_then_loses(setup):
 
     assert job["gpuHoursLost"] == pytest.approx(48, abs=0.1)
     assert cluster.outcome() == (True, ["gang"])
+
+
+@pytest.mark.parametrize("has_pods", [True, False])
+@pytest.mark.parametrize("end", ["finish", "delete"])
+def test_a_job_outside_a_full_cluster_reclaims_once_a_third_queue_has_left(end, has_pods):
+    cluster = Teams(("reclaim", "proportion"), nodes=2, queues="abc")
+    cluster.started("borrower", on=[0, 1], hours=0, gpus=7)
+    cluster.started("short", on=[0], hours=0, gpus=1, queue="c")
+    options = {"cpu": 1, "requests": {NVIDIA_GPU: 8}}
+    cluster.gang("owner", pods=int(has_pods), min_member=1, min_resources={NVIDIA_GPU: 8}, queue="b", **options)
+    cluster.step(times=3)
+    assert cluster.job("owner").phase == "Pending"
+
+    getattr(cluster.jobs, end)("short")
+    cluster.step(10, times=2 if end == "finish" else 14)  # deleted pods may be restarting
+    assert cluster.job("owner").phase != "Pending"
+    if not has_pods:
+        cluster.pod("owner-0", gang="owner", **options)
+    cluster.step(times=8)
+
+    assert len(cluster.nodes_of("owner")) == 1
+
+
+@RECLAIMING
+def test_a_job_outside_a_full_cluster_reclaims_once_a_drained_node_is_back(setup):
+    cluster = Teams(setup, nodes=2)
+    lost = cluster.started("borrower", on=[0, 1], hours=0).pods[1]
+    cluster.step()
+    node = cluster.get("Node", "n-1")
+    node["spec"]["unschedulable"] = True
+    cluster.update(node)
+    cluster.delete(lost)
+    cluster.replace_pod(lost, "r")
+    cluster.gang("owner", cpu=1, requests={NVIDIA_GPU: 8}, queue="b")
+    cluster.step(times=3)
+
+    node["spec"]["unschedulable"] = False
+    cluster.update(node)
+    cluster.step(2, times=15)
+
+    assert len(cluster.nodes_of("owner")) == 1

@@ -13,6 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from vcsched.eviction.admission import EvictionProspects
+from vcsched.eviction.entitlements import Entitlements
 from vcsched.eviction.obtainable import Obtainable
 from vcsched.framework.turns import Turns
 
@@ -28,12 +29,14 @@ class Enqueue:
 
     def __init__(self) -> None:
         self._obtainable = Obtainable()
+        self._entitlements = Entitlements()
 
     def execute(self, ssn: Session) -> None:
         """Vote on the jobs that are new, have changed, or whose retry condition is met."""
         self._may_be_overruled = ssn.job_enqueueable.may_be_overruled
         self._obtainable.begin(ssn)
-        self._prospects = EvictionProspects(ssn, self._obtainable)
+        self._prospects = EvictionProspects(ssn, self._obtainable, self._entitlements)
+        self._entitlements.check(ssn, self._prospects.may_reclaim)
         candidates = ssn.blocked_jobs.retry_candidates(self.name)
         turns = Turns(ssn, [job for job in candidates.untried if job.pending_phase], candidates)
         while (queue := turns.next_queue()) is not None:
@@ -60,6 +63,6 @@ class Enqueue:
         else:
             if self._may_be_overruled:
                 ssn.retry_on(job, None)
-            if self._prospects.hint is not None:
-                ssn.retry_on_hint(job, self._prospects.hint)
+            for hint in self._prospects.hints:
+                ssn.retry_on_hint(job, hint)
             ssn.block(job, self.name)

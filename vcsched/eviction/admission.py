@@ -13,6 +13,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.eviction.best_case import BestCase
+from vcsched.eviction.entitlements import Demand, Entitlements
 from vcsched.eviction.obtainable import Obtainable, lower_jobs
 from vcsched.search.summary import EPSILON
 
@@ -29,15 +30,15 @@ if TYPE_CHECKING:
 
 class EvictionProspects:
     """Judges by sums and then, if a job has its pods, by the placer. It lasts for one run of `enqueue`. The eviction
-    actions decide later which pods are victims. `hint` says when to retry the last job that could not make room."""
+    actions decide later which pods are victims. `hints` say when to retry the last job that could not make room."""
 
-    def __init__(self, ssn: Session, obtainable: Obtainable) -> None:
-        self._ssn, self._amounts = ssn, obtainable
+    def __init__(self, ssn: Session, obtainable: Obtainable, entitlements: Entitlements) -> None:
+        self._ssn, self._amounts, self._entitlements = ssn, obtainable, entitlements
         actions = () if ssn.compat.admission_ignores_evictions else ssn.configuration.actions
         self._preempts = "preempt" in actions or "gangpreempt" in actions
         self._reclaims = "reclaim" in actions or "gangreclaim" in actions
         self._obtainable: dict[tuple[Queue, int], list[float] | None] = {}
-        self.hint: RetryHint | None = None
+        self.hints: list[RetryHint] = []
         self._over_share: dict[Request, list[Queue]] = {}
         self._best_cases: dict[tuple[Queue, int | None], BestCase] = {}  # see `_may_fit`
         self._admitted_tasks: dict[Queue, list[Task]] = {}
@@ -45,7 +46,7 @@ class EvictionProspects:
 
     def could_make_room(self, job: Job) -> bool:
         """Return whether the job may evict, and evictions could free its minimum."""
-        ssn, queue, self.hint = self._ssn, job.queue, None
+        ssn, queue, self.hints = self._ssn, job.queue, []
         if not (self._preempts or self._reclaims) or queue is None:
             return False
         if job.refusal is not None and job.refusal.stage == "queue fault":
@@ -58,9 +59,20 @@ class EvictionProspects:
         asked = [(ssn.space.index[name], amount) for name, amount in minimum.items()]
         if self._preempts and self._by_preempting(job, queue, asked):
             return True
-        if len(job.pending) < max(1, job.min_available):
-            return self._by_reclaiming_later(queue, minimum)
-        return self._by_reclaiming(job, queue)
+        if not self._reclaims:
+            return False
+        count = max(1, job.min_available)
+        tasks = list(islice(job.pending.values(), count)) if len(job.pending) >= count else []
+        demand = Demand(queue, tasks, {} if tasks else dict(minimum))
+        if self.may_reclaim(demand):
+            return not tasks or self._may_fit(job, queue, None)
+        self.hints.append(self._entitlements.hint(demand))
+        return False
+
+    def may_reclaim(self, demand: Demand) -> bool:
+        """Return whether the shares allow a queue to reclaim for a demand."""
+        queue, tasks, minimum = demand
+        return self._by_reclaiming(queue, tasks) if tasks else self._by_reclaiming_later(queue, minimum)
 
     def admitted(self, job: Job) -> None:
         """Count an admitted job against the jobs after it."""
@@ -84,7 +96,7 @@ class EvictionProspects:
             return False
         for column, amount in asked:
             if obtainable[column] <= amount - EPSILON:
-                self.hint = self._amounts.hint(queue, job.priority, column, amount)
+                self.hints.append(self._amounts.hint(queue, job.priority, column, amount))
                 return False
         return self._may_fit(job, queue, job.priority)
 
@@ -101,14 +113,14 @@ class EvictionProspects:
             self._best_cases[queue, below] = BestCase(self._ssn, losers)
         if self._best_cases[queue, below].may_fit(job):
             return True
-        self.hint = self._ssn.blocked_jobs.later_if_changed()
+        self.hints.append(self._ssn.blocked_jobs.later_if_changed())
         return False
 
     def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
         pods exist. The controller of a vcjob creates them only after admission."""
         ssn = self._ssn
-        if not self._reclaims or ssn.would_reclaim is None:
+        if ssn.would_reclaim is None:
             return False
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
         index = ssn.space.index
@@ -117,14 +129,12 @@ class EvictionProspects:
         wanted = {index[name]: amount for name, amount in charged.items() if amount and index.get(name, PODS) != PODS}
         return ssn.would_reclaim(queue, wanted)
 
-    def _by_reclaiming(self, job: Job, queue: Queue) -> bool:
-        """Return whether the queue's share covers the job's pods beside those of the jobs admitted before, and another
+    def _by_reclaiming(self, queue: Queue, tasks: list[Task]) -> bool:
+        """Return whether the queue's share covers these pods beside those of the jobs admitted before, and another
         queue exceeds its share."""
-        ssn, tasks = self._ssn, list(islice(job.pending.values(), max(1, job.min_available)))
+        ssn = self._ssn
         rules = ssn.reclaimable.spares
-        if not self._reclaims or not rules:
-            return False
-        if not ssn.preemptive(queue, tasks):
+        if not rules or not ssn.preemptive(queue, tasks):
             return False
         requests = {task.request for task in tasks}
         for request in requests - self._over_share.keys():
@@ -135,7 +145,7 @@ class EvictionProspects:
         if queue not in self._admitted_tasks:
             admitted = [other for other in queue.jobs.values() if other.phase == "Inqueue"]
             self._admitted_tasks[queue] = [task for other in admitted for task in other.pending.values()]
-        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks]) and self._may_fit(job, queue, None)
+        return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks])
 
 
 def _never_preempts(job: Job) -> bool:

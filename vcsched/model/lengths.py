@@ -40,7 +40,8 @@ _read = lru_cache(maxsize=1024)(parse_duration)
 class Lengths:
     """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by uid.
 
-    `credit_changes` grows whenever a namespace loses or regains its credit.
+    `credit_changes` grows whenever a namespace loses or regains its credit. `finished` has the jobs whose end the last
+    call of `observe` saw.
     """
 
     def __init__(self, estimates: Mapping[str, str]) -> None:
@@ -50,6 +51,7 @@ class Lengths:
         self._alike: OrderedDict[Form, deque[float]] = OrderedDict()
         self._no_credit: dict[str, float] = {}  # by namespace, the unix time at which it regains its credit
         self.credit_changes = 0
+        self.finished: list[Job] = []
 
     def observe(self, jobs: Iterable[Job], now: float) -> None:
         """Record the run times of those of these changed jobs that have just finished, and restore credit that is
@@ -57,6 +59,7 @@ class Lengths:
         for namespace in [namespace for namespace, until in self._no_credit.items() if until <= now]:
             del self._no_credit[namespace]
             self.credit_changes += 1
+        self.finished = []
         for job in jobs:
             if job.phase != "Running" or readiness.completed(job.counts) < len(job.tasks) or not job.tasks:
                 continue
@@ -65,6 +68,7 @@ class Lengths:
                 continue
             if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
                 job.queue.last_end = now
+                self.finished.append(job)
             self.note_overrun(task, now)
             self._seen.append(now - started)
             self._sorted = []

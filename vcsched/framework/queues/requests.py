@@ -7,8 +7,11 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.model.status import SUCCEEDED
+
 if TYPE_CHECKING:
     from vcsched.columns.table import FloatArray
+    from vcsched.model.job import Job
 
 REMEMBERED_S = 60.0
 
@@ -20,6 +23,20 @@ class Requests:
         self._since = -np.inf
         self._earlier: FloatArray = np.zeros((0, 0))
         self._lately: FloatArray = np.zeros((0, 0))
+
+    def forget(self, finished: list[Job]) -> None:
+        """Take the requests of jobs that have completed out of the peaks, because their pods do not come back."""
+        if not finished:
+            return
+        gone = np.zeros_like(self._lately)
+        for job in finished:
+            if job.queue is None or job.queue.row >= gone.shape[1]:
+                continue
+            for task in job.tasks.values():
+                for column, amount in task.request.items if task.status == SUCCEEDED else ():
+                    if column < len(gone):
+                        gone[column, job.queue.row] += amount
+        self._earlier, self._lately = self._earlier - gone, self._lately - gone
 
     def highest(self, now: float, requested: FloatArray) -> FloatArray:
         """Record the current requests, and return the peak including them. `now` is a steady time."""

@@ -50,6 +50,7 @@ class Parts:
         self.smallest.begin(ssn)
         table, n = ssn.queue_table, ssn.queue_table.n
         left = np.array(left_by_others(ssn))
+        self._requests.forget(ssn.cluster.lengths.finished)
         asked = self._requests.highest(ssn.steady, ssn.usable.requested())
         made_of = left, asked, table.charged[:, :n]
         if self._made_of and all(map(np.array_equal, self._made_of, made_of)):

@@ -179,6 +179,7 @@ class Proportion(Plugin):
     def _look_ahead(self, ssn: Session) -> FloatArray:
         """Find out what queues may hold, and deserve, when those whose pods are being restarted have them back."""
         shared, total, *others = self._inputs
+        self._requests.forget(ssn.cluster.lengths.finished)
         most = self._requests.highest(ssn.steady, others[3])
         if self._ahead is None or not np.array_equal(most, self._ahead[0]):
             deserved = allowance = without_gaps(self._tolerance, total, self.allowance, most, *others)

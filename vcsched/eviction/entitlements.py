@@ -1,0 +1,67 @@
+"""Retry hints for jobs that are not admitted, and whose queue may not reclaim for them yet.
+
+That can change while nothing is freed: a node returns, another queue borrows, or a queue's request falls.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable
+from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakValueDictionary
+
+from mypy_extensions import mypyc_attr
+
+from vcsched.framework.faults import FAULTS
+from vcsched.model.queue import Queue
+from vcsched.model.task import Task
+from vcsched.model.waiting.blocked import RetryHint
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+
+CHECK_S: Final = 10.0
+"""The interval between checks. A check for a job without pods divides the whole cluster again."""
+
+
+class Demand(NamedTuple):
+    """What a queue would reclaim for: the pods of a job's minimum or, if they do not exist yet, its amounts."""
+
+    queue: Queue
+    tasks: list[Task]
+    minimum: dict[str, float]
+
+
+@mypyc_attr(weakrefs=True)
+class _Entitlement:
+    def __init__(self, demand: Demand) -> None:
+        self.demand = demand
+        self.is_given = False
+
+    def measure(self) -> float:
+        return float(self.is_given)
+
+
+class Entitlements:
+    """Lasts across sessions. Jobs with equal demands share an entry, which lives while one of them is blocked."""
+
+    def __init__(self) -> None:
+        self._entries: WeakValueDictionary[Hashable, _Entitlement] = WeakValueDictionary()
+        self._check_at = 0.0
+
+    def check(self, ssn: Session, may_reclaim: Callable[[Demand], bool]) -> None:
+        """Judge all demands again, if that is due."""
+        if ssn.steady >= self._check_at:
+            self._check_at = ssn.steady + CHECK_S
+            for entry in list(self._entries.values()):
+                queue = entry.demand.queue
+                try:
+                    entry.is_given = ssn.queues.get(queue.name) is queue and may_reclaim(entry.demand)
+                except FAULTS:
+                    entry.is_given = True  # the fault recurs in the job's own turn, where it is reported
+
+    def hint(self, demand: Demand) -> RetryHint:
+        """Return a hint that is met when a demand that has just been refused is accepted."""
+        key = demand.queue, tuple([task.request for task in demand.tasks]), tuple(demand.minimum.items())
+        entry = self._entries.setdefault(key, _Entitlement(demand))
+        entry.demand, entry.is_given = demand, False
+        return RetryHint(entry.measure, 1.0, entry)

@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.placement.domain_choice import open_domains
-from vcsched.plugins.reservation.plan import DOMAINS, Outlook, Plan, earliest_start, make_plan
+from vcsched.plugins.reservation.plan import DOMAINS, Plan, earliest_start, make_plan
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.topology.layout import GangPart
     from vcsched.model.task import Task
+    from vcsched.plugins.reservation.outlook import Outlook
 
 
 def plan_in_domains(
@@ -34,7 +35,7 @@ def plan_in_domains(
     best: Plan | None = None
     while domains and best is None:
         compared, domains = domains[:DOMAINS], domains[DOMAINS:]
-        starts = [(earliest_start(ssn, tasks, rows, outlook.ends_of), rows) for rows in compared]
+        starts = [(earliest_start(ssn, tasks, rows, outlook), rows) for rows in compared]
         for start, rows in sorted(starts, key=itemgetter(0)):
             if start >= (inf if best is None else best.at):
                 break

@@ -79,6 +79,10 @@ class Guests:
         """Return whether a pod is a guest of this gang."""
         return self._hosts.get(task.uid) == job.uid and task.status != RELEASING
 
+    def has_any(self, job: Job) -> bool:
+        """Return whether a gang may have guests."""
+        return job.uid in self._hosts.values()
+
     def keep_for_good(self, uid: str) -> None:
         """Make the guests of the gang with this uid ordinary pods."""
         if self._hosts:

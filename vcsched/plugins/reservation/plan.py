@@ -12,9 +12,9 @@ from __future__ import annotations
 import heapq
 import math
 from collections import Counter
-from collections.abc import Callable, Collection, Container, Iterable
+from collections.abc import Collection, Container, Iterable
 from contextlib import closing
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -24,7 +24,7 @@ from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.trial import Trial
-from vcsched.plugins.reservation.endless import EndlessPods
+from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.trial import total_request
 from vcsched.search.summary import EPSILON
 
@@ -37,24 +37,17 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 
-EndsOf = Callable[["Collection[Task]"], "list[float]"]
-"""Returns the expected end of each pod of one node as a unix time; infinity for a pod that never ends."""
-
 LOOKED_AT = 200
 """The number of candidate nodes for tasks of one form, or twice the number of tasks if that is more."""
+
+SLOTS_IN_A_STEP = 8
+"""So many candidate nodes cost one step of the search budget."""
 
 DOMAINS = 8
 """The most topology domains, such as zones, in which a gang with required pod affinity is tried."""
 
 SOONEST_S = 60.0
 """The least time for which a plan holds, even if its nodes are free already."""
-
-
-class Outlook(NamedTuple):
-    """When running pods end, as one gang sees it, and what those hold that never do."""
-
-    ends_of: EndsOf
-    endless: EndlessPods
 
 
 class NodePlan(NamedTuple):
@@ -86,13 +79,13 @@ class _Timeline:
     """The resources that become free on one node over time. `kept` is what the plan has taken so far, by column, and
     `until` is when the last of that becomes free. `blockers` has the pods on other nodes that must end too."""
 
-    def __init__(self, ssn: Session, node: Node, ends_of: EndsOf) -> None:
+    def __init__(self, ssn: Session, node: Node, outlook: Outlook) -> None:
         idle = ssn.node_table.cells.idle
         self.node = node
         self._idle = [column[node.row] for column in idle]
-        self._ends_of = ends_of
+        self._outlook = outlook
         self._ends: list[tuple[float, Task]] | None = None
-        self._requests: dict[Task, Request] = {}  # of its pods before the trial, which may move shared charges
+        self._requests: dict[Task, Request] = {}
         self.kept: dict[int, float] = {}
         self.until = -math.inf
         self.blockers: list[Task] = []
@@ -102,10 +95,7 @@ class _Timeline:
         """Return the node's pods that will end, each with its expected time, earliest first. The list is computed on
         the first call, which must come before a trial changes the node."""
         if self._ends is None:
-            tasks = self.node.tasks.values()
-            ends = zip(self._ends_of(tasks), tasks, strict=True)
-            self._ends = sorted([each for each in ends if each[0] < math.inf], key=itemgetter(0))
-            self._requests = {task: task.request for task in tasks}
+            self._ends, self._requests = self._outlook.ends_on(self.node)
         return self._ends
 
     def when(self, request: Request, now: float) -> float:
@@ -179,10 +169,11 @@ def make_plan(
         return planner.plan() if planner.place_together(tasks) else None
 
 
-def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], ends_of: EndsOf) -> float:
+def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], outlook: Outlook) -> float:
     """Return a lower bound on the time of a plan on these nodes, from the amounts of the most frequent request."""
     request, count = Counter([task.request for task in tasks]).most_common(1)[0]
-    timelines = [_Timeline(ssn, node, ends_of) for row in rows if (node := ssn.cluster.node_at[row]) is not None]
+    outlook.refresh()
+    timelines = [_Timeline(ssn, node, outlook) for row in rows if (node := ssn.cluster.node_at[row]) is not None]
     slots = sorted([(timeline.when(request, ssn.now), number) for number, timeline in enumerate(timelines)])
     for _ in range(count - 1):
         timeline = timelines[slots[0][1]]
@@ -203,7 +194,7 @@ class _Planner:
         self._ssn = ssn
         self._trial = trial
         self._taken = taken
-        self._ends_of, self._endless = outlook
+        self._outlook = outlook
         self._among = among
         self._timelines: dict[int, _Timeline] = {}
         self._at = ssn.now + SOONEST_S
@@ -268,20 +259,21 @@ class _Planner:
         for column, amount in request.items:
             rows = rows[ssn.node_table.alloc[column, rows] > amount - EPSILON]
         slots: list[tuple[float, int]] = []
-        self._endless.refresh()
+        self._outlook.refresh()
         for row in (_nearest_first(ssn, rows, request) if len(rows) > count else rows).tolist():
             node = ssn.cluster.node_at[row]
-            if node is None or node.name in self._taken or not self._endless.leave_enough(node, request):
+            if node is None or node.name in self._taken or not self._outlook.could_hold(node, request):
                 continue
             slots.append((self._timeline_of(node).when(request, ssn.now), row))
             if len(slots) == count:
                 break
+        ssn.search_budget.other_steps += len(slots) // SLOTS_IN_A_STEP
         heapq.heapify(slots)
         return slots
 
     def _timeline_of(self, node: Node) -> _Timeline:
         if node.row not in self._timelines:
-            self._timelines[node.row] = _Timeline(self._ssn, node, self._ends_of)
+            self._timelines[node.row] = _Timeline(self._ssn, node, self._outlook)
         return self._timelines[node.row]
 
     def _end_of(self, task: Task) -> float:

@@ -9,14 +9,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from vcsched.framework.faults import FAULTS
 from vcsched.framework.orders import by_queue, first_pending
 from vcsched.framework.plugin import ABSTAIN, PERMIT
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.plugins.reservation import budget
+from vcsched.plugins.reservation.plan import needed_by
 from vcsched.plugins.reservation.upkeep import AGAIN_S
 
 if TYPE_CHECKING:
+    from collections.abc import Hashable
+
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -62,12 +66,14 @@ class Selection:
         self._back_offs: dict[str, BackOff] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
         self._pauses: dict[str, BackOff] = {}
+        self._unworthy: set[Hashable] = set()  # kinds of such pods, until the next reservation or search
         self._too_large: dict[str, TooLarge] = {}  # by job uid
         self._first_step = 0  # of the current search
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
         self._ssn = ssn
+        self._unworthy.clear()
 
     def vote(self, job: Job) -> int:
         """Permit the admission of a job that is next for a reservation, which a full cluster would never admit."""
@@ -81,6 +87,7 @@ class Selection:
             return
         self._look_at = steady + LOOK_S
         self.admits.clear()
+        self._unworthy.clear()
         self._back_offs = {uid: each for uid, each in self._back_offs.items() if each.until + AGAIN_S > steady}
         self._pauses = {name: each for name, each in self._pauses.items() if each.until + AGAIN_S > steady}
         self._too_large = {uid: each for uid, each in self._too_large.items() if each.until > steady}
@@ -152,19 +159,39 @@ class Selection:
         last = self._too_large.get(job.uid)
         if not budget.allows(ssn, self._table, job, 1 if last is None else last.nodes):
             return False
+        kind = self._kind_of(job)
+        if kind in self._unworthy:
+            self._pause(job)
+            return True
         plan = upkeep.plan_for(job)
         if plan is not None and (len(plan.parts) > 1 or self._is_starving(job) or upkeep.has_known_end(plan)):
             self._back_offs.pop(job.uid, None)
             if budget.allows(ssn, self._table, job, len(plan.parts)):
                 upkeep.reserve(job, plan)
+                self._unworthy.clear()
             else:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
         if plan is None or budget.is_gang(ssn, job):
             self._back_offs[job.uid] = _longer(self._back_offs.get(job.uid), ssn.steady)
         else:
-            self._pauses[job.queue_name] = _longer(self._pauses.get(job.queue_name), ssn.steady)
+            self._unworthy.add(kind)
+            self._pause(job)
         return True
+
+    def _pause(self, job: Job) -> None:
+        self._pauses[job.queue_name] = _longer(self._pauses.get(job.queue_name), self._ssn.steady)
+
+    def _kind_of(self, job: Job) -> Hashable:
+        """Return a key that is equal for single pods of any queue whose plans are worth the same."""
+        ssn, tasks = self._ssn, needed_by(job)
+        if len(tasks) != 1 or tasks[0].held or self._is_starving(job) or ssn.topology.layout(job) is not None:
+            return job
+        try:
+            state = ssn.search.state_at(ssn.search.ask(tasks[0]), ())
+        except FAULTS:
+            return job  # the fault recurs in its plan, where it is reported
+        return job if state.live.looks_far else (job.priority, tasks[0].request, state.node)
 
     def _is_starving(self, job: Job) -> bool:
         """Return whether a job gets a reservation whatever its plan costs."""

@@ -49,9 +49,13 @@ class Stalls:
         self._jobs[job.key] = _Progress(2 * progress.limit_s)
         return True
 
+    def is_paused(self, steady: float) -> bool:
+        """Return whether the pause after a stall lasts."""
+        return steady < self._paused_until
+
     def has_outlasted(self, task: Task, steady: float) -> bool:
         """Return whether a pod ran throughout the last stall, while the pause after that lasts."""
-        if steady >= self._paused_until or task.status == RELEASING:
+        if not self.is_paused(steady) or task.status == RELEASING:
             return False
         started = task.pod.status.start_time
         return (task.created if started is None else started.timestamp()) <= self._began

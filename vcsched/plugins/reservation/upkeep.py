@@ -22,9 +22,9 @@ from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
 from vcsched.plugins.reservation import budget, owners
 from vcsched.plugins.reservation.domains import plan_in_domains
-from vcsched.plugins.reservation.endless import EndlessPods
 from vcsched.plugins.reservation.kept import ActiveReservation
-from vcsched.plugins.reservation.plan import Outlook, Plan, make_plan, needed_by
+from vcsched.plugins.reservation.outlook import Outlook
+from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.trial import queue_would_allow
 from vcsched.search.summary import EPSILON
 
@@ -58,7 +58,7 @@ class Upkeep:
     """
 
     _ssn: Session
-    _endless: EndlessPods
+    _shared_outlook: Outlook
 
     def __init__(self, table: ReservationTable, guests: Guests, stalls: Stalls, learns: bool) -> None:
         self._stalls = stalls
@@ -74,18 +74,16 @@ class Upkeep:
         self._freed_at = -1  # the position in `freed_log` at that time
         self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
         self._no_nodes_at = -1  # `ClusterView.changes` at that time
-        self._ends: dict[Hashable, list[float]] = {}  # see `_ends_on_node`
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
 
     # ------------------------------------------------------------------ in each session
 
     def begin(self, ssn: Session) -> list[Job]:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
-        self._ssn, self._endless = ssn, EndlessPods(ssn)
+        self._ssn, self._shared_outlook = ssn, Outlook(ssn, self._ends_on_node)
         self.is_planning = False
         self.restored = []
         self._no_nodes.clear()
-        self._ends.clear()
         self._end_needless()
         for key in ssn.cluster.departed:
             self._stalls.forget(key)
@@ -355,7 +353,10 @@ class Upkeep:
         return plan
 
     def _outlook(self, job: Job) -> Outlook:
-        return Outlook(partial(self._expected_ends, job), self._endless)
+        """Return the ends of pods as a job sees them. Only its own pods, its guests and a stall make a difference."""
+        if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
+            return self._shared_outlook
+        return Outlook(self._ssn, partial(self._expected_ends, job))
 
     def _known_end(self, job: Job, task: Task, now: float) -> float | None:
         if self._guests.is_guest_of(job, task):
@@ -363,13 +364,7 @@ class Upkeep:
         return self._ssn.cluster.lengths.known_end(task, now, learned=self._learns)
 
     def _ends_on_node(self, tasks: list[Task]) -> list[float]:
-        """Return `Lengths.expected_ends`. Each queue's plan asks about the same nodes, so it is cached by the pods and
-        their statuses for one session."""
-        lengths = self._ssn.cluster.lengths
-        key = tuple(tasks), tuple([task.status for task in tasks]), lengths.credit_changes
-        if (ends := self._ends.get(key)) is None:
-            ends = self._ends[key] = lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
-        return list(ends)
+        return self._ssn.cluster.lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
 
     def _expected_ends(self, job: Job, tasks: Collection[Task]) -> list[float]:
         ssn, guests = self._ssn, self._guests

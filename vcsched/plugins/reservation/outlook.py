@@ -1,0 +1,69 @@
+"""When the pods of each node are expected to end, and what those hold that never do."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+from operator import itemgetter
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.model.lengths import never_ends
+from vcsched.model.task import Request, Task
+from vcsched.plugins.reservation.trial import total_request
+from vcsched.search.summary import EPSILON
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.node import Node
+
+EndsOf = Callable[[list[Task]], list[float]]
+"""Returns the expected end of each pod of one node as a unix time; infinity for a pod that never ends."""
+
+
+class Ends(NamedTuple):
+    """A node's pods that will end, with their times, earliest first. A trial may move shared charges between pods, so
+    `requests` has theirs from before."""
+
+    in_order: list[tuple[float, Task]]
+    requests: dict[Task, Request]
+
+
+class Outlook:
+    """Cache for the plans of one session, which ask about the same nodes. Key: a node's row. Value: its `Ends`, and
+    the requests of its pods that never end. An entry in `room_log` invalidates a row, and a change of credit all."""
+
+    def __init__(self, ssn: Session, ends_of: EndsOf) -> None:
+        self._ssn, self._ends_of = ssn, ends_of
+        self._position, self._credit_changes = ssn.cluster.room_log.position, ssn.cluster.lengths.credit_changes
+        self._ends: dict[int, Ends] = {}
+        self._endless: dict[int, dict[int, float]] = {}
+
+    def refresh(self) -> None:
+        """Invalidate what has changed. Call it before asking."""
+        log, credit_changes = self._ssn.cluster.room_log, self._ssn.cluster.lengths.credit_changes
+        changed = log.since(self._position, self._ssn.node_table.n) if credit_changes == self._credit_changes else None
+        self._position, self._credit_changes = log.position, credit_changes
+        if changed is None:
+            self._ends, self._endless = {}, {}
+        for row in changed or ():
+            self._ends.pop(row, None)
+            self._endless.pop(row, None)
+
+    def ends_on(self, node: Node) -> Ends:
+        """Return when the pods of a node end."""
+        ends = self._ends.get(node.row)
+        if ends is None:
+            self._ssn.search_budget.other_steps += 1
+            tasks = list(node.tasks.values())
+            ending = [each for each in zip(self._ends_of(tasks), tasks, strict=True) if each[0] < inf]
+            ends = Ends(sorted(ending, key=itemgetter(0)), {task: task.request for task in tasks})
+            self._ends[node.row] = ends
+        return ends
+
+    def could_hold(self, node: Node, request: Request) -> bool:
+        """Return whether a request fits on a node beside the pods that never end."""
+        row, alloc = node.row, self._ssn.node_table.cells.alloc
+        held = self._endless.get(row)
+        if held is None:
+            held = self._endless[row] = total_request([task for task in node.tasks.values() if never_ends(task)])
+        return all(alloc[column][row] - held.get(column, 0.0) > amount - EPSILON for column, amount in request.items)

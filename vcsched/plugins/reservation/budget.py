@@ -70,7 +70,7 @@ def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) ->
     displaced = []
     for kept in sorted(table.all.values(), key=lambda kept: -kept.priority):
         is_over = kept.priority < job.priority and not _is_within(ssn, nodes + len(kept.rows), kept.queue not in queues)
-        if is_over or any(name in plan.parts for name in kept.plan.parts):
+        if is_over or not plan.parts.keys().isdisjoint(kept.plan.parts):
             displaced.append(kept)
         else:
             nodes += len(kept.rows)

@@ -35,7 +35,7 @@ FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 LONGEST_PERIOD_S = 7 * 86400.0
 _NOT_THE_CLUSTERS = (
     "Warning: this replays the built-in configuration, not the cluster's. For that, give --conf the file from "
-    "`kubectl get configmap -n volcano-system volcano-scheduler-configmap -o yaml`; `--conf shipped` is the chart's."
+    "`kubectl get configmap -n volcano-system RELEASE-scheduler-configmap -o yaml`; `--conf shipped` is the chart's."
 )
 
 

@@ -1,6 +1,6 @@
 """Suspended vcjobs. They have neither pods nor a PodGroup, and the scheduler does not decode the status of vcjobs.
 
-They are therefore listed when a question needs them, outside the session thread. Without the right to list vcjobs,
+They are therefore listed when a question needs them, outside the session thread. Without permission to list vcjobs,
 none is known.
 """
 

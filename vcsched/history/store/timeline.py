@@ -13,6 +13,7 @@ from vcsched.history.records import OPEN, JobRecord
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION
 from vcsched.model.work import hours_text
 
 MOST_RUNS = 1_000
@@ -20,12 +21,12 @@ _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
 _CAUSES = {
     "EvictionByEvictionAPI": "a node drain or another eviction request",
-    "PreemptionByScheduler": "a scheduler's preemption",
+    REASON_PREEMPTION: "a scheduler's preemption",
     "DeletionByTaintManager": "a NoExecute taint of the node",
     "DeletionByDeviceTaintManager": "a NoExecute taint of a device",
     "DeletionByPodGC": "the loss of the node",
     "TerminationByKubelet": "the kubelet (node pressure, shutdown or a critical pod)",
-    "DisruptionTarget": "an unknown cause",
+    DISRUPTION_TARGET: "an unknown cause",
 }
 
 

@@ -147,6 +147,23 @@ def test_commands_say_that_a_job_has_ended_or_is_deleted(run, server):
     assert "logs are deleted with their pods, but `vcsched explain v -n default`" in logs.stderr
 
 
+@pytest.mark.parametrize("command", ["suspend", "resume"])
+@pytest.mark.parametrize(
+    ("api", "status", "end"),
+    [
+        ("batch/v1", {"conditions": [{"type": "Complete", "status": "True"}]}, "completed"),
+        (VCJOB, {"state": {"phase": "Failed"}}, "failed"),
+    ],
+)
+def test_an_ended_job_is_neither_suspended_nor_resumed(run, server, command, api, status, end):
+    server.load([made(api, "Job", "over", {}) | {"status": status}])
+
+    done = run(f"{command} over")
+
+    assert (done.exit_code, done.stdout) == (1, "")
+    assert f"job/over: it has already {end}" in done.stderr
+
+
 def test_a_job_may_have_the_short_name_of_a_kind(run, server):
     server.load([made("batch/v1", "Job", "vj", indexed(1))])
 

@@ -221,8 +221,9 @@ def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, qu
 
 def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, value: bool) -> None:
     """Suspend or resume a workload. Its controller then deletes or creates the pods."""
-    if value and (end := end_of(found.obj)):
-        raise click.ClickException(f"it has already {end}, so there is nothing to suspend")
+    if end := end_of(found.obj):
+        advice = "there is nothing to suspend" if value else "it cannot be resumed; submit a new job"
+        raise click.ClickException(f"it has already {end}, so {advice}")
     if found.source is VCJOB:
         if value or at(found.obj, "status.state.phase") in ("Aborting", "Aborted"):
             send_command(cluster, "AbortJob" if value else "ResumeJob", found.resource, found.obj, query)

@@ -9,7 +9,9 @@ import pytest
 import yaml
 
 from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
+from vcsched.cli.cluster import Cluster
 from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
 
 
 @pytest.fixture(scope="module")
@@ -76,7 +78,18 @@ def test_a_failed_index_ends_a_gang_but_not_an_array(stage):
     assert list(map(job_of(stage, "--array 0-9%2").get, fields)) == [10, 2, 3, None]
 
 
-def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tmp_path, monkeypatch):
+@pytest.mark.parametrize("may_patch", [True, False])
+def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tmp_path, monkeypatch, may_patch):
+    send, noted = Cluster.request, []
+
+    def request(cluster, method, path, *more, **options):
+        if method == "PATCH" and not may_patch:
+            raise ApiError(403, "Forbidden", "cannot patch jobs")
+        if method == "DELETE":
+            noted.append(cluster.find(path)["metadata"].get("annotations", {}).get(keys.EXIT_CODE))
+        return send(cluster, method, path, *more, **options)
+
+    monkeypatch.setattr(Cluster, "request", request)
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     assert "kubectl is not on the PATH" in stage.run("shell --image a").stderr
@@ -87,6 +100,7 @@ def test_a_shell_ends_with_the_status_of_its_session_and_leaves_no_job(stage, tm
 
     assert (done.exit_code, "mine" in stage.names("Job", "batch/v1")) == (5, False), done.output
     assert (tmp_path / "kubectl.args").read_text().endswith(" -- nvidia-smi -L\n")
+    assert noted == ["5" if may_patch else None]
 
 
 def test_a_queue_is_changed_closed_and_deleted_once_it_is_empty(stage):

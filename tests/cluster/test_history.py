@@ -11,7 +11,7 @@ from tests.cluster.kubectl import JOBS, OTHER, SLEEP, VCSCHED, forwarded, get, k
 from tests.cluster.test_user import POD, TRAIN, granted, prepare_data
 from tests.programs import program
 
-ENDS = {"train": "Completed", "bad": "Failed", "mine": "Cancelled"}
+ENDS = {"train": "Completed", "bad": "Failed", "mine": "Completed"}
 
 
 @pytest.fixture(scope="module")
@@ -91,7 +91,7 @@ def check_page(page, url):
     expect(page.locator("main")).to_contain_text("vision")
     page.get_by_role("link", name="History").click()
     expect(page.locator("a.job b")).to_have_text(list(reversed(ENDS)))
-    for name, said in ("train", "by reclaim for another job"), ("bad", "code 7"), ("mine", "Cancelled"):
+    for name, said in ("train", "by reclaim for another job"), ("bad", "code 7"), ("mine", "Completed"):
         page.locator("a.job b", has_text=name).click()
         expect(page.get_by_label("Timeline")).to_contain_text(said)
     page.get_by_role("link", name="Usage").click()

@@ -117,6 +117,23 @@ def test_a_container_that_is_restarted_in_place_gives_the_exit_code(world):
     assert world.only_job().exit_code == 3
 
 
+@pytest.mark.parametrize("is_down", [False, True])
+@pytest.mark.parametrize(("noted", "end"), [("0", ("Completed", 0)), ("5", ("Failed", 5)), ("-9", None)])
+def test_a_shell_ends_with_its_exit_code_once_its_job_is_deleted(world, noted, end, is_down):
+    job, *pods = run_job(world)
+    job["metadata"]["annotations"] = {keys.EXIT_CODE: noted}
+    world.upsert([job])
+    assert world.only_job().state == "Running"
+
+    world.tracker = None if is_down else world.tracker
+    world.delete(job, *pods)
+    world.restart_history()
+
+    found = world.only_job()
+    assert (found.state, found.exit_code) == (end or ("Unknown" if is_down else "Cancelled", None))
+    assert found.cpu_hours == 2
+
+
 def test_a_name_that_is_used_again_is_a_new_job(world):
     world.delete(*run_job(world))
     run_job(world)

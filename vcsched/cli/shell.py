@@ -19,6 +19,9 @@ from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.options import given
 from vcsched.cli.submit import manifest, options
 from vcsched.cli.submit.command import create, say_start
+from vcsched.cli.workloads import Found
+from vcsched.kube import keys
+from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at
 
 _SHELL = ("sh", "-c", "command -v bash >/dev/null && exec bash; exec sh")
@@ -46,6 +49,7 @@ def shell(command: tuple[str, ...], **wanted: Any) -> None:
     for name in {"SIGTERM", "SIGHUP"} & set(dir(signal)):  # a closed terminal must free the resources, too
         signal.signal(getattr(signal, name), _leave)
     found, planned = create([manifest.interactive_job(wanted)], wanted)
+    status = None
     try:
         say(f"{found} created")
         say_start(wanted, planned)
@@ -58,12 +62,21 @@ def shell(command: tuple[str, ...], **wanted: Any) -> None:
         if status and time.time() >= datetime.fromisoformat(pod["status"]["startTime"]).timestamp() + wanted["time_s"]:
             say(f"{found} reached its time limit; --time sets it")
     finally:
-        with connected() as cluster:
-            if at(cluster.find(found.path), "metadata.uid") == found.obj["metadata"]["uid"]:
-                cluster.request("DELETE", found.path, {"propagationPolicy": "Background"})
+        _delete(found, status)
         with suppress(OSError):  # the terminal may be gone
             say(f"{found} deleted")
     raise SystemExit(status)
+
+
+def _delete(found: Found, status: int | None) -> None:
+    """Delete the job. The shell's status, if it has one, is noted first, since no pod reports it to the history."""
+    with connected() as cluster:
+        if at(cluster.find(found.path), "metadata.uid") != found.obj["metadata"]["uid"]:
+            return
+        if status is not None:
+            with suppress(ApiError):  # a user who may not patch must still free the resources
+                cluster.request("PATCH", found.path, {"metadata": {"annotations": {keys.EXIT_CODE: str(status)}}})
+        cluster.request("DELETE", found.path, {"propagationPolicy": "Background"})
 
 
 def _leave(number: int, _: object) -> None:

@@ -63,6 +63,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     last_reason: str = ""
     evicted: float = 0.0
     checkpoint: float = 0.0
+    exit_code: int | None = None  # see `Summary`
 
 
 class JobRecord(msgspec.Struct, kw_only=True):

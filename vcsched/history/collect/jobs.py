@@ -39,6 +39,8 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
     summary, progress = known.summary(job.progress.owner), job.progress
     if summary is None and progress.owner and job.state in ENDED:
         return
+    if summary is not None:
+        progress.exit_code = summary.exit_code
     _measure(job, pods, known)
     group = next((obj for uid in progress.anchors if isinstance(obj := known.by_uid[uid], PodGroup)), None)
     state = _state(job, pods, summary, group)
@@ -50,6 +52,9 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
         if job.state not in ENDED:
             _end(job, UNKNOWN if gap else CANCELLED, Summary(), now)
             job.ended = max(job.submitted, progress.last_end, gap or now)
+            if (code := progress.exit_code) is not None:
+                job.state, job.exit_code = FAILED if code else COMPLETED, code
+                job.reason, job.message = ("Error", f"its shell ended with exit code {code}") if code else ("", "")
     else:
         if state == SUSPENDED != job.state:
             _note(job, Entry(at=int(now), what="suspended"))

@@ -6,7 +6,7 @@ import re
 
 from vcsched.kube import keys
 from vcsched.kube.objects.workload import Summary
-from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, items, mapping, text
+from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, items, mapping, number_in, text
 
 _LONGEST_MESSAGE = 300
 
@@ -31,6 +31,7 @@ def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
         reason=text(failure, "reason")[:_LONGEST_MESSAGE],
         ended=text(failure or success, "lastTransitionTime"),
         progress=_progress(obj),
+        exit_code=number_in(mapping(obj, "metadata.annotations").get(keys.EXIT_CODE)),
     )
 
 

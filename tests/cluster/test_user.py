@@ -58,15 +58,15 @@ def user(empty_cluster, tmp_path_factory):
 
 
 @contextmanager
-def granted(path, *flags):
-    """Install the chart, and yield a user whose kubeconfig is at `path`. Two nodes have one GPU each."""
+def granted(path, *flags, gpus=1):
+    """Install the chart, and yield a user whose kubeconfig is at `path`. Two nodes have `gpus` GPUs each."""
 
     def offer(count):
         patch = json.dumps({"status": {"capacity": {GPU: count}, "allocatable": {GPU: count}}})
         for node in [node for node in get("nodes") if not node["spec"].get("taints")][:2]:
             kubectl("patch", "node", name_of(node), "--subresource=status", "--type=merge", "-p", patch)
 
-    offer("1")
+    offer(str(gpus))
     grant = {"namespace": JOBS, "subjects": [{"kind": "ServiceAccount", "name": "user", "namespace": JOBS}]}
     install("--set-json", f"user_access.grants={json.dumps([grant])}", "--set=custom.controller_replicas=1", *flags)
     leader()
@@ -149,6 +149,7 @@ def test_a_shell_says_why_it_waits_has_a_terminal_and_frees_its_gpu(user, tmp_pa
     assert shell.wait() == 5, out.read_text()
     for said in ("expected start: in about", "full uses 2 of 2", "/dev/pts/"):
         assert said in out.read_text()
+    wait(lambda: "its shell ended with exit code 5" in user.run("explain mine --history").stdout)
     wait(lambda: not get("jobs.batch,pods"))
 
 

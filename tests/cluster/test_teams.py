@@ -1,0 +1,80 @@
+"""Three teams share two nodes of four GPUs. One borrows all of them, and another reclaims its half."""
+
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from tests.cluster.kubectl import SLEEP, SYSTEM, VCSCHED, get, kubectl, leader, rolled_out, run, running, wait
+from tests.cluster.test_user import POD, granted
+
+RECLAIM_S = 40
+"""Less than the minute for which a queue keeps the share of pods that may be restarting."""
+
+
+@pytest.fixture(scope="module")
+def user(empty_cluster, tmp_path_factory):
+    path = tmp_path_factory.mktemp("user") / "kubeconfig"
+    with granted(path, "--set=custom.scheduler_reclaim_enable=true", gpus=4) as made:
+        for queue in ("misc", "vision", "nlp"):
+            run(VCSCHED, "queue", "create", queue)
+        yield made
+
+
+def test_completed_jobs_of_other_queues_do_not_delay_a_reclaim(user):
+    for queue in ("misc", "vision"):
+        submit(user, f"-q {queue} --name small-{queue} --gpus 1", "import time; time.sleep(3)")
+    kubectl("wait", "--for=condition=Complete", "jobs.batch", "--all", "--timeout=240s")
+    borrow_all_gpus(user)
+
+    submit(user, "-q nlp --name owner --gpus 4")
+
+    wait_for_the_reclaim()
+
+
+def test_a_job_that_was_not_admitted_reclaims_once_a_drained_node_is_back(user):
+    borrow_all_gpus(user)
+
+    with drained(running("borrower")[0]["spec"]["nodeName"]):
+        kubectl("rollout", "restart", "deployment/vcsched-scheduler", namespace=SYSTEM)
+        rolled_out("vcsched-scheduler", "vcsched-controllers")
+        leader()
+        wait(lambda: get("pods", "-l", "job-name=borrower", "--field-selector=status.phase=Pending"))
+        submit(user, "-q nlp --name owner --gpus 4")
+        wait(lambda: is_refused_admission("nlp"))
+
+    wait_for_the_reclaim()
+
+
+def submit(user, flags, program=SLEEP):
+    done = user.run(f"submit {POD} {flags} python -c", program)
+    assert done.returncode == 0, done.stderr
+
+
+def borrow_all_gpus(user):
+    submit(user, "-q vision --name borrower --pods 2 --gpus 4")
+    wait(lambda: len(running("borrower")) == 2)
+
+
+@contextmanager
+def drained(node):
+    try:
+        kubectl("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=240s")
+        yield
+    finally:
+        kubectl("uncordon", node)
+
+
+def is_refused_admission(queue):
+    groups = [each for each in get("podgroups.scheduling.volcano.sh") if each["spec"]["queue"] == queue]
+    statuses = [each.get("status", {}) for each in groups]
+    return any(status.get("phase") == "Pending" and status.get("conditions") for status in statuses)
+
+
+def wait_for_the_reclaim():
+    """Wait until the owner runs, and check that it evicted the borrower instead of finding a free node."""
+    began = time.monotonic()
+    wait(lambda: running("owner"), RECLAIM_S)
+    print(f"the owner ran after {time.monotonic() - began:.0f} s")
+    assert any("reclaim" in each["message"] for each in get("events", "--field-selector=reason=Evict"))
+    wait(lambda: not running("borrower"))

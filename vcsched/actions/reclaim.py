@@ -168,13 +168,16 @@ class BetweenQueues(VictimRules):
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
 
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
-        """Only a limit that queues share, such as their parent's, can be relieved by reclaiming."""
+        """Only a limit that queues share, such as their parent's, can be relieved by reclaiming. Its queues share one
+        list of pods, and `_wants` leaves out each one's own."""
         limit = under_limit(self.ssn, ask)
         if limit is None:
             return None
-        key = frozenset(limit.queues), frozenset(limit.columns), ask.queue
+        if all(queue is ask.queue for queue in limit.queues):
+            return ()
+        key = frozenset(limit.queues), frozenset(limit.columns)
         if key not in self._limit_victims:
-            self._limit_victims[key] = LimitVictims(partial(_other_jobs_under, limit, ask.queue), limit)
+            self._limit_victims[key] = LimitVictims(partial(_jobs_under, limit), limit)
         return self._limit_victims[key]
 
     # ------------------------------------------------------------------ what they cost
@@ -204,5 +207,5 @@ class BetweenQueues(VictimRules):
         ]
 
 
-def _other_jobs_under(limit: Limit, own: Queue | None) -> list[Job]:
-    return [job for queue in limit.queues if queue is not own for job in queue.jobs.values()]
+def _jobs_under(limit: Limit) -> list[Job]:
+    return [job for queue in limit.queues for job in queue.jobs.values()]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 from typing import TYPE_CHECKING
@@ -22,35 +23,40 @@ class LimitVictims:
     """The pods of some jobs that count against a limit: the least important first, then the latest start or
     checkpoint, then the youngest.
 
-    A queue that fills a cluster has a hundred thousand pods. They are listed when they are first iterated, and sorted
-    only as far as they are read. With no `limit`, every pod counts.
+    A queue that fills a cluster has a hundred thousand pods. They are listed by priority, and sorted, only as far as
+    they are read. With no `limit`, every pod counts.
     """
 
     def __init__(self, jobs: Callable[[], Iterable[Job]], limit: Limit | None) -> None:
         self._jobs, self._limit = jobs, limit
         self._sorted: list[Task] = []
-        self._unsorted: list[list[Task]] | None = None  # groups of equal priority and age, the next one last
+        self._unsorted: list[list[Task]] = []  # groups of equal priority and age, the next one last
+        self._unlisted: dict[int, list[Job]] | None = None  # by priority
 
     def __iter__(self) -> Iterator[Task]:
-        if self._unsorted is None:
-            self._unsorted = self._groups()
+        if self._unlisted is None:
+            self._unlisted = defaultdict(list)
+            for job in self._jobs():
+                self._unlisted[job.priority].append(job)
         first = self._sorted  # the evictions that were committed are at the front
         first[:AT_ONCE] = [task for task in first[:AT_ONCE] if not (task.status == RELEASING and task.assumed)]
         place = 0
-        while place < len(first) or self._unsorted:
+        while place < len(first) or self._unsorted or self._unlisted:
             if place < len(first):
                 yield first[place]
                 place += 1
-            else:
+            elif self._unsorted:
                 first += sorted(self._unsorted.pop(), key=attrgetter("uid"))
+            else:
+                self._unsorted = self._groups(self._unlisted.pop(min(self._unlisted)))
 
-    def _groups(self) -> list[list[Task]]:
-        groups: dict[tuple[int, float, float], list[Task]] = {}
+    def _groups(self, jobs: list[Job]) -> list[list[Task]]:
+        groups: dict[tuple[float, float], list[Task]] = {}
         counts: dict[Request, bool] = {}
-        for job in self._jobs():
+        for job in jobs:
             for task in job.tasks.values():
                 if task.request not in counts:
                     counts[task.request] = self._limit is None or self._limit.counts(task.request)
                 if counts[task.request] and task.node is not None:
-                    groups.setdefault((-job.priority, saved_minute(task), task.created), []).append(task)
+                    groups.setdefault((saved_minute(task), task.created), []).append(task)
         return [groups[key] for key in sorted(groups)]

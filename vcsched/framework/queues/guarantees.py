@@ -15,6 +15,7 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.framework.queues.others import left_by_others
+from vcsched.framework.queues.reserved_idle import ReservedIdle
 from vcsched.framework.reporting.shortages import dearest, guaranteed_away, needs_of
 from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.limits import Excess
@@ -35,7 +36,7 @@ class _Usage(NamedTuple):
     taken: FloatArray  # by row: what a queue holds, plus what its descendants hold or are guaranteed
     unused: FloatArray  # by row: the rest of its own guarantee
     left: float  # neither held nor guaranteed
-    reserved: list[tuple[Job, float]]  # idle on the reserved nodes of each job
+    unused_count: int  # of the queues that have such a rest
 
 
 class Guarantees:
@@ -45,6 +46,7 @@ class Guarantees:
     """
 
     _ssn: Session
+    _reserved: ReservedIdle
 
     def __init__(self) -> None:
         self.columns: list[int] = []
@@ -53,8 +55,6 @@ class Guarantees:
         self._levels: Sequence[tuple[IntArray, IntArray]] = ()
         self._paths: Mapping[str, tuple[int, ...]] = {}
         self._total: list[float] = []
-        # Jobs with their reserved rows and their needs; found at most once in a session.
-        self._reserving: list[tuple[Job, list[int], Mapping[str, float]]] | None = None
         self._usages: dict[int, _Usage] = {}
 
     def set_amounts(self, amounts: FloatArray) -> None:
@@ -71,7 +71,7 @@ class Guarantees:
 
     def begin(self, ssn: Session) -> None:
         """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
-        self._ssn, self._reserving, self._usages = ssn, None, {}
+        self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
             self._total = (np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service).tolist()
 
@@ -114,17 +114,17 @@ class Guarantees:
         column, path = ssn.space.index[excess.name], self._path(queue)
         unused = self._usage(column).unused
         owners = {other.name: float(unused[other.row]) for other in ssn.queues.values() if other.row not in path}
-        besides = ", in use or reserved" if self._reserved(queue, column, _rank(job)) else " or in use"
+        besides = ", in use or reserved" if self._reserved.against(queue, column, _rank(job)) else " or in use"
         return guaranteed_away(queue.name, excess, needs, owners, besides)
 
     def _left(self, queue: Queue, column: int, rank: float) -> float:
         """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
         if column not in self.columns:
             return inf
-        (_, taken, unused, left, _), path = self._usage(column), self._path(queue)
-        if np.count_nonzero(unused) == sum([bool(unused[row]) for row in path]):
+        (_, taken, unused, left, unused_count), path = self._usage(column), self._path(queue)
+        if unused_count == sum([bool(unused[row]) for row in path]):
             return inf
-        left -= self._reserved(queue, column, rank)
+        left -= self._reserved.against(queue, column, rank)
         for row in path[:-1]:
             left = min(max(left, 0.0) + float(unused[row]), float(self._most[column, row] - taken[row]))
         return max(left, 0.0) + float(unused[queue.row])
@@ -140,29 +140,8 @@ class Guarantees:
             taken = taken + np.bincount(parents, weights=np.maximum(taken, amounts)[rows], minlength=len(amounts))
         unused = np.maximum(amounts - taken, 0.0)
         left = self._total[column] - float(self._ssn.queue_table.charged[column].sum() + unused.sum())
-        self._usages[column] = _Usage(position, taken, unused, left, self._idle_on_reserved(column))
+        self._usages[column] = _Usage(position, taken, unused, left, int(np.count_nonzero(unused)))
         return self._usages[column]
-
-    def _reserved(self, queue: Queue, column: int, rank: float) -> float:
-        """Return what is idle on reserved nodes for other queues' jobs of at least this priority. If that counted as
-        a free guarantee, small jobs would fill all other nodes, and the guarantee would refuse those jobs for ever."""
-        others = [n for job, n in self._usage(column).reserved if job.queue is not queue and job.priority >= rank]
-        return sum(others, 0.0)
-
-    def _idle_on_reserved(self, column: int) -> list[tuple[Job, float]]:
-        ssn, name = self._ssn, self._ssn.space.names[column]
-        if self._reserving is None:
-            self._reserving = [
-                (job, [ssn.nodes[node].row for node in job.reserved.nodes if node in ssn.nodes], needs_of(job).amounts)
-                for job in ssn.cluster_state.placeable.values()
-                if job.reserved is not None
-            ]
-        future = ssn.node_table.cells.future[column]
-        return [
-            (job, min(sum([future[row] for row in rows if future[row] > 0], 0.0), needs.get(name, 0.0)))
-            for job, rows, needs in self._reserving
-            if job.reserved is not None and job.missing_pods() > 0
-        ]
 
     def _path(self, queue: Queue) -> tuple[int, ...]:
         return self._paths.get(queue.name) or (queue.row,)

@@ -6,6 +6,8 @@ from __future__ import annotations
 from math import floor, frexp, ldexp
 from typing import TYPE_CHECKING, Final
 
+import numpy as np
+
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.search.openings import ONE_BY_ONE
 from vcsched.search.summary import EPSILON
@@ -29,36 +31,39 @@ def _rounded_down(amount: float) -> float:
 
 
 class _SizeClass:
-    """The rows of the nodes that have some amounts free, updated from the change log."""
+    """The nodes that have some amounts free, updated from the change log."""
 
     def __init__(self, state: ClusterState, amounts: tuple[tuple[int, float], ...]) -> None:
         self._state, self._amounts = state, amounts
         self._position = -1
-        self._rows: set[int] = set()
+        self._fits = bytearray()  # by row
+        self._count = 0
 
     def nodes(self) -> float:
         log = self._state.room_log
         if self._position != log.position:
-            if (changed := log.few_since(self._position, ONE_BY_ONE)) is None:
+            changed = log.few_since(self._position, ONE_BY_ONE)
+            if changed is None or len(self._fits) != self._state.nodes.n:
                 self._read_all()
             else:
                 self._read(changed)
             self._position = log.position
-        return float(len(self._rows))
+        return float(self._count)
 
     def _read(self, rows: list[int]) -> None:
         future = self._state.nodes.cells.future
         for row in rows:
+            fits = 1
             for column, amount in self._amounts:
                 if future[column][row] < amount:
-                    self._rows.discard(row)
+                    fits = 0
                     break
-            else:
-                self._rows.add(row)
+            self._count += fits - self._fits[row]
+            self._fits[row] = fits
 
     def _read_all(self) -> None:
         table = self._state.nodes
         fits = table.alive[: table.n]
         for column, amount in self._amounts:
             fits = fits & (table.future[column, : table.n] >= amount)
-        self._rows = set(fits.nonzero()[0].tolist())
+        self._fits, self._count = bytearray(fits.tobytes()), int(np.count_nonzero(fits))

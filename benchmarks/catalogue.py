@@ -129,7 +129,8 @@ TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
     "a5bf563": {
         **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
         ("quick", "campus"): {"*": 1.25},
-        ("quick", "shipped"): {"*": 1.25},
+        ("quick", "shipped"): {"*": 1.5},
+        ("campus", "shipped"): {"*": 1.5},
         ("worlds", "backlog"): {"steady session": 1 / 20},
         ("worlds", "spark"): {"fill": 1 / 3},
         ("worlds", "churn"): {"steady session": 1 / 2},

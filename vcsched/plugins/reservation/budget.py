@@ -7,6 +7,7 @@ wait for the round of borrowers count as one queue, so that they cannot drain ha
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
 from vcsched.eviction.preemptors import distinct_tasks
@@ -39,15 +40,21 @@ def is_borrower(ssn: Session, job: Job) -> bool:
 
 def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
     """Return whether the budget allows a job this many nodes, in place of any that it has."""
-    of_gang, of_borrower = is_gang(ssn, job), is_borrower(ssn, job)
-    nodes, is_alone, is_first = 0, True, True
-    for kept in table.all.values():
-        if kept.priority >= job.priority and kept.job is not job and (kept.is_gang or not of_gang):
-            nodes += len(kept.rows)
-            if kept.is_gang == of_gang:
-                is_alone = is_alone and not kept.rows
-                is_first = is_first and kept.queue is not job.queue and not (of_borrower and kept.is_borrower)
-    return is_alone or _is_within(ssn, nodes + more, is_first)
+    of_gang, own = is_gang(ssn, job), table.all.get(job.key)
+    nodes = nodes_of_kind = borrowers = 0
+    for (priority, are_gangs, are_borrowers), (count, size) in table.totals.items():
+        if own is not None and own.category() == (priority, are_gangs, are_borrowers):
+            count, size = count - 1, size - len(own.plan.parts)
+        if priority >= job.priority and are_gangs == of_gang:
+            nodes_of_kind += size
+            borrowers += count if are_borrowers else 0
+        elif priority >= job.priority and are_gangs:
+            nodes += size
+    is_first = not any(
+        kept is not own and kept.priority >= job.priority and kept.is_gang == of_gang
+        for kept in table.in_queue(job.queue)
+    ) and not (borrowers and is_borrower(ssn, job))
+    return not nodes_of_kind or _is_within(ssn, nodes + nodes_of_kind + more, is_first)
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
@@ -65,16 +72,22 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
 
 def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) -> list[ActiveReservation]:
     """Return the reservations that must end for a job's new plan: those that share a node with it, and those of a lower
-    priority that exceed the budget once it is added."""
-    nodes, queues = len(plan.parts), {job.queue}
+    priority that exceed the budget once it is added. They count as in `allows`, or they would be made again at once."""
+    of_gang = is_gang(ssn, job)
+    nodes = {of_gang: len(plan.parts), not of_gang: 0}  # by whether they are of gangs
+    served = {(job.queue, of_gang)}
+    overlapping = {table.at(ssn.nodes[name].row) for name in plan.parts}
     displaced = []
-    for kept in sorted(table.all.values(), key=lambda kept: -kept.priority):
-        is_over = kept.priority < job.priority and not _is_within(ssn, nodes + len(kept.rows), kept.queue not in queues)
-        if is_over or not plan.parts.keys().isdisjoint(kept.plan.parts):
+    for kept in sorted(table.all.values(), key=attrgetter("priority"), reverse=True):
+        is_over = False
+        if kept.priority < job.priority and nodes[kept.is_gang]:
+            ahead = nodes[True] + (0 if kept.is_gang else nodes[False])
+            is_over = not _is_within(ssn, ahead + len(kept.rows), (kept.queue, kept.is_gang) not in served)
+        if is_over or kept in overlapping:
             displaced.append(kept)
         else:
-            nodes += len(kept.rows)
-            queues.add(kept.queue)
+            nodes[kept.is_gang] += len(kept.rows)
+            served.add((kept.queue, kept.is_gang))
     return displaced
 
 

@@ -31,6 +31,9 @@ if TYPE_CHECKING:
 KnownEnd = Callable[["Task", float], "float | None"]
 """Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
 
+Category = tuple[int, bool, bool]
+"""What the budget tells apart: the priority, and whether the job is a gang and a borrower."""
+
 
 class ActiveReservation:
     """The reservation of one gang. `tasks` are those that it needs to start. Older reservations have a lower `number`.
@@ -93,6 +96,9 @@ class ActiveReservation:
             self.is_suspect = True
         self._basis = basis
         return True
+
+    def category(self) -> Category:
+        return self.priority, self.is_gang, self.is_borrower
 
     def leaving_from(self, node: Node, now: float) -> list[Task]:
         """Return the pods of a reserved node that are expected to have ended when the gang starts."""

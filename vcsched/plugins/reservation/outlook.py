@@ -16,6 +16,9 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
 
+PODS_IN_A_STEP = 16
+"""The ends of so many pods cost one step of the search budget."""
+
 EndsOf = Callable[[list[Task]], list[float]]
 """Returns the expected end of each pod of one node as a unix time; infinity for a pod that never ends."""
 
@@ -53,8 +56,8 @@ class Outlook:
         """Return when the pods of a node end."""
         ends = self._ends.get(node.row)
         if ends is None:
-            self._ssn.search_budget.other_steps += 1
             tasks = list(node.tasks.values())
+            self._ssn.search_budget.other_steps += 1 + len(tasks) // PODS_IN_A_STEP
             ending = [each for each in zip(self._ends_of(tasks), tasks, strict=True) if each[0] < inf]
             ends = Ends(sorted(ending, key=itemgetter(0)), {task: task.request for task in tasks})
             self._ends[node.row] = ends

@@ -40,6 +40,9 @@ if TYPE_CHECKING:
 LOOKED_AT = 200
 """The number of candidate nodes for tasks of one form, or twice the number of tasks if that is more."""
 
+ENOUGH_PODS = 1_000
+"""Once the candidates have so many pods that will end, further nodes are read only if the task fits none of them."""
+
 SLOTS_IN_A_STEP = 8
 """So many candidate nodes cost one step of the search budget."""
 
@@ -97,6 +100,10 @@ class _Timeline:
         if self._ends is None:
             self._ends, self._requests = self._outlook.ends_on(self.node)
         return self._ends
+
+    def pods_read(self) -> int:
+        """Return the number of pods in `ends`, or 0 if nothing has needed them."""
+        return len(self._ends or ())
 
     def when(self, request: Request, now: float) -> float:
         """Return when the node will have the resources for this request on top of `kept`; infinity if never."""
@@ -198,6 +205,7 @@ class _Planner:
         self._among = among
         self._timelines: dict[int, _Timeline] = {}
         self._at = ssn.now + SOONEST_S
+        self._has_more = False  # whether the last call of `_slots` left out candidates
         self.domain: dict[str, str] = {}
 
     def plan(self) -> Plan:
@@ -208,33 +216,38 @@ class _Planner:
     def place_all(self, tasks: list[Task]) -> bool:
         """Give each of these tasks of one form the earliest slot. Returns False if one of them finds none."""
         search = self._ssn.search
-        spreads = bool(tasks[0].form.spec.topology_spread_constraints)
         slots: list[tuple[float, int]] = []
         shape: object = None
         for task in tasks:
             ask = search.ask(task)
             if ask.shape is not shape:  # pods of one form can differ in their volumes, and so in their nodes
                 shape = ask.shape
-                slots = self._slots(search.openable(ask), task.request, max(LOOKED_AT, 2 * len(tasks)))
-            refused: list[tuple[float, int]] = []
-            # Spread constraints refuse whole domains for a while, and draining each of their nodes would be slow.
-            is_placed = spreads and self._place(task, slots, refused, skips_refusing=True)
-            if not is_placed:
-                _move(refused, slots)
-                if not self._place(task, slots, refused, skips_refusing=False):
+                slots = self._slots(search.openable(ask), task.request, len(tasks), ENOUGH_PODS)
+            while not self._take_slot(task, slots):
+                if not self._has_more:
                     return False
-            if spreads:
-                _move(refused, slots)
+                slots = self._slots(search.openable(ask), task.request, len(tasks))
         return True
+
+    def _take_slot(self, task: Task, slots: list[tuple[float, int]]) -> bool:
+        if not task.form.spec.topology_spread_constraints:
+            return self._place(task, slots, [], skips_refusing=False)
+        # Spread constraints refuse whole domains for a while, and draining each of their nodes would be slow.
+        for skips_refusing in (True, False):
+            refused: list[tuple[float, int]] = []
+            is_placed = self._place(task, slots, refused, skips_refusing=skips_refusing)
+            for slot in refused:
+                heapq.heappush(slots, slot)
+            if is_placed:
+                return True
+        return False
 
     def place_together(self, tasks: list[Task]) -> bool:
         """Have the gang placer find nodes for all tasks among the drained candidates, and then take those slots."""
         ssn, trial, job = self._ssn, self._trial, tasks[0].job
         assert job is not None
         for ask in {ask.shape: ask for ask in map(ssn.search.ask, tasks)}.values():
-            self._slots(
-                np.flatnonzero(~ssn.search.state(ask).node.refused), ask.request, max(LOOKED_AT, 2 * len(tasks))
-            )
+            self._slots(np.flatnonzero(~ssn.search.state(ask).node.refused), ask.request, len(tasks))
         candidates = list(self._timelines.values())
         ending = [task for timeline in candidates for _, task in timeline.ends()]
         for task in {task.shape: task for task in tasks}.values():
@@ -251,20 +264,29 @@ class _Planner:
             for task, node in places
         )
 
-    def _slots(self, rows: IntArray, request: Request, count: int) -> list[tuple[float, int]]:
-        """Return a heap of the first slots of up to `count` of these nodes, leaving out nodes that never have one."""
-        ssn = self._ssn
+    def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[tuple[float, int]]:
+        """Return a heap of the first slots of the candidates among these nodes, for so many tasks. Nodes that never
+        have a slot are left out, and so are the last candidates once the others have `pods` pods that will end."""
+        ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
         if self._among is not None:
             rows = rows[np.isin(rows, self._among)]
         for column, amount in request.items:
             rows = rows[ssn.node_table.alloc[column, rows] > amount - EPSILON]
         slots: list[tuple[float, int]] = []
         self._outlook.refresh()
-        for row in (_nearest_first(ssn, rows, request) if len(rows) > count else rows).tolist():
+        self._has_more = False
+        if len(rows) > count or ssn.node_table.view_pods[rows].sum() > pods:
+            rows = _nearest_first(ssn, rows, request)
+        for row in rows.tolist():
             node = ssn.cluster.node_at[row]
             if node is None or node.name in self._taken or not self._outlook.could_hold(node, request):
                 continue
-            slots.append((self._timeline_of(node).when(request, ssn.now), row))
+            if pods < 0 and len(slots) >= 2 * tasks:
+                self._has_more = True
+                break
+            timeline = self._timeline_of(node)
+            slots.append((timeline.when(request, ssn.now), row))
+            pods -= timeline.pods_read()
             if len(slots) == count:
                 break
         ssn.search_budget.other_steps += len(slots) // SLOTS_IN_A_STEP
@@ -330,12 +352,6 @@ def _affinity_domain(ssn: Session, task: Task, node: Node) -> dict[str, str]:
     """Return the node's labels for the topology keys of a task's required pod affinity."""
     keys = ssn.cluster.counters.relations(ssn.search.ask(task).shape.match).needs.together_keys
     return {key: node.labels[key] for key in keys if key in node.labels}
-
-
-def _move(refused: list[tuple[float, int]], slots: list[tuple[float, int]]) -> None:
-    """Move all refused slots back to the heap."""
-    while refused:
-        heapq.heappush(slots, refused.pop())
 
 
 def _nearest_first(ssn: Session, rows: IntArray, request: Request) -> IntArray:

@@ -203,7 +203,7 @@ class Rules:
             return True
         if self._upkeep.restored:
             self._upkeep.end_started()
-        if not self._table.has_some_in(queue):
+        if not self._table.in_queue(queue):
             return True
         return self._share_covers(queue, task, self.asker(self.standing(task), task.form))
 

@@ -62,7 +62,7 @@ class Selection:
         self._after_s = after_s
         self._starving_s = starving_s
         self.admits: set[str] = set()
-        self._look_at = 0.0
+        self._look_at = self._hurry_at = 0.0
         self._back_offs: dict[str, BackOff] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
         self._pauses: dict[str, BackOff] = {}
@@ -81,9 +81,11 @@ class Selection:
 
     def look(self, *, at_once: bool) -> None:
         """Every `LOOK_S`, or `at_once`, reserve for the next overdue gang and the next overdue single pod of each
-        queue."""
+        queue. In a large cluster some gang starts in every session, so `at_once` counts once in `LOOK_S`."""
         steady = self._ssn.steady
-        if steady < self._look_at and not at_once:
+        if at_once and steady >= self._hurry_at:
+            self._hurry_at = steady + LOOK_S
+        elif steady < self._look_at:
             return
         self._look_at = steady + LOOK_S
         self.admits.clear()

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
-    from vcsched.plugins.reservation.kept import ActiveReservation
+    from vcsched.plugins.reservation.kept import ActiveReservation, Category
     from vcsched.search.openings import Openings
 
 PRIORITY, AT, NUMBER, LENDS, BORROWER, SPARE = range(6)
@@ -72,6 +72,7 @@ class ReservationTable:
     def __init__(self) -> None:
         self.all: dict[str, ActiveReservation] = {}
         self.nodes: set[str] = set()
+        self.totals: dict[Category, tuple[int, int]] = {}  # the number of reservations, and of their nodes
         self.changes = self.outdated = 0
         self._named: set[int] = set()  # numbers of those that a reason has named
         self._keys: dict[int, str] = {}  # by number
@@ -127,7 +128,10 @@ class ReservationTable:
     def _refresh(self, ssn: Session, kept: ActiveReservation) -> bool:
         self._clear(kept)
         spare = kept.spare
-        if not kept.refresh(ssn):
+        self._count(kept, -1)
+        has_its_nodes = kept.refresh(ssn)
+        self._count(kept, 1)
+        if not has_its_nodes:
             return False
         if kept.spare != spare:
             self._withheld.clear()
@@ -139,6 +143,7 @@ class ReservationTable:
         self.all[kept.job.key] = kept
         self._keys[kept.number] = kept.job.key
         self.nodes.update(kept.plan.parts)
+        self._count(kept, 1)
         self._in_queue.setdefault(kept.queue, []).append(kept)
         if ANY_POD in kept.conflict_kinds:
             self._sensitive[kept] = None
@@ -152,6 +157,7 @@ class ReservationTable:
         del self._keys[kept.number]
         self._sensitive.pop(kept, None)
         self.nodes.difference_update(kept.plan.parts)
+        self._count(kept, -1)
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
             del self._in_queue[kept.queue]
@@ -169,6 +175,11 @@ class ReservationTable:
             kept.borrower = borrower
             self._write(kept)
             self._changed()
+
+    def _count(self, kept: ActiveReservation, sign: int) -> None:
+        count, nodes = self.totals.pop(kept.category(), (0, 0))
+        if count + sign:
+            self.totals[kept.category()] = count + sign, nodes + sign * len(kept.plan.parts)
 
     def _write(self, kept: ActiveReservation) -> None:
         for row, spare in zip(kept.rows, kept.spare, strict=True):
@@ -189,13 +200,13 @@ class ReservationTable:
 
     # ------------------------------------------------------------------ shares
 
-    def has_some_in(self, queue: Queue | None) -> bool:
-        """Return whether a gang of this queue has a reservation."""
-        return queue in self._in_queue
+    def in_queue(self, queue: Queue | None) -> Sequence[ActiveReservation]:
+        """Return the reservations of a queue's jobs, oldest first."""
+        return self._in_queue.get(queue, ())
 
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
         """Return the reservations in a queue that a task must respect, oldest first."""
-        return [kept for kept in self._in_queue.get(queue, ()) if _respects(asker, kept)]
+        return [kept for kept in self.in_queue(queue) if _respects(asker, kept)]
 
     def beside(self, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
         """Return what the queue's share must cover for such a task to start; None if it respects no reservation there.
@@ -287,7 +298,7 @@ class ReservationTable:
 
     def refuse_unlent(self, asker: ReservationQuery, queue: Queue, nodes: Nodes, verdict: Any) -> None:
         """Fail all nodes but those on which such a task would be the guest of a gang of this queue."""
-        is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self._in_queue.get(queue, ())])
+        is_own = np.isin(self._terms[NUMBER, nodes.rows], [kept.number for kept in self.in_queue(queue)])
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 

@@ -135,7 +135,7 @@ class Upkeep:
                 self._plan_again(kept, renew=True)
                 continue
             self._end(kept)
-            if self._plan(kept.job, (), None) is not None:
+            if self._plan(kept.job, None) is not None:
                 self._add(kept.job, Plan(ssn.now + AGAIN_S, {}), next(self._numbers))
         return has_ended
 
@@ -152,7 +152,7 @@ class Upkeep:
 
     def plan_for(self, job: Job) -> Plan | None:
         """Return a job's earliest plan on the nodes that are open to it, or None."""
-        return self._plan(job, budget.closed_to(self._ssn, self._table, job), None)
+        return self._plan(job, None, avoids_reserved=True)
 
     def has_known_end(self, plan: Plan) -> bool:
         """Return whether every pod that a plan waits for is terminating or has a known end that is still to come."""
@@ -240,7 +240,7 @@ class Upkeep:
         """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
         self._note_overruns(kept, strict=False)
-        return self._plan(kept.job, (), kept.rows or None) is not None
+        return self._plan(kept.job, kept.rows or None) is not None
 
     def _plan_again(self, kept: ActiveReservation, *, renew: bool) -> None:
         """Choose a reservation's nodes again, and evict its guests if only they keep the gang from starting. Unless
@@ -256,7 +256,7 @@ class Upkeep:
             and len(plan.parts) > len(kept.rows)
             and not budget.allows(ssn, self._table, job, len(plan.parts))
         ):
-            plan = self._plan(job, (), kept.rows) if kept.rows else None
+            plan = self._plan(job, kept.rows) if kept.rows else None
         if plan is not None and kept.rows and plan.parts.keys() != kept.plan.parts.keys():
             plan = self._better_of(kept, plan)
         if plan is not None and self._is_stalled(job, plan):
@@ -280,7 +280,7 @@ class Upkeep:
         has_records = bool(ssn.cluster.lengths.seen)
         if _lacking(ssn, moved) - _lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
             return moved
-        staying = self._plan(kept.job, (), kept.rows)
+        staying = self._plan(kept.job, kept.rows)
         if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now):
             return moved
         return staying
@@ -315,7 +315,7 @@ class Upkeep:
 
     # ------------------------------------------------------------------ planning
 
-    def _plan(self, job: Job, taken: Collection[str], among: list[int] | None) -> Plan | None:
+    def _plan(self, job: Job, among: list[int] | None, *, avoids_reserved: bool = False) -> Plan | None:
         """Return a plan as `make_plan` does, or None if the job may not be placed or its queue's limits rule it out. A
         plugin's error counts as a failed plan of this job only."""
         ssn, queue, tasks = self._ssn, job.queue, needed_by(job)
@@ -325,6 +325,7 @@ class Upkeep:
         try:
             if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
                 return None
+            taken = budget.closed_to(ssn, self._table, job) if avoids_reserved else set()
             if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
                 return plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among)
             if among is not None:

@@ -14,10 +14,13 @@ It prints one line for each kind of session, in CPU seconds, with the number of 
 
 from __future__ import annotations
 
-import argparse
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import click
 
 from benchmarks.cloud.measure import peak_mb
 from benchmarks.cloud.play import AGEING, EVICTING, SEED, STEADY, Play, configuration
@@ -25,6 +28,8 @@ from benchmarks.cloud.scene import Cloud
 from benchmarks.sampler import Sampler
 from benchmarks.worlds.play import SHIPPED
 from vcsched.cache.verify import verify
+from vcsched.conf.findings import ConfigurationError
+from vcsched.conf.reader import parse
 
 
 class Sampled(Play):
@@ -37,20 +42,29 @@ class Sampled(Play):
             return super().timed(work)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("nodes", type=int, nargs="?", default=200)
-    parser.add_argument("--evict", choices=EVICTING, default="none", help="by reclaim and preempt, or the gang actions")
-    parser.add_argument("--conf", type=Path, default=SHIPPED, help="deviceshare is appended if it is missing")
-    parser.add_argument("--tree", action="store_true", help="with capacity and its hierarchy in place of proportion")
-    parser.add_argument("--ageing", type=int, default=AGEING, help="how many sessions of ageing")
-    parser.add_argument("--sessions", type=int, default=STEADY, help="how many steady ones")
-    parser.add_argument("--seed", type=int, default=SEED)
-    parser.add_argument("--limit", type=float, default=60.0, help="CPU seconds after which a session is given up")
-    parser.add_argument("--profile", action="store_true", help="say in which lines the time went")
-    parser.add_argument("--verify", action="store_true", help="check the scheduler's sums at the end")
-    args = parser.parse_args()
-    with closing(Sampled(args.nodes, configuration(args.evict, args.conf, tree=args.tree), args.seed)) as play:
+@click.command(help=__doc__.replace("\n\n    ", "\n\n\b\n    "))
+@click.argument("nodes", type=click.IntRange(1), default=200)
+@click.option("--evict", type=click.Choice(list(EVICTING)), default="none", help="With the pod or the gang actions.")
+@click.option(
+    "--conf",
+    type=click.Path(exists=True, dir_okay=False, path_type=Path),
+    default=SHIPPED,
+    help="deviceshare is appended if it is missing.",
+)
+@click.option("--tree", is_flag=True, help="With capacity and its hierarchy in place of proportion.")
+@click.option("--ageing", type=click.IntRange(0), default=AGEING, help="How many sessions of ageing.")
+@click.option("--sessions", type=click.IntRange(0), default=STEADY, help="How many steady ones.")
+@click.option("--seed", default=SEED)
+@click.option("--limit", type=click.FloatRange(1), default=60.0, help="CPU seconds after which a session is given up.")
+@click.option("--profile", is_flag=True, help="Say in which lines the time went.")
+@click.option("--verify", is_flag=True, help="Check the scheduler's sums at the end.")
+def main(**given: Any) -> None:
+    args = SimpleNamespace(**given)
+    try:
+        parse(conf := configuration(args.evict, args.conf, tree=args.tree))
+    except (ConfigurationError, UnicodeError) as error:
+        raise click.BadParameter(str(error), param_hint="--conf") from None
+    with closing(Sampled(args.nodes, conf, args.seed)) as play:
         play.sampler = Sampler(play.cache, args.limit, profiles=args.profile)
         print(f"{args.nodes:,} nodes, {len(play.cache.cluster_state.tasks):,} pods")
         for label, sessions in play.phases(args.ageing, args.sessions):
@@ -59,6 +73,7 @@ def main() -> None:
         print(f"peak memory {peak_mb():,.0f} MB")
         if args.verify:
             verify(play.cache)
+            print("the sums are right")
 
 
 if __name__ == "__main__":

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 import pytest
 
 from tests.harness import SessionWorld
 from tests.matrix.cluster import Cluster
 from tests.matrix.configuration import configuration
 from tests.matrix.needs import VgpuMemory
+from vcsched.actions.enqueue import Enqueue
+from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.eviction.best_case import MOST_REMOVED
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.kube import keys
 
@@ -173,3 +178,87 @@ def test_pods_that_wait_for_terminating_ones_do_not_make_failed_searches_repeat(
     world.session()
 
     assert 0 < log.position - before < HOPELESS
+
+
+def test_a_slow_session_does_not_enlarge_the_budget_of_the_next():
+    budget = SearchBudget(1)
+    budget.begin(0.0)
+    budget.end(30.0)
+    budget.begin(30.0)
+    budget.failed("first", 1)
+
+    assert not budget.allows("second")
+
+
+def full_racks(evicts):
+    """Queue a fills two racks of four nodes, and the queues b and c deserve most of them."""
+    cluster = Cluster(configuration(evicts=evicts, reclaims_gangs=True, arguments={"patience": "0s"}))
+    cluster.nodes(8, cpu=4, labels={"rack": list("xxxxyyyy")})
+    for team, weight in ("a", 1), ("b", 2), ("c", 1):
+        cluster.queue(team, weight=weight)
+    for number in range(8):
+        cluster.gang(f"busy{number}", cpu=4, queue="a")
+    cluster.settle()
+    return cluster
+
+
+def submit_hopeless(cluster, **options):
+    """Their host ports need one node more than a rack has."""
+    rack = {keys.TOPOLOGY_REQUIRED: "rack"}
+    for number in range(HOPELESS):
+        cluster.gang(f"h{number}", pods=5, cpu=2, ports=[80 + number], queue="b", group_annotations=rack, **options)
+
+
+@pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
+@pytest.mark.parametrize("options", [{}, {"phase": "Inqueue"}], ids=["unadmitted", "admitted"])
+def test_a_burst_of_hopeless_gangs_does_not_hold_up_another_queue(evicts, options):
+    cluster = full_racks(evicts)
+    cluster.scheduler.search_budget = SearchBudget(1)
+    submit_hopeless(cluster, **options)
+    cluster.gang("owner", pods=2, cpu=4, queue="c")
+
+    cluster.step(0, times=3)
+
+    assert len(cluster.victims) == 2
+    last = podgroup(cluster.cache, cluster.scheduler, {"key": "default/h9"})
+    assert last.why.sentence.endswith("its search for victims waits behind those of other jobs")
+    cluster.settle()
+    assert len(cluster.nodes_of("owner")) == 2
+
+
+@pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
+def test_admitted_gangs_that_can_never_start_do_not_keep_their_queue_from_reclaiming(evicts):
+    cluster = full_racks(evicts)
+    submit_hopeless(cluster, phase="Inqueue")
+    cluster.gang("owner", pods=2, cpu=4, queue="b")
+
+    cluster.step(5, times=12)
+
+    assert len(cluster.nodes_of("owner")) == 2
+
+
+def test_an_admitted_gang_that_can_never_start_does_not_keep_the_next_from_preempting():
+    cluster = Cluster(configuration(evicts="gangpreempt"))
+    cluster.nodes(2, cpu=4)
+    cluster.gang("busy", pods=2, min_member=1, cpu=4, priority_class="low")
+    cluster.settle()
+    cluster.gang("never", cpu=8, priority_class="high", phase="Inqueue")
+    cluster.gang("next", cpu=4, priority_class="high")
+
+    cluster.step(5, times=12)
+
+    assert len(cluster.nodes_of("next")) == 1
+
+
+@pytest.mark.parametrize(("victims", "phase"), [(10, "Pending"), (MOST_REMOVED + 1, "Inqueue")])
+def test_admission_leaves_a_gang_with_very_many_possible_victims_to_the_eviction_actions(victims, phase):
+    world = SessionWorld(PREEMPT.replace("{name: predicates}", "{name: predicates}, {name: overcommit}"))
+    world.priority_class("high", 100)
+    world.node("only", cpu=victims, pods=2 * victims)
+    world.running("busy", on="only", pods=victims, cpu=1)
+    world.gang("hopeless", pods=2, cpu=victims // 2, ports=[80], priority_class="high")
+
+    with closing(world.open()) as ssn:
+        Enqueue().execute(ssn)
+
+    assert world.job("hopeless").phase == phase

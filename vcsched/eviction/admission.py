@@ -14,7 +14,8 @@ import numpy as np
 from vcsched.columns.space import PODS
 from vcsched.eviction.best_case import BestCase
 from vcsched.eviction.entitlements import Demand, Entitlements
-from vcsched.eviction.obtainable import Obtainable, lower_jobs
+from vcsched.eviction.obtainable import Obtainable, expects_resources, lower_jobs
+from vcsched.framework.search_budget import steps_taken
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -104,6 +105,18 @@ class EvictionProspects:
         """Ask the placer about a cluster without the queue's jobs below a priority, or (None) without other queues."""
         if not job.pending:
             return True
+        ssn, search = self._ssn, ("enqueue", job.uid, below)
+        if not ssn.search_budget.allows(search, job):
+            self.hints.append(ssn.blocked_jobs.next_session())
+            return False
+        start = steps_taken(ssn)
+        if self._best_case(queue, below).may_fit(job):
+            return True
+        ssn.search_budget.failed(search, steps_taken(ssn) - start, queue.name)
+        self.hints.append(ssn.blocked_jobs.later_if_changed())
+        return False
+
+    def _best_case(self, queue: Queue, below: int | None) -> BestCase:
         if (queue, below) not in self._best_cases:
             if below is None:
                 others = [other for other in self._ssn.queues.values() if other.reclaimable and other is not queue]
@@ -111,10 +124,7 @@ class EvictionProspects:
             else:
                 losers = lower_jobs(self._ssn, queue, below)
             self._best_cases[queue, below] = BestCase(self._ssn, losers)
-        if self._best_cases[queue, below].may_fit(job):
-            return True
-        self.hints.append(self._ssn.blocked_jobs.later_if_changed())
-        return False
+        return self._best_cases[queue, below]
 
     def _by_reclaiming_later(self, queue: Queue, minimum: Mapping[str, float]) -> bool:
         """Return whether the queue could reclaim a job's minimum, beside those of the jobs admitted before, once its
@@ -143,7 +153,7 @@ class EvictionProspects:
         if all(other is queue for request in requests for other in self._over_share[request]):
             return False
         if queue not in self._admitted_tasks:
-            admitted = [other for other in queue.jobs.values() if other.phase == "Inqueue"]
+            admitted = [other for other in queue.jobs.values() if expects_resources(ssn, other)]
             self._admitted_tasks[queue] = [task for other in admitted for task in other.pending.values()]
         return ssn.preemptive(queue, [*self._admitted_tasks[queue], *tasks])
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
@@ -22,6 +22,9 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+
+MOST_REMOVED: Final = 2_000
+"""No verdict is worth a dry run with more victims than this. The eviction actions then judge, within their budget."""
 
 
 class BestCase:
@@ -51,8 +54,12 @@ class BestCase:
         # their pods matter only for limits.
         rows, size = sorted(self._victims, key=lambda row: not slots[row]), wanted
         trial, placer = Trial(ssn), GangPlacer(ssn, AFTER_EVICTIONS)
+        removed = 0
         try:
             while True:
+                removed += sum([len(self._victims[row]) for row in rows[:size]])
+                if removed > MOST_REMOVED:
+                    return True
                 for row in rows[:size]:
                     for victim in self._victims[row]:
                         trial.remove(victim)

@@ -76,11 +76,22 @@ class Obtainable:
         rows = [job.row for job in lower_jobs(ssn, queue, priority)]
         amounts: list[float] = ssn.job_table.alloc[:, rows].sum(axis=1).tolist()
         for job in queue.jobs.values():
-            if job.phase == "Inqueue" and job.priority >= priority and not job.is_ready():
+            if job.priority >= priority and expects_resources(ssn, job) and not job.is_ready():
                 self.subtract(amounts, job)
         sums = table.charged[:, queue.row].tolist(), table.inqueue[:, queue.row].tolist()
         found = self._known[queue, priority] = _InQueue(amounts, bool(rows), *sums)
         return found
+
+
+def expects_resources(ssn: Session, job: Job) -> bool:
+    """Return whether an admitted job counts against the next ones of its queue. It does not once it has been tried and
+    has found neither nodes nor victims, or a job that can never start would keep the others from evicting."""
+    if job.phase != "Inqueue":
+        return False
+    if job.key not in ssn.cluster_state.passed_over or job.reserved is not None:
+        return True
+    is_deferred = job.deferral is not None and job.deferral.holds(ssn.now)
+    return is_deferred or any(task.nominated for task in job.pending.values())
 
 
 def lower_jobs(ssn: Session, queue: Queue, priority: int) -> list[Job]:

@@ -105,11 +105,11 @@ class VictimSearch:
         signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
         before = job.deferral
         search = self.rules.action, signature
-        if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search):
+        if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search, job):
             start = steps_taken(ssn)
             self._for_job(job, signature)
             if not job.counts[PIPELINED]:
-                ssn.search_budget.failed(search, steps := steps_taken(ssn) - start)
+                ssn.search_budget.failed(search, steps := steps_taken(ssn) - start, job.queue_name)
                 if steps > MANY_STEPS and job not in self._searched:
                     self._failed.pause(signature)
             self._failed.deferrals[signature] = job.deferral

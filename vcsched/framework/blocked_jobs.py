@@ -104,6 +104,7 @@ class BlockedJobs:
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
         self._now = 0.0
+        self._sessions = 0
         self._world: tuple[object, int] = (None, 0)
         self._waiting: dict[str, dict[RetryCondition, Lines]] = {}  # by action
         self._partial_gangs: dict[Job, None] = {}
@@ -115,6 +116,7 @@ class BlockedJobs:
         """Start a session: unblock the jobs that have changed, or all jobs if the configuration or the global version
         has."""
         self._now = now
+        self._sessions += 1
         untried = self._cluster_state.untried
         for job in untried:
             self.lift(job)
@@ -252,6 +254,10 @@ class BlockedJobs:
     def later_if_changed(self) -> RetryHint:
         """Return a hint that is met after `RETRY_S` seconds, but not before the cluster state has changed."""
         return self.after_change(self._later())
+
+    def next_session(self) -> RetryHint:
+        """Return a hint that is met in the next session."""
+        return RetryHint(lambda: float(self._sessions), self._sessions + 1, "session")
 
     def _later(self) -> RetryHint:
         return RetryHint(self._time, math.ceil(self._now + RETRY_S), "time")

@@ -6,10 +6,12 @@ allocator, or other work that takes about as long.
 
 Searches take turns in rounds: once the budget is used up, the next session goes on with those that have not had their
 turn. Searches that have not failed recently have a budget of their own, so that a new job does not wait for a round.
+The queue that has used up that budget gets a third one until its burst of new jobs is over.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -19,12 +21,14 @@ if TYPE_CHECKING:
     from collections.abc import Hashable
 
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
 
 LEAST_STEPS: Final = 4_000.0
 STEPS_PER_S: Final = 1_000.0
-"""For each second since the last session, so that a replay with a long period gets as far as the daemon."""
+"""For each second between two sessions, so that a replay with a long period gets as far as the daemon."""
 RECENT_S: Final = 60.0
 """How long after its last failure, and at least for a round, a search counts as repeated."""
+_NEW, _BURST, _REPEATED = range(3)
 
 
 def steps_taken(ssn: Session) -> int:
@@ -39,14 +43,17 @@ class SearchBudget:
 
     def __init__(self, least: float = LEAST_STEPS) -> None:
         self._least = self._steps = least
-        self._began = inf
+        self._ended = inf
         self.other_steps = 0
         self._recent: dict[Hashable, float] = {}  # those that failed in an earlier round, with the time of its end
         self._round: set[Hashable] = set()  # those that have failed in earlier sessions of this round
         self._session: set[Hashable] = set()
-        self._spent = [0, 0]  # on first searches, and on repeated ones
-        self._postponed = [False, False]  # likewise
+        self._spent = [0, 0, 0]  # by budget
+        self._postponed: list[set[str]] = [set(), set(), set()]  # by budget, the queues whose searches it has refused
+        self._spent_by_queue: Counter[str] = Counter()  # of the budget of new searches
+        self._bursting: set[str] = set()
         self._is_unfinished = False
+        self.waiting: set[str] = set()  # keys of the jobs whose first search for victims this session has put off
 
     @property
     def has_skipped(self) -> bool:
@@ -55,34 +62,54 @@ class SearchBudget:
 
     def begin(self, steady: float) -> None:
         """Start a session, and a new round if the last one is complete."""
-        self._steps, self._began = max(self._least, STEPS_PER_S * (steady - self._began)), steady
+        self._steps = max(self._least, STEPS_PER_S * (steady - self._ended))
         self._round |= self._session
-        if not self._postponed[True] and self._round:  # a stream of new jobs must not prolong it
+        if not self._postponed[_REPEATED] and self._round:  # a stream of new jobs must not prolong it
             self._recent = {search: at for search, at in self._recent.items() if at > steady - RECENT_S}
             self._recent.update(dict.fromkeys(self._round, steady))
             self._round = set()
-        self._postponed, self._session, self._spent = [False, False], set(), [0, 0]
+        greediest = {queue for queue, _ in self._spent_by_queue.most_common(1)}
+        self._bursting = self._postponed[_BURST] | (greediest & self._postponed[_NEW])
+        self._postponed, self._session, self._spent = [set(), set(), set()], set(), [0, 0, 0]
+        self._spent_by_queue.clear()
+        self.waiting.clear()
         self._is_unfinished = False
 
-    def allows(self, search: Hashable) -> bool:
-        """Return whether it is the turn of a search."""
+    def end(self, steady: float) -> None:
+        """End a session. Its duration adds no steps, or a slow session would make the next one slower."""
+        self._ended = steady
+
+    def allows(self, search: Hashable, job: Job | None = None) -> bool:
+        """Return whether it is the turn of a search. `job` is given if it looks for that job's victims."""
         if search in self._round:
             return False
-        is_repeated = search in self._recent
-        self._postponed[is_repeated] = self._spent[is_repeated] >= self._steps
-        return not self._postponed[is_repeated]
+        queue = "" if job is None else job.queue_name
+        budget = self._budget_of(search, queue)
+        if self._spent[budget] < self._steps:
+            return True
+        self._postponed[budget].add(queue)
+        if job is not None and budget != _REPEATED:
+            self.waiting.add(job.key)
+        return False
 
     def allows_more(self, steps: int) -> bool:
         """Return whether a search that can be resumed later may go on after so many steps. It may always begin."""
-        return not steps or self._spent[False] + steps < self._steps or not self.put_off()
+        return not steps or self._spent[_NEW] + steps < self._steps or not self.put_off()
 
     def put_off(self) -> bool:
         """Leave a search to a later session, unless the budget is unlimited. Returns whether it is left."""
         self._is_unfinished = self._least < inf
         return self._is_unfinished
 
-    def failed(self, search: Hashable, steps: int) -> None:
+    def failed(self, search: Hashable, steps: int, queue: str = "") -> None:
         """Charge a search that has not placed its job."""
         if steps:
             self._session.add(search)
-            self._spent[search in self._recent] += steps
+            self._spent[budget := self._budget_of(search, queue)] += steps
+            if budget == _NEW:
+                self._spent_by_queue[queue] += steps
+
+    def _budget_of(self, search: Hashable, queue: str) -> int:
+        if search in self._recent:
+            return _REPEATED
+        return _BURST if queue in self._bursting else _NEW

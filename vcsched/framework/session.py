@@ -206,6 +206,7 @@ class Session(SessionAliases):
             self.cluster_state.looked_at()
             self.cluster_state.departed.clear()
             self.cache.flush()
+            self.search_budget.end(cache.steady())
 
     def let_go(self) -> None:
         """Drop all attributes of a closed session, which breaks its reference cycles.

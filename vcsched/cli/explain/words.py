@@ -100,7 +100,7 @@ def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
     if found is None:
         return []
     changes = [f"{each['change']}{_leads_to(each) if wide else ''}" for each in found["found"]]
-    changes += [f"{found['untried']:,} more changes took too long to try"] if found["untried"] else []
+    changes += [f"{found['untried']:,} possible changes took too long to try"] if found["untried"] else []
     return [row("" if number else "helps", change) for number, change in enumerate(changes)]
 
 

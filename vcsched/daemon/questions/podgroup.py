@@ -11,7 +11,7 @@ from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
 from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, obstacle, reason
+from vcsched.daemon.questions.waiting import age, obstacle, reason, with_turn
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import NAMES, STATUSES
@@ -45,7 +45,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         phase=job.phase or "Pending",
         age_seconds=age(cache, job.created),
         gang=_gang(job),
-        why=reason(obstacle(cache, scheduler.compat, job)),
+        why=reason(with_turn(scheduler, job, obstacle(cache, scheduler.compat, job))),
         nodes=_nodes(scheduler, job),
         reservation=_reservation(job, cache.clock()),
         queue_usage=usage(cache, scheduler, job.queue, args.get("hidden", ()), job.namespace)

@@ -130,6 +130,13 @@ def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | No
     return why
 
 
+def with_turn(scheduler: Scheduler, job: Job, why: Why | None) -> Why | None:
+    """Add to a reason that the search budget has put off the job's search. That is too brief for a status."""
+    if why is None or job.key not in scheduler.search_budget.waiting:
+        return why
+    return Why(why.stage, f"{why.sentence}; its search for victims waits behind those of other jobs", why.cause)
+
+
 def reason(why: Why | None) -> Reason | None:
     """The first obstacle as plain values."""
     return None if why is None else Reason(why.stage, why.sentence)

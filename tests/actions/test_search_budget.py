@@ -202,11 +202,33 @@ def full_racks(evicts):
     return cluster
 
 
+def apart(name, key):
+    """Return the options of a gang whose pods avoid each other's domains."""
+    term = {"labelSelector": {"matchLabels": {"gang": name}}, "topologyKey": key}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    return {"labels": {"gang": name}, "affinity": affinity}
+
+
 def submit_hopeless(cluster, **options):
-    """Their host ports need one node more than a rack has."""
-    rack = {keys.TOPOLOGY_REQUIRED: "rack"}
+    """Only a dry run shows that they need more racks than there are."""
     for number in range(HOPELESS):
-        cluster.gang(f"h{number}", pods=5, cpu=2, ports=[80 + number], queue="b", group_annotations=rack, **options)
+        cluster.gang(name := f"h{number}", pods=5, cpu=2, queue="b", **apart(name, "rack"), **options)
+
+
+@pytest.mark.parametrize("phase", ["Pending", "Inqueue"])
+@pytest.mark.parametrize("options", [{"ports": [80]}, apart("wide", keys.HOSTNAME)], ids=["port", "anti-affinity"])
+@pytest.mark.parametrize("pods", [4, 5])
+def test_a_gang_of_one_pod_per_node_gets_dry_runs_only_if_a_rack_has_enough_nodes(pods, options, phase):
+    cluster, rack = full_racks("gangpreempt"), {keys.TOPOLOGY_REQUIRED: "rack"}
+    log = cluster.cache.cluster_state.room_log
+    before = log.position
+    cluster.gang(
+        "wide", pods=pods, cpu=2, queue="a", priority_class="high", group_annotations=rack, phase=phase, **options
+    )
+
+    cluster.settle()
+
+    assert (len(cluster.nodes_of("wide")), log.position > before) == ((4, True) if pods == 4 else (0, False))
 
 
 @pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
@@ -254,9 +276,9 @@ def test_an_admitted_gang_that_can_never_start_does_not_keep_the_next_from_preem
 def test_admission_leaves_a_gang_with_very_many_possible_victims_to_the_eviction_actions(victims, phase):
     world = SessionWorld(PREEMPT.replace("{name: predicates}", "{name: predicates}, {name: overcommit}"))
     world.priority_class("high", 100)
-    world.node("only", cpu=victims, pods=2 * victims)
+    world.node("only", cpu=victims, pods=2 * victims, labels={"rack": "x"})
     world.running("busy", on="only", pods=victims, cpu=1)
-    world.gang("hopeless", pods=2, cpu=victims // 2, ports=[80], priority_class="high")
+    world.gang("hopeless", pods=2, cpu=victims // 2, priority_class="high", **apart("hopeless", "rack"))
 
     with closing(world.open()) as ssn:
         Enqueue().execute(ssn)

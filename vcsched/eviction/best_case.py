@@ -76,7 +76,7 @@ class BestCase:
         """Return an upper bound on how many of the pods fit each node."""
         slots: FloatArray = np.zeros(self._free.shape[1])
         for alike in wanted_pods(self._ssn, tasks):
-            slots += np.minimum(alike.slots(self._free), alike.count)
+            slots += alike.at_most(alike.slots(self._free))
         return slots
 
     def _has_slots(self, job: Job, slots: FloatArray, wanted: int) -> bool:

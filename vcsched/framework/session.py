@@ -132,6 +132,7 @@ class Session(SessionAliases):
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
+        self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
         self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task
         self.within_capability: Callable[[Queue, Task], bool] | None = None  # the same if the cluster were larger
         self.exceeds_share: Callable[[Queue, dict[int, float]], bool] | None = None  # with these amounts, by column

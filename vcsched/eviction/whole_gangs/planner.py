@@ -77,6 +77,7 @@ class Prospects:
 
     def fitting(self, slots: list[FloatArray], constraint: Constraint | None) -> FloatArray:
         """Return how many pods fit each domain, given the slots of each shape. Without a tree there is one domain."""
+        slots = [pods.at_most(each) if pods.exclusive else each for each, pods in zip(slots, self.shapes, strict=True)]
         sums = [each.sum(keepdims=True) if constraint is None else constraint.tree.sums(each) for each in slots]
         fitting: FloatArray = np.sum([np.minimum(each, w.count) for each, w in zip(sums, self.shapes, strict=True)], 0)
         return fitting

@@ -33,6 +33,7 @@ class PendingPods:
     def __init__(self, ssn: Session, ask: Ask, *, is_alone: bool) -> None:
         self.ask = ask
         self.count = 0
+        self.exclusive = 0  # those of which a node takes only one
         self.needs = [(column, amount) for column, amount in ask.request.items if amount > 0]
         self.usable: BoolArray = np.zeros(ssn.node_table.n, dtype=np.bool_)
         if is_alone:
@@ -55,6 +56,10 @@ class PendingPods:
                 if column.filter.reads == "room":
                     self.usable &= ~stays | (column.codes == 0)
 
+    def at_most(self, slots: FloatArray) -> FloatArray:
+        """Return how many of the slots of each node these pods could take."""
+        return np.minimum(slots, self.count - max(0, self.exclusive - 1))
+
     def slots(self, free: FloatArray) -> FloatArray:
         """Return how many such pods fit each node, given its free amounts."""
         slots: FloatArray = slots_in(free[:, : len(self.usable)], self.ask.request.items) * self.usable
@@ -66,10 +71,12 @@ def wanted_pods(ssn: Session, tasks: list[Task]) -> list[PendingPods]:
     asks = [ssn.search.ask(task) for task in tasks]
     is_alone = all(ask.shape is asks[0].shape for ask in asks)
     by_shape: dict[Shape, PendingPods] = {}
-    for ask in asks:
+    for task, ask in zip(tasks, asks, strict=True):
         if ask.shape not in by_shape:
             by_shape[ask.shape] = PendingPods(ssn, ask, is_alone=is_alone)
         by_shape[ask.shape].count += 1
+        if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
+            by_shape[ask.shape].exclusive += 1
     return list(by_shape.values())
 
 

@@ -25,6 +25,7 @@ from vcsched.plugins.predicates import (
 )
 from vcsched.plugins.predicates.dynamic_resources import DynamicResources
 from vcsched.plugins.predicates.nominated import NominatedFilter
+from vcsched.plugins.predicates.one_per_node import OnePerNode
 from vcsched.plugins.predicates.pod_affinity import PodAffinityFilter
 from vcsched.plugins.predicates.spread import SpreadFilter
 from vcsched.plugins.predicates.volume_binding import VolumeBindingFilter
@@ -124,6 +125,10 @@ class Predicates(Plugin):
             self._volume_binding.register(self, ssn)
             self._volume_score.register(self, ssn)
         self._dynamic_resources.register(self, ssn)
+        if any(each.plugin == self.name for each in ssn.predicate.filters):
+            ssn.is_one_per_node = OnePerNode(
+                ssn, by_ports=self._ports, by_affinity=self._pod_affinity is not None
+            ).holds
 
     def explain(self, task: Task) -> str:
         """Name a node selector that was misspelt or is for another cluster, and count the devices of claims."""

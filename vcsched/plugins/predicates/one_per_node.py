@@ -1,0 +1,34 @@
+"""Pods of which a node takes only one, whatever it has free. That rules out a gang without a dry run."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.kube.keys import HOSTNAME
+from vcsched.plugins.predicates import ports
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Task
+
+
+class OnePerNode:
+    """Lasts for one session. The arguments say which filters are enabled."""
+
+    def __init__(self, ssn: Session, *, by_ports: bool, by_affinity: bool) -> None:
+        self._ssn, self._by_ports, self._by_affinity = ssn, by_ports, by_affinity
+        self._all_have_hostnames: bool | None = None
+
+    def holds(self, task: Task) -> bool:
+        """Return whether a pod has a host port, or required anti-affinity by host name to itself."""
+        ssn, labels = self._ssn, task.pod.metadata.labels
+        if self._by_ports and ports.applies(ssn.search.ask(task)):
+            return True
+        if not self._by_affinity or task.form.spec.affinity is None:
+            return False
+        terms = ssn.cluster.counters.rule_of(task.form).anti_affinity
+        if not any(term.topology_key == HOSTNAME and term.selector.selects(task.namespace, labels) for term in terms):
+            return False
+        if self._all_have_hostnames is None:
+            self._all_have_hostnames = all(HOSTNAME in node.labels for node in ssn.nodes.values())
+        return self._all_have_hostnames

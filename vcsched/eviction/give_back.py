@@ -1,7 +1,7 @@
 """The reprieve of a whole job's victims, before its evictions are committed.
 
 The search for one task evicts no unnecessary pod. But a later task of the job may evict a gang or a large pod, and so
-free resources where pods were evicted for an earlier task. Each eviction is therefore undone once, to see whether all
+free resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all
 pipelined tasks still fit.
 """
 
@@ -38,16 +38,22 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
     pipelined = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
     units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
     nodes = {placement.node.name for placement in pipelined}
-    for unit in units:
-        if not _is_room_left(ssn, unit, nodes):
-            continue
-        for task, _ in unit:
-            statement.spare(task)
-        if displaced := _first_displaced(ssn, statement, pipelined):
-            for task, reason in unit:
-                statement.evict(task, reason)
-            if not all(_pipeline(statement, placement) for placement in displaced):
-                return False
+    units, size = [unit for unit in units if _is_room_left(ssn, unit, nodes)], 1
+    while units:  # each check pipelines all tasks again, so the batches grow while they succeed
+        batch = [victim for unit in units[:size] for victim in unit]
+        is_spared = _is_room_left(ssn, batch, nodes)
+        if is_spared:
+            for task, _ in batch:
+                statement.spare(task)
+            if displaced := _first_displaced(ssn, statement, pipelined):
+                is_spared = False
+                for task, reason in batch:
+                    statement.evict(task, reason)
+                if not all(_pipeline(statement, placement) for placement in displaced):
+                    return False
+        if is_spared or size == 1:
+            del units[:size]
+        size = 2 * size if is_spared else 1
     return True
 
 

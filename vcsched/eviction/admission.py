@@ -112,7 +112,7 @@ class EvictionProspects:
         start = steps_taken(ssn)
         if self._best_case(queue, below).may_fit(job):
             return True
-        ssn.search_budget.failed(search, steps_taken(ssn) - start, queue.name)
+        ssn.search_budget.failed(search, steps_taken(ssn) - start, job)
         self.hints.append(ssn.blocked_jobs.later_if_changed())
         return False
 

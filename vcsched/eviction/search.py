@@ -109,7 +109,7 @@ class VictimSearch:
             start = steps_taken(ssn)
             self._for_job(job, signature)
             if not job.counts[PIPELINED]:
-                ssn.search_budget.failed(search, steps := steps_taken(ssn) - start, job.queue_name)
+                ssn.search_budget.failed(search, steps := steps_taken(ssn) - start, job)
                 if steps > MANY_STEPS and job not in self._searched:
                     self._failed.pause(signature)
             self._failed.deferrals[signature] = job.deferral

@@ -101,9 +101,10 @@ class SearchBudget:
         self._is_unfinished = self._least < inf
         return self._is_unfinished
 
-    def failed(self, search: Hashable, steps: int, queue: str = "") -> None:
-        """Charge a search that has not placed its job."""
+    def failed(self, search: Hashable, steps: int, job: Job | None = None) -> None:
+        """Charge a search that has not placed its job. `job` is as in `allows`."""
         if steps:
+            queue = "" if job is None else job.queue_name
             self._session.add(search)
             self._spent[budget := self._budget_of(search, queue)] += steps
             if budget == _NEW:

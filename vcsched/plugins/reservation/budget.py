@@ -41,20 +41,18 @@ def is_borrower(ssn: Session, job: Job) -> bool:
 def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
     """Return whether the budget allows a job this many nodes, in place of any that it has."""
     of_gang, own = is_gang(ssn, job), table.all.get(job.key)
-    nodes = nodes_of_kind = borrowers = 0
+    nodes, borrowers = {True: 0, False: 0}, 0
     for (priority, are_gangs, are_borrowers), (count, size) in table.totals.items():
         if own is not None and own.category() == (priority, are_gangs, are_borrowers):
             count, size = count - 1, size - len(own.plan.parts)
-        if priority >= job.priority and are_gangs == of_gang:
-            nodes_of_kind += size
-            borrowers += count if are_borrowers else 0
-        elif priority >= job.priority and are_gangs:
-            nodes += size
+        if priority >= job.priority:
+            nodes[are_gangs] += size
+            borrowers += count if are_borrowers and are_gangs == of_gang else 0
     is_first = not any(
         kept is not own and kept.priority >= job.priority and kept.is_gang == of_gang
         for kept in table.in_queue(job.queue)
     ) and not (borrowers and is_borrower(ssn, job))
-    return not nodes_of_kind or _is_within(ssn, nodes + nodes_of_kind + more, is_first)
+    return _is_within(ssn, nodes, more, of_gang, is_first)
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
@@ -72,17 +70,15 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
 
 def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) -> list[ActiveReservation]:
     """Return the reservations that must end for a job's new plan: those that share a node with it, and those of a lower
-    priority that exceed the budget once it is added. They count as in `allows`, or they would be made again at once."""
+    priority that exceed the budget once it is added."""
     of_gang = is_gang(ssn, job)
-    nodes = {of_gang: len(plan.parts), not of_gang: 0}  # by whether they are of gangs
+    nodes = {of_gang: len(plan.parts), not of_gang: 0}
     served = {(job.queue, of_gang)}
     overlapping = {table.at(ssn.nodes[name].row) for name in plan.parts}
     displaced = []
     for kept in sorted(table.all.values(), key=attrgetter("priority"), reverse=True):
-        is_over = False
-        if kept.priority < job.priority and nodes[kept.is_gang]:
-            ahead = nodes[True] + (0 if kept.is_gang else nodes[False])
-            is_over = not _is_within(ssn, ahead + len(kept.rows), (kept.queue, kept.is_gang) not in served)
+        is_first = (kept.queue, kept.is_gang) not in served
+        is_over = kept.priority < job.priority and not _is_within(ssn, nodes, len(kept.rows), kept.is_gang, is_first)
         if is_over or kept in overlapping:
             displaced.append(kept)
         else:
@@ -99,5 +95,7 @@ def _yields(kept: ActiveReservation, job: Job, of_gang: bool) -> bool:
     return of_gang and not kept.is_gang and job.created < kept.job.created
 
 
-def _is_within(ssn: Session, nodes: int, is_first: bool) -> bool:
-    return nodes <= (MOST if is_first else FEW) * len(ssn.nodes)
+def _is_within(ssn: Session, ahead: dict[bool, int], more: int, of_gang: bool, is_first: bool) -> bool:
+    """Return whether `more` nodes fit the budget after those `ahead`, which are counted by whether gangs have them."""
+    nodes = more + ahead[True] + (0 if of_gang else ahead[False])
+    return not ahead[of_gang] or nodes <= (MOST if is_first else FEW) * len(ssn.nodes)

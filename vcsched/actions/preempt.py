@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.eviction.cost import loss_of
+from vcsched.eviction.idle_runs import IdleRuns
 from vcsched.eviction.limits import LimitVictims
 from vcsched.eviction.lower_jobs import JobVictims, LowerJobs
 from vcsched.eviction.preemptors import Preemptors, by_queue, pending_jobs
@@ -45,6 +46,7 @@ class Preempt:
     def __init__(self) -> None:
         self._preemptors = Preemptors()
         self._lower_jobs = LowerJobs()
+        self._idle = IdleRuns()
         self._search: VictimSearch | None = None
 
     def execute(self, ssn: Session) -> None:
@@ -63,6 +65,9 @@ class Preempt:
             )
         else:  # the plugins may allow a victim of any priority
             classes = [[job] for job in pending_jobs(ssn)]
+        if search.skips_jobs and self._idle.repeats(ssn, lower_jobs.version):
+            lower_jobs.keep_indexes()
+            return
         if ssn.topology.follows_gradients:  # Volcano's preempt skips a job with a network topology
             classes = [jobs for jobs in classes if not has_network_topology(jobs[0])]
         jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None)
@@ -77,6 +82,7 @@ class Preempt:
                 with ssn.guard(job):
                     _within_job(ssn, search, lower_jobs, job)
         search.end()
+        self._idle.end(ssn)
 
 
 def _within_job(ssn: Session, search: VictimSearch, lower_jobs: LowerJobs, job: Job) -> None:

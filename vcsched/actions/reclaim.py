@@ -13,6 +13,7 @@ import numpy as np
 
 from vcsched.conf.action_arguments import patience_s
 from vcsched.eviction.cost import loss_of
+from vcsched.eviction.idle_runs import IdleRuns
 from vcsched.eviction.limits import LimitVictims
 from vcsched.eviction.over_share import OverShare
 from vcsched.eviction.patience import deferral_of
@@ -45,6 +46,7 @@ class Reclaim:
     def __init__(self) -> None:
         self._preemptors = Preemptors()
         self._index: OverShare | None = None
+        self._idle = IdleRuns()
         self._search: VictimSearch | None = None
 
     def execute(self, ssn: Session) -> None:
@@ -62,6 +64,8 @@ class Reclaim:
 
         if search.skips_jobs:
             classes = self._preemptors.find(ssn, rules.is_below_share, rules.entitled, rules.entitlement_version())
+            if self._idle.repeats(ssn, rules.entitlement_version()):
+                return
         else:
             classes = [[job] for job in pending_jobs(ssn)]
         jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None)
@@ -76,6 +80,7 @@ class Reclaim:
                 with ssn.guard(job):
                     search.make_room_for(job)
         search.end()
+        self._idle.end(ssn)
 
 
 class BetweenQueues(VictimRules):

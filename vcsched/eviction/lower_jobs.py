@@ -102,6 +102,11 @@ class LowerJobs:
                 assert job is not None
                 self._reindex(self._queue_of[job], job)
 
+    def keep_indexes(self) -> None:
+        """Count all indexes as used, in a session in which the action skips its jobs."""
+        for queue, indexes in self._indexes.items():
+            self._used.update({(queue, priority): index for priority, index in indexes.items()})
+
     def index(self, ssn: Session, queue: Queue, priority: int) -> JobVictims:
         """Return the up-to-date index for a preemptor of this queue and priority."""
         if not self.has_losers(queue):

@@ -1,0 +1,35 @@
+"""Lets an eviction action skip its jobs while nothing has changed since a run that evicted nothing."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from vcsched.framework.session import Session
+
+MAX_AGE_S = 5.0
+"""How long a run counts. Time changes some answers without an event, for example when a reservation expires."""
+
+
+class IdleRuns:
+    """The state in which one action last began a complete run. An eviction changes that state."""
+
+    def __init__(self) -> None:
+        self._basis: Hashable = None
+        self._until = 0.0
+
+    def repeats(self, ssn: Session, version: Hashable) -> bool:
+        """Return whether a run would repeat the last one. `version` covers the action's own inputs."""
+        state = ssn.cluster_state
+        basis = state.changes, len(ssn.cache.successors.expected), version
+        if basis == self._basis and ssn.steady < self._until and state.uses_caches:
+            return True
+        self._basis, self._until = basis, 0.0
+        return False
+
+    def end(self, ssn: Session) -> None:
+        """Record the run, unless the search budget may have left out a job."""
+        if not ssn.search_budget.has_skipped:
+            self._until = ssn.steady + MAX_AGE_S

@@ -11,6 +11,8 @@ import os
 import statistics
 import subprocess
 import sys
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -62,8 +64,9 @@ def checkout(commit: str, folder: Path) -> Path:
 
 
 def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
-    """Return the result of the last round, with a ratio to the baseline for each figure that has CPU times."""
-    ratios: dict[str, list[float]] = {}
+    """Return each figure with one value for each round, and its ratio to the baseline if it has CPU times."""
+    ours: list[list[Figure]] = []
+    pairs: dict[str, list[tuple[Figure, Figure]]] = {}
     for _ in range(rounds):
         result = runner.run(suite, name)
         if result.failure or not any(figure.cpu for figure in result.figures):
@@ -73,13 +76,25 @@ def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
         except subprocess.CalledProcessError as error:
             result.failure = f"the baseline cannot run this benchmark:\n{error.stderr}"
             return result
+        ours.append(result.figures)
         for figure in result.figures:
             if figure.cpu and figure.name in theirs:
-                ratios.setdefault(figure.name, []).append(time_ratio(figure, theirs[figure.name].cpu))
+                pairs.setdefault(figure.name, []).append((figure, theirs[figure.name]))
+    result.figures = [_over_rounds(figures) for figures in zip(*ours, strict=True)]
     targets = TARGETS.get(tree.name[:7], {}).get((suite, name), {})
-    for of, values in ratios.items():
-        result.figures.append(ratio(f"{of}, to {tree.name[:7]}", values, at_most=targets.get(of, targets.get("*"))))
+    for of, both in pairs.items():
+        values = [time_ratio(new, old.cpu) for new, old in both]
+        there = _over_rounds([old for _, old in both])
+        note = f"baseline: {statistics.median(there.cpu):,.6g} {there.unit}"
+        at_most = targets.get(of, targets.get("*"))
+        result.figures.append(ratio(f"{of}, to {tree.name[:7]}", values, at_most=at_most, note=note))
     return result
+
+
+def _over_rounds(figures: Sequence[Figure]) -> Figure:
+    """Return one figure whose values are the medians of these."""
+    cpu = [statistics.median(each.cpu) for each in figures if each.cpu]
+    return replace(figures[-1], values=[each.median for each in figures], cpu=cpu)
 
 
 def time_ratio(figure: Figure, baseline: list[float]) -> float:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
+from benchmarks import baseline, runner
 from benchmarks.baseline import time_ratio
 from benchmarks.catalogue import SUITES, TARGETS
 from benchmarks.figures import Figure, Gate
@@ -26,6 +29,18 @@ def test_a_ratio_to_the_baseline_compares_median_cpu_times(more_is_better: bool,
     figure = Figure("session", "", [99.0], more_is_better, cpu=[1.0, 2.0, 9.0])
 
     assert time_ratio(figure, [4.0, 4.0, 1.0]) == expected
+
+
+def test_a_comparison_reports_every_round(monkeypatch):
+    ours = [[Figure("session", "ms", ms, cpu=ms)] for ms in ([1, 2, 9], [3], [8])]
+    theirs = [{"session": Figure("session", "ms", ms, cpu=ms)} for ms in ([8], [6], [4])]
+    monkeypatch.setattr(runner, "run", lambda suite, name: runner.Result(suite, name, "", {}, figures=ours.pop(0)))
+    monkeypatch.setattr(baseline, "timed_figures", lambda *_: theirs.pop(0))
+
+    session, ratio = baseline.compare("cloud", "shipped", Path("release"), 3).figures
+
+    assert session.values == session.cpu == [2, 3, 8]
+    assert (ratio.values, ratio.note) == ([0.25, 0.5, 2], "baseline: 6 ms")
 
 
 def test_every_target_belongs_to_a_benchmark() -> None:

@@ -240,6 +240,18 @@ def test_a_queue_below_its_share_is_told_who_has_borrowed_it(shares, pods):
     assert "borrowed" not in cluster.why("b-large")
 
 
+def test_a_queue_below_its_share_is_told_that_the_borrower_is_not_reclaimable(shares):
+    cluster = two_teams(shares)
+    cluster.get("Queue", "a")["spec"]["reclaimable"] = False
+    submit(cluster, "a-large", pods=2)
+    cluster.step(times=2)
+
+    submit(cluster, "b-own")
+    cluster.step(times=2)
+
+    assert "8 by queue a (not reclaimable)" in cluster.why("b-own")
+
+
 @pytest.mark.parametrize("pods", [1, 0], ids=["with pods", "as a vcjob"])
 def test_a_job_is_told_the_same_borrowed_amount_with_and_without_pods(shares, pods):
     cluster = two_teams(shares, nodes=4)

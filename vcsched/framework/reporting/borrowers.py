@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from vcsched.framework.reporting.shortages import Needs
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
 
 NAMED: Final = 2
 
@@ -36,7 +37,7 @@ def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[i
     if not len(rows):
         return why
     if not names:
-        names.update({other.row: other.name for other in ssn.queues.values()})
+        names.update({other.row: _title(other) for other in ssn.queues.values()})
     most = rows[np.argsort(-borrowed[rows], kind="stable")[:NAMED]].tolist()
     named = [f"{human(name, float(borrowed[row]))} by queue {names[row]}" for row in most]
     more = f", more by {len(rows) - NAMED:,} other(s)" if len(rows) > NAMED else ""
@@ -44,3 +45,7 @@ def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[i
     if not reclaims(ssn):
         text += "; reclaim is off, so it waits for their pods to end"
     return Why(why.stage, f"{why.sentence}; {text}", why.cause, why.text, remark=f"; {text}")
+
+
+def _title(queue: Queue) -> str:
+    return queue.name if queue.reclaimable else f"{queue.name} (not reclaimable)"

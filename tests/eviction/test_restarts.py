@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
@@ -51,6 +52,62 @@ def test_what_a_queue_has_given_up_for_good_is_worth_an_eviction() -> None:
 
     assert world.victims() == ["low-1"]
     assert world.placed("large") == 1
+
+
+@pytest.fixture(params=["reclaim, preempt", "preempt, reclaim", "gangreclaim, gangpreempt"])
+def borrowing(request) -> LiveWorld:
+    """Queue `a` runs two gangs of 3 nodes, far above its share if the other queues were busy."""
+    world = LiveWorld(SHIPPED.replace("preempt, reclaim", request.param), leave_after=3, come_back=False)
+    for name, value in (("low", 10), ("middle", 50), ("high", 100)):
+        world.priority_class(name, value)
+    world.nodes(9, cpu=1)
+    world.queue("a", reclaimable=False)
+    world.queue("b", weight=9)
+    world.queue("c")
+    world.gang("low", pods=3, cpu=1, queue="a", priority_class="low")
+    world.gang("middle", pods=3, cpu=1, queue="a", priority_class="middle")
+    world.gang("other", cpu=1, queue="c")
+    world.play(2)
+    return world
+
+
+def cancel(world, gang, pods):
+    for number in range(pods):
+        world.vanish(f"{gang}-{number}")
+    world.take("PodGroup", gang)
+
+
+def assert_only_the_lowest_gang_goes(world, pods, priority_class="high"):
+    world.gang("urgent", pods=pods, cpu=1, queue="a", priority_class=priority_class)
+    world.play(world.leave_after + 4)
+
+    assert sorted(world.victims()) == ["low-0", "low-1", "low-2"]
+    assert world.placed("urgent") == pods
+
+
+@pytest.mark.parametrize("priority_class", ["middle", "high"])
+@pytest.mark.parametrize("pods", [3, 5])
+def test_a_pending_job_that_is_cancelled_does_not_affect_preemption_in_other_queues(borrowing, pods, priority_class):
+    borrowing.gang("cancelled", pods=5, cpu=1, queue="b")
+    borrowing.play(2)
+    cancel(borrowing, "cancelled", 5)
+
+    assert_only_the_lowest_gang_goes(borrowing, pods, priority_class)
+
+
+@pytest.mark.parametrize(("pods", "newcomers", "leave_after"), [(3, 0, 3), (4, 0, 3), (3, 2, 3), (3, 2, 100)])
+def test_preemption_avoids_only_what_deleted_pods_have_left_idle(borrowing, pods, newcomers, leave_after):
+    borrowing.leave_after = leave_after
+    borrowing.gang("cancelled", pods=5, min_member=1, cpu=1, queue="b")
+    borrowing.play(2)
+    assert borrowing.placed("cancelled") == 2
+    cancel(borrowing, "cancelled", 5)
+    if pods == 4:
+        borrowing.node("added", cpu=1)
+    for number in range(newcomers):  # they take the idle nodes in the session that preempts
+        borrowing.gang(f"new{number}", cpu=1, queue="a", priority_class="high")
+
+    assert_only_the_lowest_gang_goes(borrowing, pods)
 
 
 def test_the_short_way_finds_what_dividing_anew_would() -> None:

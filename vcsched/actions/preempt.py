@@ -54,6 +54,8 @@ class Preempt:
 
     def run(self, ssn: Session, action: str, *, whole_gangs: bool) -> None:
         """Run under the name of an action. With `whole_gangs`, victims are chosen for all pods of a gang together."""
+        if ssn.before_preemption is not None:
+            ssn.before_preemption()
         search = self._search = self._search or (VictimSearch() if whole_gangs else preempt_search(ssn))
         lower_jobs, voters = self._lower_jobs, ssn.unified_evictable if whole_gangs else ssn.preemptable
         lower_jobs.begin(ssn, voters)

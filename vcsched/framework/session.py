@@ -139,6 +139,7 @@ class Session(SessionAliases):
         self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
         self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
+        self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
         self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`

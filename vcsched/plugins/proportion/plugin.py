@@ -40,7 +40,7 @@ from vcsched.model.waiting.notes import Why
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.proportion.deserved import admission_limits, divide
 from vcsched.plugins.proportion.gauges import numbers_of
-from vcsched.plugins.proportion.restarts import without_gaps
+from vcsched.plugins.proportion.restarts import beside_restarts, without_gaps
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
@@ -74,7 +74,7 @@ class Proportion(Plugin):
         self._inputs: tuple[np.ndarray, ...] = ()
         self._total: FloatArray = np.zeros(0)
         self._asked: FloatArray = np.zeros(0)  # what queues request, including pods that cannot start
-        self._requests = Requests()
+        self._requests, self._charges = Requests(), Requests()
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
@@ -133,10 +133,24 @@ class Proportion(Plugin):
         ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
         ssn.shares, ssn.is_at_share = self.shares, self.is_at_share
         self._bounds, self._lasting_bound = (self._limit, self._limit), self._limit
+        bound = None
         if self._lasting[1] is not self._allowance and self._ahead is not None:
             # Nothing is evicted to borrow what restarting pods have left, because they will take it back.
             then = self._ahead[2]
-            self._lasting_bound = _cells(np.where(then < self.allowance, then, self.limit))
+            bound = np.where(then < self.allowance, then, self.limit)
+            self._lasting_bound = _cells(bound)
+        if self._ahead is not None:
+            self._allow_borrowed(bound)  # for admission, and again for what `allocate` adds
+            ssn.before_preemption = partial(self._allow_borrowed, bound)
+
+    def _allow_borrowed(self, bound: FloatArray | None) -> None:
+        """Record what queues hold, and raise the bound in place: a borrower need not shrink to its share to preempt."""
+        shared, _, alive, _, _, requested, *_ = self._inputs
+        held = self._ssn.queue_table.charged[:, : len(alive)].copy()
+        most_held = self._charges.highest(self._ssn.steady, held)
+        if bound is not None and self._ahead is not None:
+            harmless = beside_restarts(self._tolerance, shared, held, most_held, (self._ahead[0] - requested) * alive)
+            np.maximum(bound, np.minimum(harmless, self.limit), out=bound)
 
     def close(self, ssn: Session) -> None:
         overused = self._overused if ssn.compat.shares_are_limits else None

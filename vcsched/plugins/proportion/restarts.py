@@ -35,3 +35,16 @@ def without_gaps(
     then, _ = divide(tolerance, total, alive, takes_part | gaps.any(axis=0), weight, most, *limits)
     least: FloatArray = np.minimum(deserved, then)
     return least
+
+
+def beside_restarts(
+    tolerance: FloatArray, total: FloatArray, held: FloatArray, most_held: FloatArray, gaps: FloatArray
+) -> FloatArray:
+    """Return what each queue can hold without the resources that restarting pods of other queues have vacated.
+
+    `most_held` is the recent peak of `held`; `gaps` are the requests that may come back. Pending pods vacate nothing.
+    """
+    vacated = np.clip(gaps, 0.0, most_held - held)
+    by_others = vacated.sum(axis=1, keepdims=True) - vacated
+    idle = (total - held.sum(axis=1))[:, None]
+    return np.where(by_others < tolerance[:, None], np.inf, np.maximum(most_held, held + idle - by_others))

@@ -20,6 +20,7 @@ class Judged(VictimSearch):
         super().__init__()
         self.searches = 0
         self.worse: list[str] = []
+        self._final_costs = {}
 
     def could_help(self, task) -> bool:
         """Check that no node works for a task that the index rules out."""
@@ -36,12 +37,20 @@ class Judged(VictimSearch):
         if limit is not None:
             return super()._cheapest(ctx, rows, parent, limit, best)
         costs, trial = self._costs(ctx, self.ssn.search.openable(ctx.ask)), self.ssn.statement()
+        self._final_costs.clear()
         found = super()._cheapest(ctx, rows, trial)
         self.searches += 1
-        if found != bool(costs) or (found and costs[trial.ops[-1].node.row][:4] > min(costs.values())[:4]):
+        taken = costs | self._final_costs
+        if found != bool(costs) or (found and taken[trial.ops[-1].node.row][:4] > min(costs.values())[:4]):
             self.worse.append(f"{ctx.ask.task} takes {trial.ops}, but the nodes cost {costs}")
         parent.absorb(trial)
         return found
+
+    def _improved(self, ctx, candidate, limit, found, cost):
+        """Record the cost of the plan that is used on a node, which can be below that of its first dry run."""
+        found, cost = super()._improved(ctx, candidate, limit, found, cost)
+        self._final_costs[candidate.node.row] = cost
+        return found, cost
 
     def _costs(self, ctx, rows):
         index, costs, attempt = self.rules.index(ctx.ask)[0], {}, ctx.ask.task.attempt

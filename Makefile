@@ -7,8 +7,10 @@ VENV := .venv
 BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 # The markers (pyproject.toml) give every test to exactly one of test, test-slow, e2e, e2e-scale, operators-test and fuzz.
+# fuzz also repeats the random tests of test-all with a new seed; elsewhere SEED is 1 (tests/seeds.py).
 NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
+test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
 
 .DEFAULT_GOAL := help
 .PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
@@ -82,8 +84,10 @@ page: $(READY) ## Test the web page in a real browser (Chromium)
 screenshots: $(READY) ## Take the manual's screenshots again, in docs/images (Chromium)
 	$(BIN)/python -m tests.page.pictures
 
-fuzz: $(READY) ## Run the long random tests; those beside kube-scheduler need Go, too
-	$(PYTEST) -m fuzz
+fuzz: $(READY) ## Run the random tests, long ones too, with a new seed; some need Go (SEED=7 TESTS=tests/actions)
+	@seed=$(or $(SEED),$$($(BIN)/python -c 'import random; print(random.randrange(2, 10**6))')); \
+		echo "to repeat this run: make fuzz SEED=$$seed"; \
+		SEED=$$seed PYTHONHASHSEED=$$seed $(PYTEST) -m "fuzz or hypothesis or seeded" $(TESTS)
 
 soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
 	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)

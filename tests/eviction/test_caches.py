@@ -31,6 +31,7 @@ def decisions(world: LiveWorld):
     return [(each.binds, [(gone.pod, gone.beneficiary) for gone in each.evictions]) for each in world.rounds]
 
 
+@pytest.mark.seeded
 @pytest.mark.slow
 @pytest.mark.parametrize("conf", CONFIGURATIONS)
 def test_a_full_cluster_is_decided_the_same_without_caches(conf: str) -> None:

@@ -89,6 +89,7 @@ def gang(queue: int, pods: int, *, least: int = 1, on: tuple[int, ...] = ()) -> 
     return Gang(queue, pods, least, cpu=1, memory=0, priority="low", rule="", on=on)
 
 
+@pytest.mark.seeded
 @pytest.mark.slow
 @pytest.mark.inside
 @pytest.mark.parametrize("action", ["reclaim", "preempt"])

@@ -29,6 +29,7 @@ def compared(situation: Situation) -> int:
     return count
 
 
+@pytest.mark.seeded
 @pytest.mark.slow
 @pytest.mark.parametrize("conf", [conf for conf in CONFIGURATIONS if conf != "no shares"])
 def test_what_is_predicted_comes_true(conf: str) -> None:

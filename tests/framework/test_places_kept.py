@@ -25,6 +25,7 @@ from vcsched.plugins.priority import Priority
 Places = Iterable[tuple[Any, Job]]
 
 
+@pytest.mark.seeded
 @pytest.mark.slow
 @pytest.mark.inside
 @pytest.mark.parametrize("conf", CONFIGURATIONS)

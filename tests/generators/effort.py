@@ -9,7 +9,7 @@ from hypothesis import seed, settings
 
 EFFORT = int(os.environ.get("EFFORT", "1"))
 SEED = int(os.environ.get("SEED", "1"))
-"""For `hypothesis.seed`: tests/conftest.py draws one for each run outside the gate, and prints it."""
+"""The seed of the random tests; `make fuzz` draws a new one (`tests.seeds`)."""
 
 
 ROUNDS = 20

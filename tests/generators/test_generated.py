@@ -24,11 +24,10 @@ from .situations import Draw, Situation, situations
 
 PHASES = (Phase.generate, Phase.shrink)
 SLOW = [HealthCheck.too_slow, HealthCheck.data_too_large]
-plain = functools.partial(
+few = functools.partial(
     settings, deadline=None, database=None, phases=PHASES, suppress_health_check=SLOW, verbosity=Verbosity.quiet
 )
-few = functools.partial(plain, derandomize=True)
-many = functools.partial(plain, max_examples=3000)
+many = functools.partial(few, max_examples=3000)
 
 by_name = functools.partial(pytest.mark.parametrize, "family", ids=lambda family: family.name)
 

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
 
 from tests.cache.volumes.living import StorageLife
+from tests.generators.effort import SEED
 
-SEED = int(os.environ["SEED"])
 
-
+@pytest.mark.seeded
 @pytest.mark.slow
 @pytest.mark.parametrize("number", range(20))
 def test_what_is_chosen_is_written_or_free_again(number: int) -> None:

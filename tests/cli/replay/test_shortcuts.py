@@ -78,6 +78,7 @@ def told(moves: list[Moved]) -> list[tuple[float, int, int, list[tuple[str, str]
     return [(m.at_s, m.job, m.sign, [(p.metadata.name, p.spec.node_name) for p in m.pods]) for m in moves]
 
 
+@pytest.mark.seeded
 @pytest.mark.slow
 def test_what_a_replay_leaves_out_changes_no_decision() -> None:
     happened: Counter[str] = Counter()

@@ -43,8 +43,9 @@ def key_of(namespace: str, name: str) -> str:
 class Registry:
     """Reads and writes by the API's rules. Every method either does its work at once or raises ApiError."""
 
-    def __init__(self, store: Store, seed: int = 0) -> None:
+    def __init__(self, store: Store, seed: int = 0, clock: Callable[[], float] = time.time) -> None:
         self.store = store
+        self._clock = clock
         self._pods = store.table(PODS.table)
         self._namespaces = store.table(NAMESPACES.table)
         self._random = random.Random(seed)
@@ -64,7 +65,7 @@ class Registry:
 
     def now(self) -> str:
         """The present second as Kubernetes writes it."""
-        second = int(time.time())
+        second = int(self._clock())
         if second != self._second:
             self._second = second
             self._stamp = stamp_of(second)
@@ -269,7 +270,7 @@ class Registry:
         if "deletionTimestamp" in was and (before is None or before <= grace):
             return old
         meta = {**was, "deletionGracePeriodSeconds": grace}
-        meta["deletionTimestamp"] = stamp_of(time.time() + grace)
+        meta["deletionTimestamp"] = stamp_of(self._clock() + grace)
         return self.store.put(self.store.table(resource.table), old.key, {**old.obj, "metadata": meta})
 
     @staticmethod

@@ -68,6 +68,7 @@ nav:
       - Compatibility switches: docs/reference/compatibility.md
       - Differences from Volcano: docs/reference/differences.md
       - File formats: docs/reference/formats.md
+      - Releases: docs/reference/releases.md
       - Public API: docs/reference/api.md
       - Extension points: docs/reference/extension-points.md
   - Project:

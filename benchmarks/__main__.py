@@ -22,7 +22,7 @@ OUT = Path(__file__).with_name("out")
 @click.option("--json", "folder", type=click.Path(path_type=Path), default=OUT, help="Where the JSON files go.")
 @click.option("--profile", is_flag=True, help="Also write flame graphs and the cost of a placement by stage.")
 @click.option(
-    "--baseline", "commit", metavar="COMMIT", help="Also run this commit (or checkout); show CPU time ratios."
+    "--baseline", "commit", metavar="COMMIT", help="Also run this release, commit or checkout; show CPU ratios."
 )
 @click.option("--rounds", type=click.IntRange(1), default=5, show_default=True, help="How often the two take turns.")
 def main(

@@ -21,6 +21,7 @@ import click
 from benchmarks import runner
 from benchmarks.catalogue import SUITES, TARGETS
 from benchmarks.figures import Figure, ratio
+from benchmarks.releases import COMMITS, name_of
 
 HERE = Path(__file__).resolve().parent
 
@@ -40,17 +41,18 @@ pathlib.Path(result).write_text(json.dumps(figures))
 
 
 def checkout(commit: str, folder: Path) -> Path:
-    """Return a directory with the files of a commit, unpacked into `folder` once. A directory is used as it is."""
+    """Return the files of a release or commit, unpacked into `folder` once. A directory is used as it is."""
     if (Path(commit) / "vcsched").is_dir():
         return Path(commit).resolve()
     git = ["git", "-C", str(HERE.parent)]
     found = subprocess.run(
-        [*git, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{commit}^{{commit}}"],
+        [*git, "rev-parse", "--verify", "--quiet", "--end-of-options", f"{COMMITS.get(commit, commit)}^{{commit}}"],
         capture_output=True,
         text=True,
     )
     if found.returncode:
-        raise click.BadParameter(f"{commit} is neither a commit nor a checkout of vcsched", param_hint="--baseline")
+        problem = f"{commit} is neither a release or commit in this clone's history nor a checkout of vcsched"
+        raise click.BadParameter(problem, param_hint="--baseline")
     tree = folder.resolve() / found.stdout.strip()
     if not tree.exists():
         folder.mkdir(parents=True, exist_ok=True)
@@ -81,13 +83,13 @@ def compare(suite: str, name: str, tree: Path, rounds: int) -> runner.Result:
             if figure.cpu and figure.name in theirs:
                 pairs.setdefault(figure.name, []).append((figure, theirs[figure.name]))
     result.figures = [_over_rounds(figures) for figures in zip(*ours, strict=True)]
-    targets = TARGETS.get(tree.name[:7], {}).get((suite, name), {})
+    targets = TARGETS.get(name_of(tree.name), {}).get((suite, name), {})
     for of, both in pairs.items():
         values = [time_ratio(new, old.cpu) for new, old in both]
         there = _over_rounds([old for _, old in both])
         note = f"baseline: {statistics.median(there.cpu):,.6g} {there.unit}"
         at_most = targets.get(of, targets.get("*"))
-        result.figures.append(ratio(f"{of}, to {tree.name[:7]}", values, at_most=at_most, note=note))
+        result.figures.append(ratio(f"{of}, to {name_of(tree.name)}", values, at_most=at_most, note=note))
     return result
 
 

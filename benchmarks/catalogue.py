@@ -124,9 +124,8 @@ SUITES: dict[str, dict[str, Benchmark]] = {
 }
 LONG = {"packing-all", "packing-shares", "vcjobs"}  # run only if asked for
 
-LAST_RELEASE = "444572a"  # the baseline of `make bench-check`
 TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
-    "a5bf563": {
+    "0.1.1": {
         **{("campus", name): {"*": 1.25} for name in SUITES["campus"] if name not in ("memory", "questions")},
         ("quick", "campus"): {"*": 1.25},
         ("quick", "shipped"): {"*": 1.5},
@@ -136,7 +135,7 @@ TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
         ("worlds", "churn"): {"steady session": 1 / 2},
         ("worlds", "sized-evict"): {"slowest steady session": 1 / 3},
     },
-    "444572a": {
+    "0.2.0": {
         ("e2e", "startup"): {"CPU to the first bind": 1 / 2, "CPU of jobs": 1 / 5},
         ("replay", "teams-cost"): {"four days": 1 / 10},
         ("cloud", "shipped"): {"steady session": 1 / 8},
@@ -152,4 +151,4 @@ TARGETS: dict[str, dict[tuple[str, str], dict[str, float]]] = {
         },
     },
 }
-"""The most CPU time that a figure may take, as a ratio to a baseline, by commit, benchmark and figure ("*": all)."""
+"""The most CPU time that a figure may take, as a ratio to a baseline, by release, benchmark and figure ("*": all)."""

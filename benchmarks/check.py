@@ -17,7 +17,8 @@ from pathlib import Path
 import click
 
 from benchmarks import baseline
-from benchmarks.catalogue import LAST_RELEASE, SUITES
+from benchmarks.catalogue import SUITES
+from benchmarks.releases import LAST_RELEASE
 
 ROOT = baseline.HERE.parent
 LIMIT = 1.3
@@ -27,7 +28,7 @@ MAX_CORES = 4  # bounds the memory
 
 @click.command()
 @click.option("--only", "names", multiple=True, type=click.Choice(list(SUITES["check"])), help="May be repeated.")
-@click.option("--baseline", "commit", default=LAST_RELEASE, show_default=True, help="A commit or a checkout.")
+@click.option("--baseline", "commit", default=LAST_RELEASE, show_default=True, help="A release, commit or checkout.")
 @click.option("--rounds", type=click.IntRange(1), default=5, show_default=True, help="How often each version runs.")
 def main(names: tuple[str, ...], commit: str, rounds: int) -> None:
     """Compare CPU times with the last release. Exit code 1 if a median ratio is too high or a benchmark failed."""

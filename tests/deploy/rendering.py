@@ -3,6 +3,7 @@
 import functools
 import json
 import subprocess
+import tomllib
 from pathlib import Path
 
 import yaml
@@ -11,6 +12,7 @@ from tests.programs import program
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
 CHART = DEPLOY / "chart"
+VERSION = tomllib.loads((DEPLOY.parent / "pyproject.toml").read_text())["project"]["version"]
 
 
 class RenderError(Exception):
@@ -32,9 +34,9 @@ def _by_name(text):
     return named
 
 
-def chart(*flags, release="vcsched", namespace="volcano-system", **values):
+def chart(*flags, release="vcsched", namespace="volcano-system", source=CHART, **values):
     """The chart's objects by "Kind/name". Keywords are top-level values."""
-    command = program("helm"), "template", release, str(CHART), "-n", namespace, "--kube-version=1.34.0", "-f", "-"
+    command = program("helm"), "template", release, str(source), "-n", namespace, "--kube-version=1.34.0", "-f", "-"
     return _by_name(_run(*command, *flags, given=json.dumps(values)))
 
 

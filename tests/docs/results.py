@@ -51,7 +51,7 @@ def page():
     results = load()
     rows = ["# Benchmark results", "", "<!-- Generated from results.json by make docs. -->", ""]
     rows += ["[The method](README.md) explains how to repeat these measurements."]
-    rows += ["A commit, such as 444572a, stands for an earlier release. A ratio of times below 1 is faster than it."]
+    rows += ["A ratio of times below 1 is faster than the [release](../docs/reference/releases.md) that it names."]
     for section in results.sections:
         rows += ["", f"## {section.title}", "", *([section.note, ""] if section.note else [])]
         rows += ["| measurement | result | command and method | hardware |", "|---|---|---|---|"]

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-import tomllib
 from pathlib import Path
 
 import pytest
 import yaml
 
+from benchmarks.releases import COMMITS
+from tests.deploy.rendering import VERSION
 from tests.docs.generated import FILES, PARTS, ROOT, is_read, renewed, sources, specified
 from vcsched.conf.compat import SWITCHES
 from vcsched.conf.loader import BUILT_IN
@@ -130,11 +131,30 @@ def test_the_tests_of_each_promise_exist() -> None:
 
 
 def test_the_version_is_the_same_everywhere() -> None:
-    version = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
     files = [*(path for path in PAGES if path.name != "CHANGELOG.md"), *(ROOT / "deploy").rglob("*.yaml")]
-    text = "".join(path.read_text() for path in files)
+    stated = re.compile(r"(?:vcsched[: ]|newTag: |(?i:version)(?:: |=))(\d+\.\d+\.\d+)")
+    found = {
+        (str(path.relative_to(ROOT)), version)
+        for path in (*files, ROOT / "deploy/Dockerfile")
+        for version in stated.findall(path.read_text())
+    }
 
-    assert set(re.findall(r"(?:vcsched:|newTag: |appVersion: |tag_version: )(\d+\.\d+\.\d+)", text)) == {version}
+    assert [each for each in found if each[1] != VERSION] == []
+    manifests = ("chart/Chart.yaml", "kustomization.yaml", "controllers/kustomization.yaml")
+    assert {"README.md", *(f"deploy/{name}" for name in manifests)} <= dict(found).keys()
+
+
+def test_the_version_is_newer_than_every_release_and_each_is_in_the_changelog() -> None:
+    headings = re.findall(r"(?m)^## (.*)", (ROOT / "CHANGELOG.md").read_text())
+
+    assert headings == [VERSION, *COMMITS]
+    assert headings == sorted(set(headings), key=lambda each: [*map(int, each.split("."))], reverse=True)
+
+
+def test_only_the_table_of_releases_names_their_commits() -> None:
+    naming = {path.name for path in PAGES for commit in COMMITS.values() if commit[:7] in path.read_text()}
+
+    assert naming == {"releases.md"}
 
 
 def test_every_switch_of_a_plugin_is_named() -> None:

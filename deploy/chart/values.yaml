@@ -5,7 +5,7 @@ basic:
   image_registry: "" # where you pushed the image, such as registry.example.com
   scheduler_image_name: vcsched
   controller_image_name: ~ # default: the scheduler's; one image has both
-  image_tag_version: ~ # default: the chart's appVersion
+  image_tag_version: ~ # default: the chart's appVersion; an image of an earlier release is refused
   image_pull_policy: IfNotPresent
   image_pull_secret: ""
 

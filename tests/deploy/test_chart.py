@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from tests.deploy.rendering import CHART, DEPLOY, RenderError, chart, kustomization, rights
+from tests.deploy.rendering import CHART, DEPLOY, VERSION, RenderError, chart, kustomization, rights
 from tests.harness import SessionWorld
 from tests.matrix.cluster import Cluster
 from tests.programs import program
@@ -79,6 +79,11 @@ def test_the_chart_installs_what_the_kustomizations_do(webhook):
     with_all_features = chart(custom=everything)
     for role in ("ClusterRole/vcsched-scheduler", "Role/vcsched-scheduler-lease"):
         rendered[role] = with_all_features[role]
+    for name in (SCHEDULER, THE_CONTROLLERS):  # the image check comes with the chart only
+        pod = rendered[name]["spec"]["template"]
+        assert [each["name"] for each in pod["spec"].pop("initContainers")] == ["check-image"]
+        default = {"kubectl.kubernetes.io/default-container": container(expected[name])["name"]}
+        assert pod["metadata"].pop("annotations") == default
 
     assert rendered.keys() - expected.keys() == {"Service/vcsched-controllers-service"}
     for name, obj in expected.items():
@@ -173,7 +178,7 @@ def test_values_reach_the_programs_as_flags_that_they_accept():
     options, _ = parse_options(container(objects["Deployment/b-scheduler"])["args"])
     flags = controllers.make_context("controllers", container(objects["Deployment/b-controllers"])["args"]).params
 
-    assert container(objects["Deployment/b-scheduler"])["image"] == "r.example/vcsched:0.2.0"
+    assert container(objects["Deployment/b-scheduler"])["image"] == f"r.example/vcsched:{VERSION}"
     assert (options.scheduler_name, options.kube_api_qps, options.plugins_dir) == (("batch",), 1_000_000, "/plugins")
     assert ("coordination.k8s.io", "leases", "update", "batch") in rights(objects["Role/b-scheduler-lease"])
     assert (flags["disable_job_plugins"], flags["verbosity"], flags["listen_address"]) == ({"ssh", "mpi"}, "0", None)

@@ -20,7 +20,7 @@ from tests.stub_server import serving
 
 pytestmark = pytest.mark.controlplane
 
-NAME = "hooks"  # of the release, its namespace and the node
+NAME = "hooks"  # of the release and its namespace
 PODS = f"/api/v1/namespaces/{NAME}/pods"
 CONFIGURATION = (DEPLOY / "volcano-scheduler.conf").read_text()
 
@@ -54,6 +54,12 @@ class Release:
 
         return wait(found)[0]
 
+    def pass_image_check(self, prefix, helm):
+        """Run the hook that every upgrade begins with."""
+        pod = self.hook(f"check-{prefix}-image", helm)
+        (container,) = pod["spec"]["containers"]
+        self.run(pod, [*container["command"], *container["args"]])
+
     def run(self, pod, command):
         """Run a command in place of the pod's container, and report its end and its log."""
         done = subprocess.run([Path(sys.executable).with_name(command[0]), *command[1:]], capture_output=True)
@@ -65,10 +71,10 @@ class Release:
             "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": int(url.rpartition(":")[2])}},
         }
-        self.plane.request("POST", "/api/v1/nodes", {"metadata": {"name": NAME}, "status": status})
-        self._stack.callback(self.plane.request, "DELETE", f"/api/v1/nodes/{NAME}")
-        name = pod["metadata"]["name"]
-        self.plane.request("POST", f"{PODS}/{name}/binding", {"metadata": {"name": name}, "target": {"name": NAME}})
+        name, node = pod["metadata"]["name"], pod["metadata"]["uid"]
+        self.plane.request("POST", "/api/v1/nodes", {"metadata": {"name": node}, "status": status})
+        self._stack.callback(self.plane.request, "DELETE", f"/api/v1/nodes/{node}")
+        self.plane.request("POST", f"{PODS}/{name}/binding", {"metadata": {"name": name}, "target": {"name": node}})
         ended = self.plane.request("GET", f"{PODS}/{name}")
         ended["status"]["phase"] = "Failed" if done.returncode else "Succeeded"
         self.plane.request("PUT", f"{PODS}/{name}/status", ended)
@@ -97,6 +103,7 @@ def test_an_upgrade_with_a_misspelt_plugin_fails_names_it_and_changes_nothing(re
     succeeds(release.apply(**alone))
 
     helm = release.apply(**alone, scheduler_config_override=CONFIGURATION.replace("binpack", "binpak"))
+    release.pass_image_check("scheduler", helm)
     pod = release.hook("check-conf", helm)
     (tmp_path / "conf").write_text(pod["metadata"]["annotations"]["volcano-scheduler.conf"])
     release.run(pod, [*pod["spec"]["containers"][0]["command"][:-1], tmp_path / "conf"])
@@ -121,7 +128,10 @@ def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_releas
         both = [release.plane.request("GET", path.format(kind)) for kind in ("mutating", "validating")]
         return {webhook["failurePolicy"] for each in both for webhook in each["webhooks"]}
 
+    succeeds(release.helm("uninstall", NAME, "--ignore-not-found"))
+    succeeds(release.apply(controller_enable=False, crds_enable=False))
     helm = release.apply(scheduler_enable=False, webhook_enable=True)
+    release.pass_image_check("controller", helm)
     pod = release.hook("await-webhook", helm)
     wait(admits)
     assert policies() == {"Ignore"}
@@ -131,7 +141,9 @@ def test_the_webhook_is_required_only_once_it_is_served_and_goes_with_the_releas
         release.run(pod, [*container["command"], container["args"][0], "127.0.0.1", url.rpartition(":")[2]])
     succeeds(helm)
     wait(admits, False)  # no pod really serves it
-    succeeds(release.apply(scheduler_enable=False, webhook_enable=True))
+    helm = release.apply(scheduler_enable=False, webhook_enable=True)
+    release.pass_image_check("controller", helm)
+    succeeds(helm)
     assert policies() == {"Fail"}
 
     succeeds(release.helm("uninstall", NAME))

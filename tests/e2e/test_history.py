@@ -89,10 +89,10 @@ def test_the_claim_comes_with_a_default_class_and_outlasts_it_and_the_release(in
     meta = {"name": "usual", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
     installed.request("POST", "/apis/storage.k8s.io/v1/storageclasses", {"metadata": meta, "provisioner": "none"})
     try:
-        assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values")
+        assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
     finally:
         kubectl("delete", "storageclass", "usual")
-    assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values")
+    assert "is kept on uninstall" in helm("upgrade", "claims", CHART, "--reuse-values", "--no-hooks")
 
     helm("uninstall", "claims")
 

@@ -38,7 +38,7 @@ def test_install_upgrade_and_uninstall_and_then_replace_volcano(shell):
     blocks = [block for name in ("install.md", "upgrade.md") for block in blocks_of(TASKS / name)]
     commands = [each for block in blocks if block.needs == "control plane" for each in block.commands]
     for command in sorted(commands, key=lambda command: not command.startswith("helm")):
-        shell.run(command)
+        shell.run(command.replace(" --wait", " --no-hooks"))  # without kubelets, no pod starts
     shell.run("kubectl delete --ignore-not-found -k deploy/controllers && kubectl delete -k deploy/admission")
 
     shell.run(ESTABLISHED)

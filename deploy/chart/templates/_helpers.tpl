@@ -98,9 +98,15 @@ spec:
     metadata:
       labels:
         {{- include "vcsched.labels" (merge (dict "extra" $podLabels) .) | nindent 8 }}
+      annotations:
+        kubectl.kubernetes.io/default-container: {{ .component }}
     spec:
       serviceAccountName: {{ printf "%s-%s" .root.Release.Name .component | quote }}
       {{- include "vcsched.pod" . | trim | nindent 6 }}
+      initContainers: {{- /* see check-image.yaml */}}
+        - {{ include "vcsched.program" (merge (dict "component" "check-image") .) | indent 10 | trim }}
+          {{- include "vcsched.checkImage" . | nindent 10 }}
+          {{- include "vcsched.resources" . | nindent 10 }}
       affinity:
         {{- with index $custom (print .prefix "_affinity") | default $custom.default_affinity }}
         {{- toYaml . | nindent 8 }}
@@ -136,14 +142,25 @@ imagePullSecrets: [{ name: {{ quote . }} }]
 {{- end }}
 {{- end }}
 
+{{- define "vcsched.image" -}}
+{{- $basic := .root.Values.basic }}
+{{- $name := index $basic (print .prefix "_image_name") | default $basic.scheduler_image_name }}
+{{- $repository := list (trimSuffix "/" $basic.image_registry) $name | compact | join "/" }}
+{{- print $repository ":" ($basic.image_tag_version | default .root.Chart.AppVersion) }}
+{{- end }}
+
+{{/* The command of a container that fails if its image is older than the chart. */}}
+{{- define "vcsched.checkImage" -}}
+command: [python, -c, {{ .root.Files.Get "files/check_image.py" | quote }}]
+args: {{ list (include "vcsched.image" .) .root.Chart.AppVersion | toJson }}
+{{- end }}
+
 {{/* The container's fields that Deployments and hooks share. */}}
 {{- define "vcsched.program" -}}
 {{- $basic := .root.Values.basic }}
-{{- $custom := .root.Values.custom }}
-{{- $name := index $basic (print .prefix "_image_name") | default $basic.scheduler_image_name }}
-{{- $repository := list (trimSuffix "/" $basic.image_registry) $name | compact | join "/" -}}
+{{- $custom := .root.Values.custom -}}
 name: {{ .component }}
-image: {{ print $repository ":" ($basic.image_tag_version | default .root.Chart.AppVersion) | quote }}
+image: {{ include "vcsched.image" . | quote }}
 imagePullPolicy: {{ $basic.image_pull_policy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
@@ -151,7 +168,7 @@ securityContext:
 {{- end }}
 
 {{/* A hook's pod for these `events`, down to its container's command. It has the image and the nodes of `prefix`.
-If it fails, it stays, and Helm prints its log. */}}
+It prefers those of the release's pods, to see the image that they have cached. If it fails, it stays, and Helm prints its log. */}}
 {{- define "vcsched.hook" -}}
 {{- $custom := .root.Values.custom -}}
 apiVersion: v1
@@ -168,9 +185,18 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   {{- include "vcsched.pod" . | trim | nindent 2 }}
-  {{- with index $custom (print .prefix "_affinity") | default $custom.default_affinity }}
-  affinity: {{ pick . "nodeAffinity" | toJson }}
-  {{- end }}
+  affinity:
+    {{- with (index $custom (print .prefix "_affinity") | default $custom.default_affinity | default dict).nodeAffinity }}
+    nodeAffinity: {{ toJson . }}
+    {{- end }}
+    podAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+        - weight: 100
+          podAffinityTerm:
+            topologyKey: kubernetes.io/hostname
+            labelSelector:
+              matchLabels:
+                {{- include "vcsched.selector" (dict "root" .root) | nindent 16 }}
   containers:
     - {{ include "vcsched.program" . | indent 6 | trim }}
       resources: { requests: { cpu: 10m, memory: 128Mi }, limits: { memory: 1Gi } }
@@ -178,8 +204,6 @@ spec:
 
 {{/* The container's fields that all Deployments share. */}}
 {{- define "vcsched.container" -}}
-{{- $custom := .root.Values.custom }}
-{{- $size := index (.root.Files.Get "files/sizes.yaml" | fromYaml) $custom.cluster_size .prefix -}}
 {{ include "vcsched.program" . }}
 startupProbe: # on a busy node the start alone can take a minute
   httpGet: { path: /healthz, port: healthz }
@@ -195,6 +219,12 @@ readinessProbe:
   httpGet: { path: /readyz, port: healthz }
   periodSeconds: 5
   timeoutSeconds: 5
+{{ include "vcsched.resources" . }}
+{{- end }}
+
+{{- define "vcsched.resources" -}}
+{{- $custom := .root.Values.custom }}
+{{- $size := index (.root.Files.Get "files/sizes.yaml" | fromYaml) $custom.cluster_size .prefix -}}
 resources:
   {{- index $custom (print .prefix "_resources") | default $size | toYaml | nindent 2 }}
 {{- end }}

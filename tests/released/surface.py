@@ -81,6 +81,12 @@ if (questions := module("daemon.http.questions")) and (page := module("daemon.ht
     for route in (*questions.question_routes(None, None), *page.page_routes(None, None, None)):
         if "." not in route and not route.startswith("/lib/"):  # the page's own files are internal
             print("route", route)
+if history := module("daemon.http.history"):
+    proxy = history.HistoryProxy("", "", None)
+    for route in (*proxy.routes(), *proxy.routes("/api")):
+        print("route", route)
+    for route in module("history.server").answer_routes(None, None):
+        print("route history", route.path)
 """
 
 
@@ -154,9 +160,10 @@ def _routes(tree: Path) -> Iterator[str]:
     for file in (tree / "vcsched/daemon").rglob("*.py"):
         routes = re.findall(r'(?<!with\()"(/(?!tmp|proc/|sys/|etc/)[a-z][a-z/]*)"', file.read_text())
         yield from (f"route {route}" for route in routes)
-    for file in (tree / "vcsched/controllers").rglob("*.py"):
-        routes = re.findall(r'web\.(?:get|post)\("(/[^"]*)"', file.read_text())
-        yield from (f"route controllers {route}" for route in routes)
+    for program in ("controllers", "history"):
+        for file in (tree / "vcsched" / program).rglob("*.py"):
+            routes = re.findall(r'web\.(?:get|post)\("(/[^"]*)"', file.read_text())
+            yield from (f"route {program} {route}" for route in routes)
 
 
 def _json_keys(tree: Path) -> Iterator[str]:

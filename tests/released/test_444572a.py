@@ -1,4 +1,4 @@
-"""Every file that release 444572a read or wrote is still accepted whole.
+"""Every file that release 0.2.0 read or wrote is still accepted whole.
 
 All are of one cluster: 4 nodes of 4 CPUs, three queues besides `root` and `default`, and six gangs with 37 pods.
 """
@@ -70,7 +70,7 @@ def recorded():
 def test_no_file_is_without_a_test():
     tested = {RECORDING.name, DUMP.name, CONFIGURATION.name, "fairshare-usage-state.yaml", "replay.json", *ANSWERS}
 
-    assert {path.name for path in FILES.iterdir()} == {*tested, "surface.txt"}
+    assert {path.name for path in FILES.iterdir()} == {*tested, "surface.txt", "chart-defaults.yaml"}
 
 
 @pytest.mark.parametrize("path", [RECORDING, DUMP], ids=["recording", "dump"])

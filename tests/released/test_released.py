@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from benchmarks.releases import COMMITS
 from tests.harness import SessionWorld
 from tests.released.json_keys import keys
 from tests.released.surface import surface
@@ -23,6 +24,10 @@ from vcsched.kube.objects import Node
 HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
 RELEASES = sorted(path.parent.name for path in HERE.glob("*/surface.txt"))
+
+
+def test_every_release_has_its_surface_recorded():
+    assert {folder[:7] for folder in RELEASES} == {commit[:7] for commit in COMMITS.values()}
 
 
 @pytest.fixture(scope="module")

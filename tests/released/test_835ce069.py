@@ -1,0 +1,109 @@
+"""Every file that release 0.3.0 read or wrote is still accepted whole, and its history gives the same answers.
+
+The chart's pods wrote them on four real nodes. The history has 43 ended jobs, of which 10 had evictions.
+`values-444572a.yaml` has the values that 0.2.0 was installed with, and `values.yaml` those after the upgrade.
+`chart-defaults.yaml` is the chart's own values.yaml, here and in the folder of 0.2.0.
+"""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from tests.deploy.rendering import CHART, VERSION, chart
+from tests.e2e.installation import as_installed
+from tests.history.served import served
+from vcsched.cli.main import main
+from vcsched.cli.replay.sources import read
+from vcsched.daemon.options.flags import parse_options
+from vcsched.history.records import Batch
+from vcsched.simulator.cluster import ApiServer
+
+FILES = Path(__file__).parent / "835ce069"
+PERIOD = "--since 2026-12-29T00:00:00Z --until 2026-12-29T01:12:32Z"
+ANSWERS = {
+    "jobs-all.json": "jobs --all -A",
+    "usage-by-queue.json": f"usage --by queue {PERIOD}",
+    "usage-by-user.json": f"usage --by user {PERIOD}",
+    "explain-borrower.json": "explain borrower -n speech --history",
+}
+# Jobs, pods, GPU-hours of the queue `vision` and the share of GPUs in use, as 0.3.0 replays them.
+REPLAYS = {"vcsched-1798505306.rec.gz": (13, 24, 44.7, 0.75), "snapshot-1798505810.json": (1, 4, 128, 1)}
+# The release that was installed with these values, and the image tag that they select.
+VALUES = {"values-444572a.yaml": ("444572a", VERSION), "values.yaml": ("835ce069", "test")}
+
+
+def test_no_file_is_without_a_test():
+    tested = {*ANSWERS, *REPLAYS, *VALUES, "history.db", "chart-defaults.yaml", "surface.txt"}
+
+    assert {path.name for path in FILES.iterdir()} == tested
+
+
+@pytest.fixture(scope="module")
+def scheduler(tmp_path_factory):
+    """The address of a scheduler whose history has migrated a copy of the database."""
+    folder = tmp_path_factory.mktemp("history")
+    shutil.copyfile(FILES / "history.db", folder / "history.db")
+    with (
+        served(folder, Batch()) as url,
+        ApiServer() as server,
+        as_installed(server.write_kubeconfig(folder / "kubeconfig"), f"--history-url={url}") as daemon,
+    ):
+        yield daemon.healthz
+
+
+def assert_has(answer, stored, path=""):
+    """Every stored value is in the answer, which may have new keys."""
+    if isinstance(stored, dict):
+        for key, value in stored.items():
+            assert_has(answer[key], value, f"{path}.{key}")
+    elif isinstance(stored, list):
+        assert len(answer) == len(stored), (path, answer)
+        for index, value in enumerate(stored):
+            assert_has(answer[index], value, f"{path}[{index}]")
+    else:
+        assert answer == pytest.approx(stored, abs=1e-9), path  # the order of a sum may change
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ANSWERS)
+def test_the_history_gives_the_stored_answer(name, scheduler):
+    done = CliRunner().invoke(main, f"{ANSWERS[name]} -o json --daemon={scheduler}", catch_exceptions=False)
+
+    assert done.exit_code == 0, done.output
+    assert_has(json.loads(done.stdout), json.loads((FILES / name).read_text()))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", REPLAYS)
+def test_a_replay_runs_the_same_work(name, tmp_path):
+    command = ["replay", str(FILES / name), "--conf=shipped", f"-o{tmp_path}/report.html"]
+    CliRunner().invoke(main, command, catch_exceptions=False)
+
+    figures = json.loads((tmp_path / "report.json").read_text())["runs"][0]["figures"]
+    pods = sum(len(arrival.pods) for arrival in read(FILES / name, None).arrivals)
+    found = figures["started"], pods, figures["byQueue"]["vision"]["resourceHours"], figures["untilLastArrival"]
+    assert found == pytest.approx(REPLAYS[name], rel=0.01)
+
+
+@pytest.mark.parametrize("name", VALUES)
+@pytest.mark.parametrize("reuses_defaults", [False, True], ids=["reset-then-reuse-values", "reuse-values"])
+def test_the_chart_takes_the_values_of_an_installation(name, reuses_defaults, tmp_path):
+    release, tag = VALUES[name]
+    source = shutil.copytree(CHART, tmp_path / "chart")
+    if reuses_defaults:  # Helm then replaces the new chart's defaults by those of the installed one
+        shutil.copyfile(FILES.parent / release / "chart-defaults.yaml", source / "values.yaml")
+
+    objects = chart("--is-upgrade", source=source, **yaml.safe_load((FILES / name).read_text()))
+
+    pod = objects["Deployment/vcsched-scheduler"]["spec"]["template"]["spec"]
+    for each in (pod, objects["Pod/vcsched-check-scheduler-image"]["spec"]):
+        assert (each["containers"][0]["image"], each["nodeSelector"]) == (
+            f"localhost/vcsched:{tag}",
+            {"role": "system"},
+        )
+    assert parse_options(pod["containers"][0]["args"])[0].history_url
+    assert objects["RoleBinding/vcsched-user"]["subjects"][0]["name"] == "alice"

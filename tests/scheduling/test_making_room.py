@@ -190,6 +190,23 @@ def test_with_the_switch_an_overtaken_job_evicts_again_at_once():
     assert len(world.victims()) == 2
 
 
+def test_a_job_is_told_that_an_idle_node_is_held_for_a_gang_that_waits_on_another():
+    world = LiveWorld(SHIPPED, leave_after=None)
+    world.nodes(2, cpu=4)
+    world.node("tainted", cpu=8, taints=["pool:NoSchedule"])
+    world.running("old", on="n-0", cpu=4)
+    world.play()
+    world.stop("old-0")
+    world.gang("pair", pods=2, cpu=4, min_resources=None)
+    world.play(2)
+
+    world.gang("small", cpu=1, min_resources=None)
+    world.play()
+
+    held = "idle resources of node n-1 are held for default/pair, which waits for pods to terminate; "
+    assert world.why("small").startswith(held)
+
+
 @pytest.mark.parametrize(
     ("namespace", "whom"), [("default", "default/urgent"), ("sales", "a job of another namespace")]
 )

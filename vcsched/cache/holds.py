@@ -1,14 +1,14 @@
 """Idle resources that the last session held for pods that do not run yet, so that the jobs they block can be told.
 
-To a filter such a node is simply full. Its resources are held for a pipelined pod, for the replacement of a lost pod,
-for a pod of a later stage, or for a bind that waits for volumes.
+To a filter such a node is simply full. Its resources are held for a pipelined pod and the rest of its gang, for the
+replacement of a lost pod, for a pod of a later stage, or for a bind that waits for volumes.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from vcsched.columns.journal import PIPELINE, UNDONE
+from vcsched.columns.journal import ALLOCATE, OPEN, PIPELINE, UNDONE
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable
@@ -42,15 +42,21 @@ class IdleResourceHolds:
         Jobs that were told of a hold which has ended are touched, so that their reasons are written again."""
         self._found = {}
         holds: dict[Node, IdleResourceHold] = {}
-        unbound: dict[Node, list[Request]] = {}
+        unbound: dict[Node, set[Task]] = {}
         for op in journal:
-            if op.kind == PIPELINE and op.state != UNDONE and op.node is not None and op.node not in holds:
+            if op.node is None:
+                continue
+            if op.kind == ALLOCATE and op.state == OPEN:  # the pod fits now, and waits for the rest of its gang
+                unbound.setdefault(op.node, set()).add(op.task)
+            elif op.kind != PIPELINE or op.state == UNDONE:
+                continue
+            if op.node not in holds:
                 waits_for = "replacement pods" if op.task.job in replacing else "pods to terminate"
                 holds[op.node] = IdleResourceHold(op.node.name, op.task.job_key, waits_for)
         for task in held_binds:
             if task.node is not None:
                 holds.setdefault(task.node, IdleResourceHold(task.node.name, task.job_key, _awaited_by(task)))
-                unbound.setdefault(task.node, []).append(task.request)
+                unbound.setdefault(task.node, set()).add(task)
         state, current = self._cluster_state, set(holds.values())
         for ended in [hold for hold in self._told if hold not in current]:
             state.touched.update({key: state.jobs[key] for key in self._told.pop(ended) if key in state.jobs})
@@ -58,8 +64,8 @@ class IdleResourceHolds:
         self._nodes = []
         for node, hold in holds.items():
             unused: list[float] = table.idle[:, node.row].tolist()
-            for request in unbound.get(node, ()):
-                for column, amount in request.items:
+            for task in unbound.get(node, ()):
+                for column, amount in task.request.items:
                     unused[column] += amount
             self._nodes.append((hold, unused, table.future[:, node.row].tolist()))
 

@@ -29,6 +29,7 @@ from vcsched.columns.space import PODS
 from vcsched.framework.blocked_jobs import BlockedJobs, RetryCandidates
 from vcsched.framework.notices import HOLDS_S
 from vcsched.kube.link import Bind, Evict
+from vcsched.model import readiness
 from vcsched.model.job import Job
 from vcsched.model.status import FAILED, SUCCEEDED, status_of
 
@@ -63,15 +64,41 @@ def _phases(story: Story) -> dict[str, str]:
     return {key: job.phase for key, job in story.cache.cluster_state.jobs.items()}
 
 
+def _take_collected(world: SessionWorld) -> dict[str, int]:
+    """Drop the succeeded pods that are deleted, and return what `status.succeeded` preserves of them: their number
+    without their roles, as far as the minimum of a PodGroup needs it, and unless a whole new run may be pending."""
+    preserved = {}
+    for key, job in world.cache.cluster_state.jobs.items():
+        may_be_new_run = len(job.pending) >= job.min_available and not readiness.holding(job.counts)
+        if job.obj is not None and job.min_available > 1 and not may_be_new_run:
+            preserved[key] = min(len(job.collected), job.min_available)
+        if job.collected:
+            world.cache.accounting.forget_collected(job)
+    return preserved
+
+
+def _first_is_collected(pods: int) -> list[Event]:
+    """Return a story in which one pod of a gang runs, and another succeeds and is deleted."""
+    gang = [("group", 0, 0), *[("pod", 0, index, 0) for index in range(pods)]]
+    return [*gang, ("runs", 1, 0), ("ends", 0, 0), ("gone", 0, 0)]
+
+
 @pytest.mark.slow
 @examples(24)
 @given(stories)
+@example(_first_is_collected(pods=2))
+@example(_first_is_collected(pods=4))
+@example([("pod", 0, 0, 0), ("runs", 0, 0), ("leaves", 0), ("ends", 0, 0)])
 def test_a_restart_from_lists_gives_the_world_that_events_have_kept(events: list[Event]) -> None:
     with no_faults():
         story = Story()
         story.tell_all(events)
         come_to_rest(story)
-        assert portrait(told_by_kind(story, KINDS).cache) == portrait(story.cache)
+        restarted = told_by_kind(story, KINDS)
+        restarted.cache.successors.find_partially_bound()  # as the daemon does after its first lists
+        verify(restarted.cache)
+        assert _take_collected(restarted) == _take_collected(story.world)
+        assert portrait(restarted.cache) == portrait(story.cache)
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ import pytest
 
 from tests.actions.playing import LiveWorld
 from tests.scheduling.loading import conf_of, load
+from vcsched.simulator.world import role
 
 CASE = "last-pod-of-a-job"
 
@@ -138,3 +139,63 @@ def test_collected_pods_count_for_the_minima_of_sub_groups(restarts):
     world.play(2)
 
     assert "default/work-again" in world.binds()
+
+
+def add_member(world, name, of_role):
+    world.pod(name, gang="work", cpu=1, annotations={"volcano.sh/task-spec": of_role})
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize(("done", "lost"), [("master", "worker"), ("worker", "master")])
+def test_collected_pods_count_for_the_minima_of_roles(done, lost, restarts):
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=3)
+    world.gang("work", roles={done: role(1, min_member=1, cpu=1), lost: role(2, min_member=2, cpu=1)})
+    succeed_and_collect(world, f"work-{done}-0")
+    world.vanish(f"work-{lost}-0")
+    if restarts:
+        world.restart()
+    world.play()
+
+    add_member(world, "again", lost)
+    world.play(2)
+
+    assert "default/again" in world.binds()
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_collected_pods_do_not_count_for_a_role_that_has_its_pods(restarts):
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=5)
+    roles = {"a": role(3, min_member=1, cpu=1), "b": role(2, min_member=2, cpu=1)}
+    world.gang("work", min_member=3, min_resources=None, roles=roles)
+    succeed_and_collect(world, "work-a-0", "work-a-1", "work-a-2")
+    for name in ("work-b-0", "work-b-1"):
+        world.vanish(name)
+        add_member(world, f"{name}-again", "b")
+    world.pod("foreign", cpu=4, node=world.binds()["default/work-a-0"], scheduler="other")
+    if restarts:
+        world.restart()
+
+    world.play(2)
+    assert world.placed("work") == 0
+
+    world.vanish("foreign")
+    world.play(2)
+    assert world.placed("work") == 2
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_pending_minimum_is_no_new_run_while_a_pod_runs(restarts):
+    world = LiveWorld(conf_of(CASE))
+    world.nodes(1, cpu=3)
+    world.gang("work", pods=3, cpu=1)
+    succeed_and_collect(world, "work-0", "work-1")
+    for number in range(3):
+        world.pod(f"next-{number}", gang="work", cpu=2)
+    if restarts:
+        world.restart()
+
+    world.play(2)
+
+    assert world.placed("work") == 2

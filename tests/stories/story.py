@@ -104,6 +104,8 @@ class Story:
     def _change(self, obj: Obj) -> None:
         self._version += 1
         obj["metadata"]["resourceVersion"] = str(self._version)
+        if "deletionTimestamp" in obj["metadata"] and obj["status"].get("phase") not in ("Succeeded", "Failed"):
+            obj["metadata"]["deletionGracePeriodSeconds"] = 30  # the API server gives none to a pod that has ended
         self.objects[_name(obj)] = obj
         self._unseen.append(("put", obj))
 
@@ -232,7 +234,8 @@ class Story:
             new = copy.deepcopy(old)
             self.remove(old)
             new["metadata"] = {**new["metadata"], "uid": f"{old['metadata']['uid']}+"}
-            new["metadata"].pop("deletionTimestamp", None)
+            for field in ("deletionTimestamp", "deletionGracePeriodSeconds"):
+                new["metadata"].pop(field, None)
             if new["kind"] == "Pod":
                 new["status"] = {"phase": "Pending"}
                 new["spec"].pop("nodeName", None)

@@ -192,6 +192,14 @@ class Accounting:
             job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
             self.touch(job)
 
+    def move_collected(self, job: Job, name: str, role: str) -> None:
+        """Count a pod of `count_collected` for this role instead."""
+        if role != job.collected[name]:
+            job.role_counts[job.collected[name]][SUCCEEDED] -= 1
+            job.role_counts.setdefault(role, [0] * (STATUSES + 1))[SUCCEEDED] += 1
+            job.collected[name] = role
+            self.touch(job)
+
     def forget_collected(self, job: Job) -> None:
         """Undo every `count_collected` of a job."""
         for role in job.collected.values():

@@ -8,6 +8,7 @@ The PodGroup's `status.succeeded` carries their number over a restart.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model import readiness
@@ -58,9 +59,10 @@ class History:
             job.collected_owner = owner
             self._accounting.count_collected(job, name, role)
         is_new = job.derived is not None and job.obj is None  # its minimum is not known yet
-        is_whole_run = job.min_available <= len(job.pending) and not is_new and not readiness.holding(job.counts)
+        is_whole_run = not is_new and _is_whole_run(job)
         if job.collected and (is_whole_run or owner != job.collected_owner or task.name in job.collected):
             self._accounting.forget_collected(job)
+        self._assign_roles(job)
 
     def park(self, job: Job) -> None:
         """Keep the history of a group without PodGroup whose last pod is gone, since its owner may create more."""
@@ -75,13 +77,42 @@ class History:
         if not self.is_kept or job.obj is None or job.min_available <= 1:
             return
         gone = min(job.obj.status.succeeded - job.counts[SUCCEEDED], _most_needed(job), _MOST_RESTORED)
-        if gone <= 0 or len(job.pending) >= job.min_available:
+        if gone <= 0 or _is_whole_run(job):
             return
         task = next(iter(job.tasks.values()), None)
         job.collected_owner = _owner(job.obj.metadata) if task is None else _run_of(job, task)
         job.restored = max(job.restored, gone)
         for number in range(gone):
-            self._accounting.count_collected(job, f" {number}", "" if task is None else task.role)
+            self._accounting.count_collected(job, _restored_name(number), "" if task is None else task.role)
+        self._assign_roles(job)
+
+    def _assign_roles(self, job: Job) -> None:
+        """Count the restored pods for the roles that have fewer pods than their minimum, and the rest for one that has
+        started. A role may only be waiting for a replacement, so each new pod corrects the guess. The owner of a
+        derived gang reports its finished roles itself."""
+        if not job.restored or job.derived is not None or not job.enforced_roles:
+            return
+        names = [_restored_name(number) for number in range(job.restored)]
+        guessed = Counter([job.collected[name] for name in names])
+        roles: list[str] = []
+        for role, minimum in job.enforced_roles.items():
+            counts = job.role_counts.get(role)
+            known = 0 if counts is None else readiness.valid(counts) - guessed[role]
+            roles += [role] * min(minimum - known, len(names) - len(roles))
+        started = next((task.role for task in job.tasks.values() if task.node_name), "")
+        roles += [started] * (len(names) - len(roles))
+        for name, role in zip(names, roles, strict=True):
+            self._accounting.move_collected(job, name, role)
+
+
+def _restored_name(number: int) -> str:
+    """Return the key of a restored pod in `Job.collected`, which no real pod can have as its name."""
+    return f" {number}"
+
+
+def _is_whole_run(job: Job) -> bool:
+    """Return whether a whole minimum is pending while no pod holds resources."""
+    return len(job.pending) >= job.min_available and not readiness.holding(job.counts)
 
 
 def _run_of(job: Job, task: Task) -> str:

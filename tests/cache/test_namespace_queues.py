@@ -4,6 +4,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.configuring import conf, entry
+from vcsched.kube.keys import SCHEDULING_API
 from vcsched.kube.link import QueueStatus, SetStatus
 
 TREE = conf(["gang"], ["predicates", entry("capacity", enableHierarchy=True)])
@@ -19,7 +20,8 @@ def tenants(configuration=TREE, allowed=("team",)):
 
 def own(world, name, parent="cluster/lab", namespace="team", **spec):
     meta = {"name": name, "namespace": namespace}
-    return world.add({"kind": "NamespaceQueue", "metadata": meta, "spec": {"parent": parent, **spec}})
+    spec = {"parent": parent, **spec}
+    return world.add({"apiVersion": SCHEDULING_API, "kind": "NamespaceQueue", "metadata": meta, "spec": spec})
 
 
 def conditions(world, name):

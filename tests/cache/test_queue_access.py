@@ -101,13 +101,14 @@ def test_a_running_job_keeps_its_pods_and_their_charge_but_does_not_grow(restart
     world.session()
     world.confirm()
     allow(world, "vision")
+    world.confirm_charges()
     if restarts:
         world.restart()
     world.node("more", cpu=2)
     world.now += 3600
     world.session(2)
     assert (world.bound("job"), world.evicted(), world.job("job").phase) == (2, [], "Running")
-    assert world.scheduler.queue_statuses.held(world.job("job").queue)[0] == 2000
+    assert world.scheduler.queue_statuses.held(world.cache.cluster_state.queues["team"])[0] == 2000
     assert "may not use queue team" in world.why("job")
     allow(world)
     assert world.bound("job") == 3

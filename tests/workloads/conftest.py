@@ -10,11 +10,14 @@ import pytest
 from tests.harness import SessionWorld, start_pod, wire
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
-from vcsched.kube.link import Bind, Deleted, Upsert
+from vcsched.kube.keys import CHARGED_TO
+from vcsched.kube.link import Bind, Deleted, PodStatus, Upsert
 from vcsched.kube.objects import Workload
 from vcsched.kube.workloads import kinds
+from vcsched.kube.write import overlay
 from vcsched.model.job import Job
 from vcsched.simulator.fragments import Obj
+from vcsched.simulator.storage.registry import stamp_of
 
 
 class WorkloadWorld(SessionWorld):
@@ -68,6 +71,16 @@ class WorkloadWorld(SessionWorld):
                 self.upsert([pod])
         self.session()
         return sum("nodeName" in pod["spec"] for pod in self.made.values())
+
+    def charges(self) -> list[PodStatus]:
+        """The writes that record the queue of a pod."""
+        return [write for write in self.of_type(PodStatus) if any(c.type == CHARGED_TO for c in write.conditions)]
+
+    def confirm_charges(self) -> None:
+        """The watch shows the last of these on each pod."""
+        for name, write in {write.name: write for write in self.charges()}.items():
+            if name in self.made and overlay.pod_status(self.made[name], write, stamp_of(self.now)):
+                self.upsert([self.made[name]])
 
     def gang_of(self, pod: str = "") -> Job:
         """The job of a pod, by default of the last one."""

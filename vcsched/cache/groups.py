@@ -96,7 +96,7 @@ class Groups:
         if not job.status_write and job.derived is None:
             job.phase = intern(obj.status.phase)  # often compared, and then not far away
         queue = job.queue
-        self.place_in_queue(job, spec.queue or self._default_queue)
+        self.name_queue(job, spec.queue or self._default_queue)
         if job.queue is queue:  # otherwise attaching the job has done this
             self._accounting.index(job)
             self._accounting.touch(job)
@@ -110,7 +110,7 @@ class Groups:
         job.obj = None
         job.forget_sent()  # these were about this PodGroup; a new one of the same name has a status of its own
         job.partially_bound, job.whole_with = False, 0
-        job.uid, job.phase, job.priority_class, job.denial = "", "", "", ""
+        job.uid, job.phase, job.priority_class, job.denial, job.named_queue = "", "", "", "", ""
         self._cluster_state.priorities.set(job, 0)
         _state_minimum(job, 0)
         job.min_resources, job.waiting_time, job.preemptable = None, None, False
@@ -135,7 +135,7 @@ class Groups:
             job.priority_class = priority_class
             self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
-            self.place_in_queue(job, meta.annotations.get(QUEUE_NAME) or self.default_queue(job.namespace))
+            self.name_queue(job, meta.annotations.get(QUEUE_NAME) or self.default_queue(job.namespace))
         elif (minimum, priority_class) != (job.stated_minimum, job.priority_class) and all(
             task.created >= other.created for other in job.tasks.values()
         ):
@@ -176,17 +176,28 @@ class Groups:
         """The queue of a namespace's pods that have no PodGroup and name no queue."""
         return self.namespace_queues.get(namespace) or self._default_queue
 
+    def name_queue(self, job: Job, reference: str) -> None:
+        """Put a job into the queue that it asks for, unless that was denied. `QueueAccess` judges a new request before
+        the next session."""
+        name = queue_name(reference, job.namespace)
+        if name != job.named_queue or not job.denial:
+            job.named_queue = name
+            self.place_in_queue(job, name)
+            if job.denial:  # it may name the queue that it is in
+                self._accounting.touch(job)
+
     def place_in_queue(self, job: Job, name: str, *, is_kept_out: bool = False) -> None:
         """Attach a job to a queue, or remember that it waits for one that does not exist or keeps it out."""
         self._forget_waiting(job)
-        name = job.queue_name = queue_name(name, job.namespace)
+        job.queue_name = name
         queue = None if is_kept_out else self._cluster_state.queues.get(name)
         if job.queue is not queue or queue is None:
             self._accounting.detach(job)
             if queue is not None:
                 self._accounting.attach(job, queue)
         if queue is None:
-            self._cluster_state.jobs_without_queue.setdefault(name, {})[job.key] = job
+            if job.named_queue:
+                self._cluster_state.jobs_without_queue.setdefault(name, {})[job.key] = job
             self._cluster_state.touched[job.key] = job
 
     def queue_came(self, queue: Queue) -> None:

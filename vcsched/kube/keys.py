@@ -340,6 +340,9 @@ DISRUPTION_TARGET = "DisruptionTarget"
 EVICTED_FOR = "vcsched.io/EvictedFor"
 """Pod condition, written by vcsched: The reason is the evicting action, and the message the UID of a pod or PodGroup of
 the job that it evicts for."""
+CHARGED_TO = "vcsched.io/ChargedTo"
+"""Pod condition, written by vcsched: The message is the queue that the pod counts against. It is written only while
+some Queue has `allowedNamespaces`."""
 
 REASON_SCHEDULED = "Scheduled"  # also a condition of PodGroups
 REASON_UNSCHEDULABLE = "Unschedulable"  # also a condition of PodGroups
@@ -348,6 +351,7 @@ REASON_SCHEDULER_ERROR = "SchedulerError"
 REASON_FAILED_SCHEDULING = "FailedScheduling"
 REASON_RESIZE_INFEASIBLE = "Infeasible"
 REASON_INVALID = "Invalid"
+REASON_QUEUE_DENIED = "QueueDenied"
 REASON_NOT_ENOUGH_RESOURCES = "NotEnoughResources"
 REASON_NOT_ENOUGH_TASKS = "NotEnoughTasks"
 REASON_NOT_ENOUGH_PODS_OF_TASK = "NotEnoughPodsOfTask"

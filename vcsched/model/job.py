@@ -1,8 +1,8 @@
 """A job: one PodGroup and its pods (spec 01 §3).
 
 A job exists from its first pod or PodGroup until both are gone. It is scheduled only while it is attached, which
-means that it has a PodGroup (or is the group of pods without one) and that its queue exists. Counts and flags are
-changed by `cache.accounting` only.
+means that it has a PodGroup (or is the group of pods without one) and that its queue exists. A job with a `denial` is
+attached only to be charged. Counts and flags are changed by `cache.accounting` only.
 """
 
 from __future__ import annotations
@@ -78,6 +78,7 @@ class Job:
         "min_available",
         "min_resources",
         "name",
+        "named_queue",
         "namespace",
         "obj",
         "other_revisions",
@@ -122,8 +123,9 @@ class Job:
         self.uid = ""
         self.created = 0.0
         self.queue: Queue | None = None  # set while attached
-        self.queue_name = ""
-        self.denial = ""  # why its namespace may not use that queue
+        self.named_queue = ""  # the queue that it asks for; "" while it lacks its PodGroup
+        self.denial = ""  # why it may not use that queue
+        self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""
         self.preemptable = False

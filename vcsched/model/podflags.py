@@ -8,6 +8,7 @@ must not stop others. Functions named `group_…` read a PodGroup, the others a 
 from __future__ import annotations
 
 from vcsched.kube.keys import (
+    CHARGED_TO,
     DISRUPTION_TARGET,
     GROUP_MIN_MEMBER,
     GROUP_NAME,
@@ -31,6 +32,11 @@ def job_key(pod: Pod) -> str:
     """The "namespace/name" of the PodGroup a pod names, or ""."""
     group = pod.metadata.annotations.get(GROUP_NAME)
     return f"{pod.metadata.namespace}/{group}" if group else ""
+
+
+def charged_queue(pod: Pod) -> str | None:
+    """The queue that a scheduler has recorded on a pod: "" if it counts against none, and None without a record."""
+    return next((each.message for each in pod.status.conditions if each.type == CHARGED_TO), None)
 
 
 def bare_group_name(pod: Pod) -> str:

@@ -110,6 +110,8 @@ class Task:
         "pod",
         "preemptable",
         "priority",
+        "queue_name",
+        "queue_sent",
         "request",
         "role",
         "saved_minute",
@@ -146,6 +148,8 @@ class Task:
         self.attempt: Attempt | None = None
         self.job: Job | None = None
         self.job_key = ""  # "" for a pod of another scheduler, which only uses room on its node
+        self.queue_name = ""  # in which it was bound or last accepted; see `cache.queue_access`
+        self.queue_sent: str | None = None  # in a write of its condition that is on its way or was refused
         self.subjob: SubJob | None = None
         self.tallies: tuple[Counts, ...] = ()
         self.role = ""

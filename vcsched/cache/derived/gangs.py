@@ -197,7 +197,7 @@ class DerivedGangs:
             if job.derived is not None:
                 self._stale[job] = None
             elif job.bare and not any(keys.QUEUE_NAME in task.pod.metadata.annotations for task in job.tasks.values()):
-                groups.place_in_queue(job, groups.default_queue(namespace))
+                groups.name_queue(job, groups.default_queue(namespace))
 
     # ---------------------------------------------------------------- deriving
 

@@ -106,7 +106,7 @@ def _verify_counts(job: Job) -> None:
 def _verify_rules(cluster_state: ClusterState, job: Job) -> None:
     """What is derived from the PodGroup and from other objects with it."""
     who, obj = f"job {job.key}", job.obj
-    wanted = cluster_state.queues.get(job.queue_name) if obj is not None or job.bare else None
+    wanted = cluster_state.queues.get(job.queue_name) if obj is not None or job.bare or job.denial else None
     same(who, "queue", job.queue, None if job.denial and not job.attached else wanted)
     if obj is not None or job.bare:
         same(who, "priority", job.priority, cluster_state.job_priority(job.priority_class))
@@ -121,7 +121,9 @@ def _verify_rules(cluster_state: ClusterState, job: Job) -> None:
     same(who, "policies", job.policies, obj.spec.sub_group_policy)
     same(who, "priority_class", job.priority_class, obj.spec.priority_class_name)
     if obj.spec.queue:
-        same(who, "queue_name", job.queue_name, queue_name(obj.spec.queue, job.namespace))
+        same(who, "named_queue", job.named_queue, queue_name(obj.spec.queue, job.namespace))
+    if not job.denial:
+        same(who, "queue_name", job.queue_name, job.named_queue)
 
 
 def _recompute(cluster_state: ClusterState, job: Job, fresh: Recomputed) -> None:

@@ -91,6 +91,7 @@ class Binder:
             self._outbox.flush_if_many()
         self._accounting.place(task, BINDING, node)
         task.node_name = node.name
+        task.queue_name = task.job.queue_name if task.job is not None else ""
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, task)
         for kind in task.held:

@@ -10,7 +10,13 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.kube.keys import JOB_ALLOCATED_HYPERNODE, POD_SCHEDULED, REASON_FAILED_SCHEDULING, SCHEDULING_API
+from vcsched.kube.keys import (
+    CHARGED_TO,
+    JOB_ALLOCATED_HYPERNODE,
+    POD_SCHEDULED,
+    REASON_FAILED_SCHEDULING,
+    SCHEDULING_API,
+)
 from vcsched.kube.link import (
     Condition,
     Event,
@@ -24,6 +30,7 @@ from vcsched.kube.link import (
 )
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.groups import scheduled_condition
+from vcsched.model import podflags
 from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Mark
 
@@ -128,6 +135,25 @@ class StatusWriter:
         if not wrote.ok and wrote.status != 404:
             task.marked = None  # the next session says it again
             if task.job is not None and task.uid in self._cluster_state.tasks:
+                self._accounting.touch(task.job)
+
+    def charged_queue(self, task: Task) -> None:
+        """Write on a pod which queue it counts against, if that is new."""
+        said = podflags.charged_queue(task.pod) if task.queue_sent is None else task.queue_sent
+        if said != task.queue_name:
+            task.queue_sent = task.queue_name
+            number = self._outbox.number(self._charge_written, task)
+            conditions = (Condition(CHARGED_TO, "True", "Queue", task.queue_name),)
+            self._outbox.send(
+                PodStatus(no=number, namespace=task.namespace, name=task.name, uid=task.uid, conditions=conditions)
+            )
+
+    def _charge_written(self, task: Task, wrote: Wrote) -> None:
+        """Let the pod's own condition count again, so that it is restored if a node agent replaces the whole status.
+        After a failure that may pass, the next session sends it again."""
+        if wrote.status not in (403, 404, 422):
+            task.queue_sent = None
+            if not wrote.ok and task.job is not None and self._cluster_state.tasks.get(task.uid) is task:
                 self._accounting.touch(task.job)
 
     def job_status(self, job: Job, status: scheduling.PodGroupStatus, said: tuple[PodGroupCondition, ...]) -> None:

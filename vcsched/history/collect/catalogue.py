@@ -6,9 +6,10 @@ from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.objects import Owner
-from vcsched.kube.objects import KINDS, Object, ReplicaSet, StatefulSet, Workload, key_of
+from vcsched.kube.objects import KINDS, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
+from vcsched.model.queue import is_restricted
 
 T = TypeVar("T", bound=Object)
 _DEEPEST = 8  # owners may form a cycle
@@ -20,12 +21,16 @@ class Catalogue:
     def __init__(self, gangs_from: tuple[str, ...]) -> None:
         self.workloads = Workloads(gangs_from)
         self.by_uid: dict[str, Object] = {}
+        self.restricted_queues: set[str] = set()  # uids; while there are any, the scheduler records queues on pods
         self._owners: dict[str, Summary] = {}
         self._by_key: dict[tuple[type, str], Any] = {}
 
     def add(self, obj: Object) -> None:
         """Take in an object that was added or changed."""
         self.by_uid[obj.metadata.uid] = obj
+        self.restricted_queues.discard(obj.metadata.uid)
+        if isinstance(obj, Queue) and is_restricted(obj):
+            self.restricted_queues.add(obj.metadata.uid)
         if isinstance(obj, Owner):
             self._owners[obj.metadata.uid] = obj.summary
         elif isinstance(obj, Workload):
@@ -40,6 +45,7 @@ class Catalogue:
     def remove(self, uid: str) -> None:
         """Forget an object, but not a successor of the same name."""
         self._owners.pop(uid, None)
+        self.restricted_queues.discard(uid)
         if (workload := self.workloads.by_uid.get(uid)) is not None:
             self.workloads.remove(workload)
         if (obj := self.by_uid.pop(uid, None)) is not None and self.get(type(obj), key_of(obj)) is obj:

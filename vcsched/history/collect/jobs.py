@@ -1,4 +1,4 @@
-"""Brings a job's record up to date from its pods and its owner: size, state, end and waiting reasons."""
+"""Brings a job's record up to date from its pods and its owner: queue, size, state, end and waiting reasons."""
 
 from __future__ import annotations
 
@@ -37,6 +37,8 @@ _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED
 def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float, gap: float | None) -> None:
     """Update a record. `gap` is the start of the gap that is being caught up, if any."""
     summary, progress = known.summary(job.progress.owner), job.progress
+    if known.restricted_queues:
+        _follow_queue(job, pods)
     if summary is None and progress.owner and job.state in ENDED:
         return
     if summary is not None:
@@ -63,6 +65,16 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
             _wait(job, pods, group, now)
         elif state == RUNNING:
             _note_images(job, pods, now)
+
+
+def _follow_queue(job: JobRecord, pods: Collection[TrackedPod]) -> None:
+    """Take the queue that the scheduler has recorded on the job's last pod. Pods that ended earlier may have missed a
+    move."""
+    recorded = [(pod.run.ended, pod.run.started, pod.queue) for pod in pods if pod.run and pod.queue is not None]
+    if recorded:
+        ended, _, queue = max(recorded)
+        if ended >= job.progress.last_end:
+            job.queue = as_text(queue)
 
 
 def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None, group: PodGroup | None) -> str:

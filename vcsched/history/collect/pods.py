@@ -28,8 +28,14 @@ def as_text(text: str) -> str:
     return printable(text[:_LONGEST_TEXT])
 
 
+def _is_on_node(pod: DetailedPod) -> bool:
+    """Return whether a scheduler has bound a pod or a kubelet has taken it. Any user can write `nodeName` alone."""
+    is_taken = pod.status.start_time is not None or pod.status.phase in ("Running", "Succeeded")
+    return bool(pod.spec.node_name) and (is_taken or pod.condition(keys.POD_SCHEDULED) is not None)
+
+
 class TrackedPod:
-    """A pod of `job`, whose `progress` it updates. `run` is None until it has a node."""
+    """A pod of `job`, whose `progress` it updates. `run` is None until it is on a node."""
 
     def __init__(self, job: JobRecord, role: str, run: RunRecord | None = None) -> None:
         self.job, self.role, self.run = job, role, run
@@ -38,6 +44,7 @@ class TrackedPod:
         self.gpus = run.gpus if run is not None else 0.0
         self.why: PodCondition | None = None
         self.missing_image = ""
+        self.queue: str | None = None  # as the scheduler has recorded it
         self.is_leaving = False  # it has ended or is being deleted
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
@@ -56,7 +63,8 @@ class TrackedPod:
         has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
         self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
         self._is_stopped |= podflags.was_stopped(pod) or (is_deleted and not has_ended)
-        if self.run is None and pod.spec.node_name:
+        self.queue = podflags.charged_queue(pod)
+        if self.run is None and _is_on_node(pod):
             self._start(pod, now)
         self._measure(pod, known)
         if (run := self.run) is None or not self.is_running:
@@ -125,7 +133,8 @@ class TrackedPod:
 
     def _end_as_reported(self, run: RunRecord, pod: DetailedPod, ends: list[Terminated], now: float) -> None:
         times = [end.finished_at for end in ends if end.finished_at and end.finished_at.timestamp() > 0]
-        times = times or [each.last_transition_time for each in pod.status.conditions if each.last_transition_time]
+        conditions = [each for each in pod.status.conditions if each.type != keys.CHARGED_TO]  # it may follow the end
+        times = times or [each.last_transition_time for each in conditions if each.last_transition_time]
         at = min(now, seconds(max(times, default=pod.status.start_time), now))
         if self._is_stopped or (run.cause and pod.status.phase == FAILED):
             self.end(at, DELETED)

@@ -142,7 +142,8 @@ class Tracker:
             )  # fmt: skip
             self._members[key] = {}
         if not job.queue or isinstance(obj, DetailedPod | PodGroup):  # a workload only predicts these
-            job.queue = as_text(queue_name(found.queue or job.queue or self._settings.default_queue, job.namespace))
+            if job.started is None or not self._known.restricted_queues:  # otherwise only the scheduler moves it
+                job.queue = as_text(queue_name(found.queue or job.queue or self._settings.default_queue, job.namespace))
             job.min_member, job.priority = max(1, min(found.min_member, 2**31)), found.priority or job.priority
         job.submitted = min(job.submitted, seconds(named.creation_timestamp, now))
         job.user = job.user or as_text(found.user)

@@ -1,0 +1,102 @@
+"""Hours are booked to the queue that the scheduler charges, and only for pods that were on a node."""
+
+import pytest
+
+from tests.cache.test_queue_access import allow
+from tests.cache.test_queue_moves import ESCAPES, MOVES, RESTARTS, edit, podgroup_spec, run_gang, settle, teams
+from tests.harness import start_pod
+from tests.history.conftest import SQLITE_ONLY
+from tests.history.served import HOUR
+from tests.history.world import HistoryWorld
+from tests.workloads.operators import QUEUE
+from vcsched.simulator.storage.registry import stamp_of
+
+pytestmark = SQLITE_ONLY
+
+
+@pytest.fixture
+def world(engine, caplog):
+    yield teams(world=HistoryWorld(engine))
+    assert not [record for record in caplog.get_records("call") if record.exc_info]
+
+
+def cpu_hours(world):
+    return {row.key: row.cpu_hours for row in world.ask("usage").rows if row.cpu_hours}
+
+
+@RESTARTS
+@ESCAPES
+def test_a_denied_move_books_nothing_to_the_other_queue(world, move, queue, restarts):
+    move(world, queue)
+    settle(world)
+    world.now += HOUR
+    if restarts:
+        world.restart_history()
+    assert cpu_hours(world) == {"ours": 2}
+
+
+def test_a_history_that_begins_after_a_denied_move_knows_the_queue(world):
+    world.tracker = None
+    podgroup_spec(world, "theirs")
+    world.now += HOUR
+    world.restart_history()
+    assert cpu_hours(world) == {"ours": 2}
+
+
+@pytest.mark.parametrize("move", MOVES)
+def test_an_allowed_move_takes_the_hours_along_and_a_narrowed_list_leaves_them(world, move):
+    allow(world, queue="theirs")
+    move(world, "theirs")
+    settle(world)
+    allow(world, "speech", queue="theirs")
+    world.now += HOUR
+    world.restart_history()
+    assert cpu_hours(world) == {"theirs": 2}
+
+
+def test_neither_an_older_pod_nor_a_later_edit_changes_the_queue_of_an_ended_job(world):
+    group, early, late = run_gang(world)
+    world.exit(early)
+    edit(world, [group], "spec", queue="default")
+    settle(world)
+    world.now += HOUR
+    world.exit(late)
+    world.delete(late, early)
+    edit(world, [group], "spec", queue="theirs")
+    world.restart_history()
+    assert cpu_hours(world) == {"default": 1}
+
+
+@pytest.mark.parametrize("has_ended", [False, True])
+@pytest.mark.parametrize(("users_of_default", "queue"), [([], "default"), (["speech"], "")])
+def test_a_pod_created_on_a_node_books_nothing_to_a_queue_that_excludes_it(world, has_ended, users_of_default, queue):
+    allow(world, *users_of_default, queue="default")
+    start_pod(pod := world.pod("placed", cpu=1, annotations={QUEUE: "theirs"}), "n", world.now)
+    world.sync()
+    world.now += HOUR
+    if has_ended:
+        world.exit(pod)
+    settle(world)
+    assert cpu_hours(world) == {queue: 1}
+
+
+@pytest.mark.parametrize("node", ["nowhere", "n"])
+def test_a_pod_that_no_kubelet_takes_books_no_hours(world, node):
+    pod = world.pod("ghost", cpu=1000, annotations={QUEUE: "theirs"})
+    pod["spec"]["nodeName"] = node
+    settle(world)
+    world.now += HOUR
+    assert (cpu_hours(world), world.only_job().state) == ({}, "Pending")
+    world.set_status(pod, phase="Failed")  # by the garbage collector of pods
+    assert cpu_hours(world) == {}
+
+
+def test_a_queue_that_is_recorded_late_does_not_prolong_a_pod_that_the_kubelet_refused(world):
+    world.tracker = None
+    pod = world.pod("refused", cpu=1000, annotations={QUEUE: "theirs"})
+    pod["spec"]["nodeName"] = "n"
+    pod["status"] = {"phase": "Failed", "reason": "OutOfcpu", "startTime": stamp_of(world.now)}
+    world.now += HOUR
+    settle(world)
+    world.restart_history()
+    assert (cpu_hours(world), world.only_job().queue) == ({}, "default")

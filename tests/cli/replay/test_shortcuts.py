@@ -28,15 +28,42 @@ tiers:
 """
 
 
-class Plain(Course):
-    """The same with a session at each step of the clock, and everything is said."""
+class Short(Course):
+    """A replay that records the times of the sessions in which a job waits, and of those that ask for another."""
 
     def __init__(self, workload: Workload, conf: str) -> None:
         super().__init__(workload, parse(conf))
+        self.sessions_s: list[float] = []
+        self.continued_s: set[float] = set()
+
+    def _session(self):
+        if self._waits():
+            self.sessions_s.append(self.now_s)
+        return super()._session()
+
+    def _has_changed(self, before: int) -> bool:
+        if has_changed := super()._has_changed(before):
+            self.continued_s.add(self.now_s)
+        return has_changed
+
+
+class Plain(Short):
+    """The same with a session at each step of the clock, and everything is said.
+
+    Reporting retries jobs only to update their reasons. Such an attempt must not add a step to the clock, because the
+    timers of reservations are read at those steps.
+    """
+
+    def __init__(self, short: Short, conf: str) -> None:
+        super().__init__(short.workload, conf)
         self.cache.options = replace(self.cache.options, is_silent=False)
+        self.continued_s = short.continued_s
 
     def _is_worth_it(self) -> bool:
         return True
+
+    def _has_changed(self, before: int) -> bool:
+        return self.now_s in self.continued_s or self.cache.cluster_state.changes != before
 
 
 def workload(chance: random.Random) -> Workload:
@@ -85,11 +112,14 @@ def test_what_a_replay_leaves_out_changes_no_decision() -> None:
 
     @examples(20)
     @example(106, BUILT_IN)  # one that had begun while nobody waited was still counted as admitted
+    @example(327643, SHIPPED)  # reporting retries gangs while a reservation is due
     @given(st.integers(0, 10**6), st.sampled_from((BUILT_IN, SHIPPED, EVICTING)))
     def is_the_same(number: int, conf: str) -> None:
         work = workload(random.Random(number))
-        short, plain = Course(work, parse(conf)), Plain(work, conf)
-        assert told(list(short.run())) == told(list(plain.run()))
+        short = Short(work, conf)
+        moves, plain = told(list(short.run())), Plain(short, conf)
+        assert moves == told(list(plain.run()))
+        assert short.sessions_s == plain.sessions_s
         happened["evicted"] += short.evicted
         happened["waited"] += sum(short.started_s[n] > work.arrivals[n].at_s for n in short.started_s)
 

@@ -2,6 +2,7 @@
 
 The clock goes from one event to the next, `period_s` at least, and a session follows. Where nothing has come or gone
 and the last session changed nothing, none is run, nor while nobody waits. Nothing is spent on saying why jobs wait.
+So a timer that does not call `Session.wake_in`, such as that of a reservation, takes effect only at the next event.
 """
 
 from __future__ import annotations

@@ -412,10 +412,11 @@ def test_kubectl_finds_the_plugin_and_its_completion():
     assert run("kubectl_complete-vcsched", "su").split() == ["submit", "suspend", ":4"]
 
 
-def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage):
+def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage, has_controllers):
     without_scheduler = f"submit --image a --daemon {asking.LOCAL}"
     stage.run("queue create shut")
     fine = stage.run("submit --image a --name fine -q shut --rack rack")
+    stage.until("jobs", "job/fine shut Running")  # the controllers now know that the queue has a job
     stage.run("queue close shut")
     refused = stage.run(f"{without_scheduler} --name waits -q shut --rack rakc")
     waits = stage.run(f"{without_scheduler} --name waits -q shut --rack rakc --force")
@@ -427,7 +428,7 @@ def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage):
     assert (unchecked.exit_code, "has not checked the job" in unchecked.stderr) == (0, True)
     assert (refused.exit_code, waits.exit_code, waits.stdout) == (1, 0, "job.batch/waits created\n")
     for each in (refused, waits):
-        assert "queue shut is Closed" in each.stderr
+        assert f"queue shut is {'Closing' if has_controllers else 'Closed'}" in each.stderr
         assert "no node has the label rakc" in each.stderr
 
 

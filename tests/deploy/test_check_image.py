@@ -63,6 +63,7 @@ def test_the_hook_runs_first_and_wherever_the_scheduler_can():
     assert hook["affinity"]["nodeAffinity"] == nodes
     (beside,) = hook["affinity"]["podAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"]
     assert beside["podAffinityTerm"]["labelSelector"]["matchLabels"].items() <= scheduler["metadata"]["labels"].items()
+    assert objects[HOOK]["metadata"]["annotations"]["helm.sh/hook"] == "pre-upgrade"
     assert int(objects[HOOK]["metadata"]["annotations"]["helm.sh/hook-weight"]) < 0
 
 

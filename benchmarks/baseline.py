@@ -59,7 +59,7 @@ def checkout(commit: str, folder: Path) -> Path:
         with TemporaryDirectory(dir=folder) as temporary:  # an interrupted run leaves no partial tree
             unpacked = Path(temporary, "tree")
             unpacked.mkdir()
-            archive = subprocess.check_output([*git, "archive", tree.name])
+            archive = subprocess.check_output([*git, "-c", "tar.umask=user", "archive", tree.name])  # a clone's modes
             subprocess.run(["tar", "-x", "-C", unpacked], input=archive, check=True)
             unpacked.rename(tree)
     return tree

@@ -51,10 +51,10 @@ def helm(*arguments, **options):
     return run("helm", "-n", SYSTEM, *arguments, **options)
 
 
-def install(*flags):
-    name, _, tag = IMAGE.rpartition(":")
+def install(*flags, checkout=ROOT, image=IMAGE):
+    name, _, tag = image.rpartition(":")
     values = f"basic.scheduler_image_name={name},basic.image_tag_version={tag},custom.cluster_size=small"
-    helm("install", "vcsched", ROOT / "deploy" / "chart", "--set-string", values, "--wait", "--timeout=5m", *flags)
+    helm("install", "vcsched", checkout / "deploy/chart", "--set-string", values, "--wait", "--timeout=5m", *flags)
 
 
 @pytest.fixture(autouse=True)

@@ -42,14 +42,18 @@ class Block(NamedTuple):
         """What it takes to run the block: `tools` of the host, `kubelets`, a `control plane`, or the `simulator`."""
         if any(re.match("(pip|make|docker) ", command) for command in self.commands):
             return "tools"
-        if any(" rollout status " in command for command in self.commands):
+        if any(re.search(" rollout status | exec .*deployment/", command) for command in self.commands):
             return "kubelets"
         is_real = any(re.search(r"^helm | -k deploy|-n volcano-system|--from volcano", each) for each in self.commands)
         return "control plane" if is_real else "simulator"
 
 
-def blocks_of(page):
-    found = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", page.read_text())
+def blocks_of(page, heading=None):
+    """The blocks of a page, or of its section with this heading."""
+    source = page.read_text()
+    if heading:
+        source = source.split(f"\n## {heading}\n")[1].partition("\n## ")[0]
+    found = re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", source)
     return [
         Block(language, text, after[1] if after[0] == "text" else "")
         for (language, text), after in zip(found, [*found[1:], ("", "")], strict=False)

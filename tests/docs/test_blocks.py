@@ -31,6 +31,7 @@ RUN_ELSEWHERE = {
         "tests/cluster/kubectl.py",
         '"rollout", "status"',
     ),
+    r"kubectl -n volcano-system exec .*deployment/vcsched-.*": ("tests/cluster/test_upgrade.py", "tasks/upgrade.md"),
 }
 """Commands that change the host or need real pods, with the file that does the same and a text from it."""
 
@@ -100,6 +101,13 @@ def test_commands_that_need_the_host_s_tools_or_kubelets_have_a_counterpart(page
         (pattern,) = [each for each in RUN_ELSEWHERE if re.fullmatch(each, command.partition("#")[0].strip())]
         file, text = RUN_ELSEWHERE[pattern]
         assert text in (ROOT / file).read_text()
+
+
+def test_the_cluster_test_follows_every_step_of_an_upgrade():
+    headings = re.findall(r"(?m)^## (.*)", (ROOT / "docs/tasks/upgrade.md").read_text())
+    test = (ROOT / "tests/cluster/test_upgrade.py").read_text()
+
+    assert [each for each in headings if f'"{each}"' not in test] == ["Build the new image", "Uninstall"]
 
 
 @pages_with(lambda block: block.language == "python")

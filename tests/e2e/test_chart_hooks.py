@@ -62,7 +62,8 @@ class Release:
 
     def run(self, pod, command):
         """Run a command in place of the pod's container, and report its end and its log."""
-        done = subprocess.run([Path(sys.executable).with_name(command[0]), *command[1:]], capture_output=True)
+        command = [Path(sys.executable).with_name(command[0]), *command[1:]]
+        done = subprocess.run(command, cwd=self.folder, capture_output=True)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         (self.folder / "kubelet.pem").write_text(SERVING.pem + SERVING.key_pem)
         tls.load_cert_chain(self.folder / "kubelet.pem")

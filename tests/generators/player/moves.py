@@ -115,7 +115,7 @@ class Player(RuleBasedStateMachine):
     @rule(pod=which)
     def lose_pod(self, pod: int) -> None:
         if found := self._pick("Pod", pod):
-            self.world.vanish(found["metadata"]["name"])
+            self.promises.lose(found)
 
     @rule(pod=which, failed=st.booleans())
     def pod_ends(self, pod: int, failed: bool) -> None:
@@ -154,7 +154,7 @@ class Player(RuleBasedStateMachine):
             self.world.take("Node", name)
             for pod in self._all("Pod"):
                 if pod["spec"].get("nodeName") == name:
-                    self.world.vanish(pod["metadata"]["name"])
+                    self.promises.lose(pod)
             if again:
                 self.world.node(name, **NODE)
 

@@ -25,10 +25,18 @@ class Promises(logging.Handler):
         self.world = world
         self._errors: list[str] = []
         self._ran_with: dict[str, int] = {}  # uid of a PodGroup -> its minimum, once that had nodes
+        self._collected: Counter[str] = Counter()  # uid of a PodGroup -> its pods that succeeded and are gone
         logging.getLogger("vcsched").addHandler(self)
 
     def emit(self, record: logging.LogRecord) -> None:
         self._errors.append(self.format(record))
+
+    def lose(self, pod: Obj) -> None:
+        """Remove a pod at once. If it has succeeded, it still counts for the minimum of its gang."""
+        if _is_done(pod):
+            groups = self.world.of("PodGroup")
+            self._collected.update(group["metadata"]["uid"] for group in groups if _key(group) == _group(pod))
+        self.world.vanish(pod["metadata"]["name"])
 
     def play(self) -> None:
         """One session, and what comes of it."""
@@ -71,6 +79,7 @@ class Promises(logging.Handler):
     def _gangs_start_whole(self, placed: list[Obj], binds: dict[str, str]) -> None:
         least = {_key(group): group["spec"]["minMember"] for group in self.world.of("PodGroup")}
         there = Counter(_group(pod) for pod in self.world.of("Pod") if _is_done(pod))
+        there.update({_key(group): self._collected[group["metadata"]["uid"]] for group in self.world.of("PodGroup")})
         there.update(_group(pod) for pod in placed if not _leaves(pod))
         for gang in {_group(pod) for pod in placed if _key(pod) in binds}:
             assert there[gang] >= least[gang], f"{gang} starts with {there[gang]} of {least[gang]}"

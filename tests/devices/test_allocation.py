@@ -236,3 +236,16 @@ def test_an_extended_resource_gets_a_claim_where_no_device_plugin_serves_it(worl
     assert sorted(world.binds().values()) == ["n-0", "plugin"]
     assert world.given(write.pods[0][0]) == ["n-0/gpu-0", "n-0/gpu-1"]
     assert [mapping[1] for mapping in write.mappings] == [resource]
+
+
+@pytest.mark.parametrize(("pods", "each", "bound"), [(1, 3, 0), (3, 1, 2)])
+def test_a_device_plugin_is_not_overcommitted_on_a_node_that_also_has_devices_of_the_class(world, pods, each, bound):
+    world.device_class("both", selector=f'device.driver == "{DRIVER}"', extended_resource="example.com/gpu")
+    world.node("both", resources={"example.com/gpu": 2})
+    world.node("tainted", resources={"example.com/gpu": 8}, taints=["pool:NoSchedule"])
+    world.devices("both", 4)
+    world.gang("g", pods=pods, min_member=1, cpu=1, requests={"example.com/gpu": each})
+
+    world.run(2)
+
+    assert world.bound("g") == bound

@@ -143,8 +143,12 @@ class Charges:
         parts = []
         for each in own.backed:
             by_claim, plain = self._of_spec(extended_spec((each,)), is_allocated=False), _as_requested(task, each)
-            has_plugins = any(name == each.resource for name, _ in self._offers.plugins)
-            parts.append(one_of([by_claim, plain]) if has_plugins else by_claim if by_claim.most else plain)
+            if any(name == each.resource for name, _ in self._offers.plugins):
+                # Only this amount keeps a device plugin from being overcommitted. So the pod needs all of it free, even
+                # on a node where it would get partitions that count less.
+                parts.append(Charge(plain.least, one_of([by_claim, plain]).most))
+            else:
+                parts.append(by_claim if by_claim.most else plain)
         bounds = all_of(parts)
         if not bounds.varies:
             return bounds

@@ -77,7 +77,8 @@ class DeviceWorld(SessionWorld):
                     self.upsert([pod])
 
     def binds_of(self, uids):
-        return [m for m in self.writes if type(m).__name__ == "Bind" and m.uid in uids]
+        """The binds of these pods, without those that were lost in a restart."""
+        return [m for m in self.writes if type(m).__name__ == "Bind" and m.uid in uids and id(m) not in self._answered]
 
     def claims_of(self, pod):
         """The claims that are reserved for a pod."""

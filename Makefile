@@ -13,7 +13,7 @@ PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
 
 .DEFAULT_GOAL := help
-.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
+.PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
 
 help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -91,6 +91,13 @@ fuzz: $(READY) ## Run the random tests, long ones too, with a new seed; some nee
 
 soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
 	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)
+
+week week-bounds: export OPENBLAS_NUM_THREADS = 1
+week: $(READY) ## Simulate a week of cluster life and judge it (SEEDS=3,4 CONF=sharing DAYS=2 ARGS=--examples)
+	@$(BIN)/python -m tests.week $(if $(SEEDS),--seeds="$(SEEDS)") $(if $(CONF),--conf="$(CONF)") $(if $(DAYS),--days="$(DAYS)") $(ARGS)
+
+week-bounds: $(READY) ## Record the figures of CI's short week as its bounds
+	$(BIN)/python -m tests.week.bounds
 
 bench: $(READY) ## Measure the speed of the core; writes benchmarks/out/latest.json
 	$(BIN)/python -m benchmarks quick

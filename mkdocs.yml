@@ -79,4 +79,5 @@ nav:
       - Benchmark method: benchmarks/README.md
       - Contributing: CONTRIBUTING.md
       - Cluster tests: tests/cluster/README.md
+      - The week: tests/week/README.md
       - Changelog: CHANGELOG.md

@@ -11,6 +11,7 @@ from tests.deploy.rendering import CHART, DEPLOY, VERSION, RenderError, chart, k
 from tests.harness import SessionWorld
 from tests.matrix.cluster import Cluster
 from tests.programs import program
+from tests.week.cluster.scheduler import CONFIGURATIONS
 from tests.workloads.test_described import DOCUMENTED_KINDS
 from vcsched.cli import shipped
 from vcsched.cli.controllers import controllers
@@ -113,6 +114,12 @@ def test_one_value_lets_a_gang_reclaim_its_share_from_another_gang(is_on, runnin
         cluster.settle()
 
     assert [len(cluster.nodes_of(name)) for name in ("borrower", "owner")] == running
+
+
+def test_the_week_shares_with_the_configuration_of_that_value():
+    config_map = chart(custom={"scheduler_reclaim_enable": True})["ConfigMap/vcsched-scheduler-configmap"]
+
+    assert yaml.safe_load(config_map["data"]["volcano-scheduler.conf"]) == yaml.safe_load(CONFIGURATIONS["sharing"])
 
 
 def test_reclaim_comes_with_the_rights_of_the_same_configuration_as_an_override():

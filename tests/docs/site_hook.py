@@ -16,6 +16,7 @@ PUBLISHED = (
     "deploy/chart/values.yaml",
     "deploy/chart/dashboards/*.json",
     "tests/cluster/README.md",
+    "tests/week/README.md",
 )
 
 

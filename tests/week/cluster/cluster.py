@@ -1,0 +1,128 @@
+"""The cluster as its users and administrators see it, and the passage of its time."""
+
+from tests.week.clock import MINUTE, Clock
+from tests.week.cluster import manifests
+from tests.week.cluster.api import VOLCANO, Api
+from tests.week.cluster.client import MemoryClient
+from tests.week.cluster.controllers import run_controllers
+from tests.week.cluster.job_controller import JobController
+from tests.week.cluster.kubelets import Kubelets
+from tests.week.cluster.loop import VirtualLoop
+from tests.week.cluster.nodes import Nodes
+from tests.week.cluster.scheduler import Replica
+from tests.week.objects import GPU, PRIORITIES, Job
+from vcsched.kube.link import Bind, Evict, PodStatus
+
+_FOLLOW_UPS_S = 1, 11
+
+
+class Cluster:
+    """A session runs at each change, 1 and 11 s after it, and otherwise every `period_s`. Call `close` at the end.
+
+    `on_session` is called after each session, with the pods that it evicted and those that it nominated.
+    """
+
+    def __init__(self, conf="shipped", seed=0, period_s=5 * MINUTE):
+        self.clock, self.period_s = Clock(), period_s
+        self.evicted = []  # a job for each eviction of some of its pods
+        self.on_session = None
+        self._conf, self._seed, self._due = conf, seed, set()
+        self._api, self._loop = Api(self.clock, seed), VirtualLoop(self.clock)
+        self._client = MemoryClient(self._api.registry)
+        self._job_controller = controller = JobController(self._api, self.clock)
+        self.jobs = controller.jobs
+        self.cancel, self.suspend, self.resume = controller.delete, controller.suspend, controller.resume
+        self.nodes = Nodes(self._api, self.clock, Kubelets(self._api, self.clock, controller), self.jobs)
+        self._api.create(manifests.namespace("kube-system"))
+        for name, value in PRIORITIES.items():
+            self._api.create(manifests.priority_class(name, value))
+        self._loop.spawn(run_controllers(self._client))
+        self._start_scheduler()
+
+    def close(self):
+        self._loop.close()
+
+    # -- what people do
+
+    def add_team(self, name, weight=1):
+        self._api.create(manifests.namespace(name, queue=name))
+        self._api.create(manifests.queue(name, weight))
+
+    def set_weight(self, team, weight):
+        self._api.patch(self.queues()[team], {"spec": {"weight": weight}})
+
+    def set_capability(self, team, gpus):
+        self._api.patch(self.queues()[team], {"spec": {"capability": {GPU: str(gpus)}}})
+
+    def submit(self, name, team, **options):
+        self._job_controller.submit(job := Job(name, team, **options))
+        return job
+
+    def restart_scheduler(self):
+        self._scheduler.stop()
+        self._start_scheduler()
+
+    # -- what they read
+
+    def queues(self):
+        """Return the teams' Queues by name."""
+        queues = self._api.list(VOLCANO, "Queue")
+        return {name: queue for name, queue in queues.items() if name not in ("root", "default")}
+
+    def pod_group(self, job):
+        return self._api.get(VOLCANO, "PodGroup", f"podgroup-{job.uid}", job.team)
+
+    def explain(self, job):
+        return self._scheduler.explain(job)
+
+    def why(self, job):
+        """Return the `why` line of `explain`."""
+        answer = self.explain(job)
+        return answer.why.sentence if answer and answer.why else ""
+
+    def helps(self, job):
+        return self._scheduler.helps(job)
+
+    def pod_reason(self, job):
+        """Return the reason in `kubectl describe pod`, without Volcano's text before it."""
+        return job.pending[0].condition("PodScheduled").get("message", "").partition(" — ")[2]
+
+    # -- time
+
+    def run(self, seconds, until=lambda: False):
+        """Let time pass. Returns True as soon as `until()` holds after a session, and False at the end."""
+        clock, end = self.clock, self.clock.now + seconds
+        self._follow_up()
+        while clock.now < end:
+            version = self._api.version
+            clock.advance(min(end, (clock.now // self.period_s + 1) * self.period_s, *self._due))
+            self._due.discard(clock.now)
+            if self._api.version != version:
+                self._follow_up()
+            self._session()
+            if until():
+                return True
+        return False
+
+    def starts(self, job, within_s):
+        """Run until a job starts, or starts again. Returns whether it did in time."""
+        before = job.starts
+        return self.run(within_s, lambda: job.starts > before)
+
+    def _session(self):
+        pods = dict(self._job_controller.pods)
+        writes = self._scheduler.session()
+        evicted = [pods[write.uid] for write in writes if isinstance(write, Evict)]
+        nominated = [pods[write.uid] for write in writes if isinstance(write, PodStatus) and write.nominated]
+        self.evicted += dict.fromkeys(pod.job for pod in evicted)
+        if any(isinstance(write, Bind | Evict) for write in writes):
+            self._follow_up()
+        if self.on_session:
+            self.on_session(evicted, nominated)
+
+    def _start_scheduler(self):
+        self._scheduler = Replica(self._conf, self._seed, self.clock, self._loop, self._client)
+        self._follow_up()
+
+    def _follow_up(self):
+        self._due |= {self.clock.now + delay_s for delay_s in _FOLLOW_UPS_S}

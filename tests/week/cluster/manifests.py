@@ -1,0 +1,87 @@
+"""The manifests of the week's objects."""
+
+from copy import deepcopy
+
+from tests.week.cluster.api import VOLCANO
+from tests.week.objects import GPU, MODEL, RACK
+
+_INDEX = "batch.kubernetes.io/job-completion-index"
+
+
+def namespace(name, queue=""):
+    annotations = {"scheduling.volcano.sh/queue-name": queue} if queue else {}
+    return _object("v1", "Namespace", {"name": name, "annotations": annotations})
+
+
+def queue(name, weight):
+    return _object(VOLCANO, "Queue", {"name": name}, spec={"weight": weight, "allowedNamespaces": [name]})
+
+
+def priority_class(name, value):
+    return _object("scheduling.k8s.io/v1", "PriorityClass", {"name": name}, value=value)
+
+
+def node(name, model="", rack="rack-0", gpus=8, cpu=96, memory_gi=1024, taint=""):
+    """Return a node. Only one with a `model` has GPUs, and their taint."""
+    labels = {"kubernetes.io/hostname": name, RACK: rack} | ({MODEL: model} if model else {})
+    size = {"cpu": str(cpu), "memory": f"{memory_gi}Gi", "pods": "110"} | ({GPU: str(gpus)} if model else {})
+    taints = [{"key": key, "effect": "NoSchedule"} for key in (model and GPU, taint) if key]
+    status = {"allocatable": size, "capacity": size, "conditions": [{"type": "Ready", "status": "True"}]}
+    return _object("v1", "Node", {"name": name, "labels": labels}, spec={"taints": taints}, status=status)
+
+
+def daemon_pod(node_name):
+    owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "agent", "uid": "agent", "controller": True}
+    meta = {"name": f"agent-{node_name}", "namespace": "kube-system", "ownerReferences": [owner]}
+    container = {"name": "main", "image": "agent", "resources": {"requests": {"cpu": "1", "memory": "2Gi"}}}
+    return _object("v1", "Pod", meta, spec={"nodeName": node_name, "containers": [container]})
+
+
+def indexed_job(job):
+    spec = {
+        "completionMode": "Indexed",
+        "completions": job.size,
+        "parallelism": job.size,
+        "backoffLimit": 6 * job.size,
+        "podReplacementPolicy": "Failed" if job.failure_policy else "TerminatingOrFailed",
+        "template": _template(job),
+    }
+    if job.failure_policy:
+        rule = {"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}
+        spec["podFailurePolicy"] = {"rules": [rule]}
+    return _object("batch/v1", "Job", {"name": job.name, "namespace": job.team}, spec=spec)
+
+
+def job_pod(owner, index):
+    template, name, uid = deepcopy(owner["spec"]["template"]), owner["metadata"]["name"], owner["metadata"]["uid"]
+    meta = {
+        "generateName": f"{name}-{index}-",
+        "namespace": owner["metadata"]["namespace"],
+        "labels": template["metadata"]["labels"] | {_INDEX: str(index)},
+        "annotations": template["metadata"]["annotations"] | {_INDEX: str(index)},
+        "ownerReferences": [{"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": uid, "controller": True}],
+    }
+    return _object("v1", "Pod", meta, spec=template["spec"])
+
+
+def _template(job):
+    annotations = {
+        "scheduling.volcano.sh/group-min-member": job.annotated and str(job.size),
+        "volcano.sh/running-estimate": job.estimate_s and f"{job.estimate_s}s",
+        "vcsched.io/topology-required": job.one_rack and RACK,
+    }
+    limits = {GPU: str(job.gpus)} if job.gpus else {}
+    resources = {"requests": {"cpu": str(job.cpu), "memory": f"{job.memory_gi}Gi"} | limits, "limits": limits}
+    spec = {
+        "schedulerName": "volcano",
+        "restartPolicy": "Never",
+        "priorityClassName": job.priority,
+        "nodeSelector": {MODEL: job.model} if job.model else {},
+        "tolerations": [{"key": GPU, "operator": "Exists"}] if job.gpus and job.tolerates else [],
+        "containers": [{"name": "main", "image": "work", "resources": resources}],
+    }
+    return {"metadata": {"annotations": {key: text for key, text in annotations.items() if text}}, "spec": spec}
+
+
+def _object(api_version, kind, metadata, **fields):
+    return {"apiVersion": api_version, "kind": kind, "metadata": metadata, **fields}

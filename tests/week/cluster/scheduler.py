@@ -1,0 +1,106 @@
+"""The real scheduler with its watches and writes, with the chart's flags. Sessions run when the cluster asks."""
+
+from functools import partial
+from unittest import mock
+
+from tests.week.clock import stamp
+from tests.week.fork import in_a_fork
+from vcsched.cache.cache import SchedulerCache
+from vcsched.cli import shipped
+from vcsched.conf.reader import parse
+from vcsched.daemon.options import settings
+from vcsched.daemon.options.flags import parse_options
+from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.trials import outcome
+from vcsched.framework.scheduler import Scheduler
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.link import Event, Wrote
+from vcsched.kube.objects import Pod, Workload
+from vcsched.kube.queues import ensure_queue
+from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.watch.ungrouped import UngroupedPods
+from vcsched.kube.workloads import kinds as workloads
+from vcsched.kube.write import bodies
+from vcsched.kube.write.apply import Applier, WriteResult
+from vcsched.kube.write.lanes import PendingWrite
+
+_SHIPPED = shipped.CONFIGURATION.read_text()
+_SHARING = _SHIPPED.replace("allocate, ", "allocate, reclaim, ").replace(
+    "- name: gang", "- name: gang\n    enableReclaimable: false"
+)
+CONFIGURATIONS = {
+    "shipped": _SHIPPED,
+    "sharing": _SHARING,  # the chart with custom.scheduler_reclaim_enable
+    "impatient": _SHARING + "configurations: [{name: reclaim, arguments: {patience: 0s}}]\n",
+}
+
+
+class Replica:
+    """One life of the scheduler's pod. It starts from the API server's lists."""
+
+    def __init__(self, conf, seed, clock, loop, client):
+        options, _ = parse_options(shipped.scheduler_flags())
+        gates = settings.gates_of(options, "v1.36.0")
+        cache_options = settings.for_server(settings.cache_options_of(options), gates)
+        self._clock, self._loop = clock, loop
+        self._cache = SchedulerCache(options=cache_options, clock=clock, steady=clock)
+        self._scheduler = Scheduler(self._cache, parse(CONFIGURATIONS[conf]), seed=seed)
+        reflectors = _reflectors(client, settings.kinds_of(options, gates), self._cache.link.put)
+        self._applier = Applier(client, {each.kind: each.known for each in reflectors}, record=lambda _: None)
+        loop.spawn(ensure_queue(client, "root", reclaimable=False))
+        loop.spawn(ensure_queue(client, options.default_queue, reclaimable=True))
+        self._watches = [loop.spawn(each.run()) for each in reflectors]
+        self._catch_up()
+        self._cache.successors.find_partially_bound()
+
+    def stop(self):
+        for watch in self._watches:
+            watch.cancel()
+
+    def session(self):
+        """Run one session, and return its writes once they are applied."""
+        self._catch_up()
+        self._scheduler.run_once()
+        self._cache.outbox.flush()
+        applied = []
+        while writes := [each for each in self._cache.link.take() if not isinstance(each, Event)]:
+            self._loop.spawn(self._apply(writes))
+            self._catch_up()
+            applied += writes
+        return applied
+
+    def explain(self, job):
+        """Return the answer to `kubectl vcsched explain job/NAME`, without its advice."""
+        return explain(self._cache, self._scheduler, {"kind": "job", "key": f"{job.team}/{job.name}", "owner": "Job"})
+
+    def helps(self, job):
+        """Return the `helps` lines of that command."""
+
+        def ask():
+            with mock.patch.multiple(outcome, TRIAL_S=600.0, ALL_S=600.0):  # a busy machine gets the same answer
+                helps = outcome.what_helps(self._cache, self._scheduler, {"key": self.explain(job).pod_group})
+            return [each.change for each in helps.found]
+
+        return in_a_fork(ask)
+
+    def _catch_up(self):
+        self._loop.settle()
+        self._cache.drain()
+
+    async def _apply(self, writes):
+        with mock.patch.object(bodies, "now_text", partial(stamp, self._clock.now)):
+            for write in writes:
+                try:
+                    result = await self._applier.apply(PendingWrite(write))
+                except ApiError as error:
+                    result = WriteResult(False, error.status, str(error))
+                self._cache.link.put(Wrote(write.no, *result))
+
+
+def _reflectors(client, kinds, put):
+    pods = UngroupedPods(put)
+    pods.has_controller = True
+    source = workloads.BY_KIND["batch/v1", "Job"]
+    jobs = Reflector(client, Workload, put, resource=source.resource("v1"))
+    jobs.known.decode = partial(workloads.read, source, "batch/v1")
+    return [jobs, *(Reflector(client, kind, pods.put if kind is Pod else put) for kind in kinds)]

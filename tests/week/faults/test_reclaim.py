@@ -1,0 +1,108 @@
+"""A team gets its share back, and no eviction is wasted."""
+
+import pytest
+
+from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.faults.marks import faulty, known_fault, require
+
+
+@pytest.mark.parametrize("a100", [0, faulty(1, reason="shares divide the sum of all GPU types")])
+def test_a_team_reclaims_h100s_although_a100s_are_idle(cluster_of, a100):
+    cluster = cluster_of("impatient", h100=4, a100=a100)
+    for number in range(4):
+        cluster.submit(f"borrower-{number}", "a", gpus=8, model="h100")
+    cluster.run(MINUTE)
+
+    owner = cluster.submit("owner", "b", gpus=8, model="h100", priority="high")
+
+    assert cluster.starts(owner, HOUR), cluster.why(owner)
+
+
+@pytest.mark.parametrize("cpu_jobs", [0, faulty(4, reason="a queue must be within its share of every resource")])
+def test_a_team_reclaims_gpus_although_it_fills_the_cpu_nodes(cluster_of, cpu_jobs):
+    cluster = cluster_of("impatient", h100=2, cpu=2)
+    for number in range(3):
+        cluster.submit(f"borrower-{number}", "a", gpus=8, cpu=64)
+    for number in range(cpu_jobs):
+        cluster.submit(f"etl-{number}", "b", cpu=30)
+    cluster.run(MINUTE)
+
+    owner = cluster.submit("owner", "b", gpus=8, cpu=64, priority="high")
+
+    assert cluster.starts(owner, HOUR), cluster.why(owner)
+
+
+@pytest.mark.parametrize("crashes", [False, faulty(True, reason="the end of any job counts for patience")])
+def test_a_team_reclaims_gpus_although_a_cpu_job_of_the_borrower_has_crashed(cluster_of, crashes):
+    cluster = cluster_of("sharing", h100=2, cpu=1)
+    for number in range(2):
+        cluster.submit(f"borrower-{number}", "a", gpus=8, estimate_s=30 * DAY)
+    if crashes:
+        cluster.submit("script", "a", cpu=1, crashes=True)
+    cluster.run(70 * MINUTE)
+
+    owner = cluster.submit("owner", "b", gpus=8)
+
+    assert cluster.starts(owner, 2 * HOUR), cluster.why(owner)
+
+
+@known_fault("a borrower takes the GPUs between two retries, and is evicted again")
+def test_a_job_that_keeps_crashing_causes_at_most_two_evictions(cluster_of):
+    cluster = cluster_of("sharing", h100=2, period_s=30)
+    for number in range(3):
+        cluster.submit(f"borrower-{number}", "a", gpus=8)
+    cluster.run(10 * MINUTE)
+
+    job = cluster.submit("crashes", "b", gpus=8, crashes=True)
+    cluster.run(HOUR)
+
+    require(job.starts, "the job has started")
+    assert len(cluster.evicted) <= 2
+
+
+@known_fault("the reprieve of a victim never moves a pod to another freed node")
+def test_a_small_job_is_spared_if_the_other_victim_frees_enough(cluster_of):
+    cluster = cluster_of("sharing", h100=3)
+    cluster.set_weight("b", 3)
+    cluster.submit("large", "a", size=2, gpus=8)
+    cluster.submit("own", "b", gpus=4)
+    cluster.run(MINUTE)
+    cluster.submit("small", "a", gpus=4)
+    cluster.run(10 * MINUTE)
+
+    owner = cluster.submit("owner", "b", size=2, gpus=4)
+
+    require(cluster.starts(owner, 5 * MINUTE), "the owner starts")
+    assert {job.name for job in cluster.evicted} == {"large"}
+
+
+@pytest.mark.parametrize("priority", ["normal", faulty("low", reason="a reservation moves onto nominated nodes")])
+def test_the_nodes_that_reclaim_frees_go_to_the_preemptor(cluster_of, priority):
+    cluster = cluster_of("sharing", h100=2, a100=2, period_s=30)
+    cluster.add_team("c")
+    cluster.set_weight("b", 2)
+    cluster.submit("other", "c", size=2, gpus=8, model="h100", estimate_s=5 * HOUR)
+    victim = cluster.submit("victim", "a", size=2, gpus=8, model="a100", estimate_s=DAY)
+    cluster.run(10)
+    cluster.submit("next", "a", gpus=4)
+    cluster.run(15 * MINUTE)
+
+    owner = cluster.submit("owner", "b", size=2, gpus=8, model="a100", priority=priority)
+
+    assert cluster.starts(owner, HOUR) or victim not in cluster.evicted, cluster.why(owner)
+
+
+@known_fault("reservation and reclaim disagree about which gang is entitled")
+def test_a_gang_for_which_nodes_were_reserved_is_not_reclaimed_as_it_starts(cluster_of):
+    cluster = cluster_of("sharing", h100=3, period_s=MINUTE)
+    cluster.add_team("c", weight=3)
+    cluster.set_weight("b", 2)
+    cluster.submit("other", "c", size=2, gpus=8, work_s=HOUR)
+    cluster.run(MINUTE)
+    first = cluster.submit("first", "a", size=2, gpus=8)
+    cluster.run(15 * MINUTE)
+
+    cluster.submit("second", "b", size=2, gpus=8)
+    cluster.run(2 * HOUR, until=lambda: cluster.evicted)
+
+    assert first not in cluster.evicted

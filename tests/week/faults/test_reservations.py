@@ -1,0 +1,71 @@
+"""A reservation starts its job, and withholds nothing from work that ends before then."""
+
+from functools import partial
+
+import pytest
+
+from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.faults.marks import faulty, known_fault
+
+
+def keep_submitting(cluster, team, every_s, **options):
+    for number in range(DAY // every_s):
+        cluster.clock.after(number * every_s + 1, partial(cluster.submit, f"small-{number}", team, **options))
+
+
+@pytest.mark.parametrize(("nodes", "capability"), [(2, None), faulty(4, 16, reason="a renewed reservation comes last")])
+def test_a_gang_of_16_gpus_starts_although_small_jobs_keep_arriving(cluster_of, nodes, capability):
+    cluster = cluster_of("shipped", h100=nodes, period_s=MINUTE)
+    if capability:
+        cluster.set_capability("a", capability)
+    keep_submitting(cluster, "a", 30 * MINUTE, gpus=4, work_s=HOUR)
+    cluster.run(35 * MINUTE)
+
+    gang = cluster.submit("gang", "a", size=2, gpus=8)
+
+    assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
+
+
+@pytest.mark.parametrize("other_waits", [False, faulty(True, reason="the budget allows the team one reservation")])
+def test_an_a100_gang_starts_although_another_of_its_team_waits_for_h100s(cluster_of, other_waits):
+    cluster = cluster_of("shipped", h100=2, a100=2, cpu=12)
+    cluster.submit("long", "b", size=2, gpus=8, model="h100", estimate_s=3 * DAY)
+    keep_submitting(cluster, "b", 10 * MINUTE, gpus=4, model="a100", work_s=40 * MINUTE, estimate_s=40 * MINUTE)
+    cluster.run(35 * MINUTE)
+    if other_waits:
+        cluster.submit("first", "a", size=2, gpus=8, model="h100")
+    cluster.run(MINUTE)
+
+    gang = cluster.submit("second", "a", size=2, gpus=8, model="a100")
+
+    assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
+
+
+@pytest.mark.parametrize("pods", [2, faulty(1, reason="a single pod is not admitted, and so never reserves")])
+def test_a_team_gets_8_gpus_back_as_the_small_jobs_of_the_borrower_end(cluster_of, pods):
+    cluster = cluster_of("shipped", h100=2)
+    keep_submitting(cluster, "a", 10 * MINUTE, gpus=4, work_s=41 * MINUTE, estimate_s=41 * MINUTE)
+    cluster.run(35 * MINUTE)
+
+    owner = cluster.submit("owner", "b", size=pods, gpus=8 // pods, priority="high")
+
+    assert cluster.starts(owner, 3 * HOUR), cluster.why(owner)
+
+
+@known_fault("a reservation ignores when the capability will allow its gang")
+@pytest.mark.parametrize(
+    ("team", "busy_nodes", "gpus", "estimate_s"),
+    [pytest.param("b", 3, 8, 3 * HOUR, id="other team"), pytest.param("a", 1, 1, 30 * MINUTE, id="same team")],
+)
+def test_a_short_job_overtakes_a_gang_that_a_capability_stops_for_days(cluster_of, team, busy_nodes, gpus, estimate_s):
+    cluster = cluster_of("shipped", h100=4, a100=1, period_s=MINUTE)
+    cluster.set_capability("a", 16)
+    cluster.submit("long", "a", gpus=8, model="a100", estimate_s=3 * DAY)
+    cluster.submit("other", "b", size=busy_nodes, gpus=8, model="h100", work_s=2 * HOUR, estimate_s=2 * HOUR)
+    cluster.run(MINUTE)
+    cluster.submit("gang", "a", size=2, gpus=8, model="h100")
+    cluster.run(15 * MINUTE)
+
+    short = cluster.submit("short", team, gpus=gpus, estimate_s=estimate_s)
+
+    assert cluster.starts(short, 9 * MINUTE), cluster.why(short)

@@ -1,0 +1,54 @@
+"""Whether each eviction was needed, fair and useful."""
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.judge.idle import reserved_nodes
+from tests.week.judge.view import Amounts, View, gpus_by_team, occupied, released
+
+EVICTED = "jobs evicted"
+NEEDLESS = "needless: the preemptor fitted without it"
+USELESS = "useless: the preemptor did not start in 5 minutes"
+BESIDE_RESERVED = "the preemptor fitted on nodes reserved for others"
+WITHIN_SHARE = "its team was within its GPU share"
+IN_TURN = "it had evicted others within the hour"
+PARTIAL = "a part of the gang was left"
+FLAWS = NEEDLESS, USELESS, BESIDE_RESERVED, WITHIN_SHARE, IN_TURN, PARTIAL
+
+
+class Evictions:
+    def __init__(self, cluster, findings):
+        self._cluster, self._findings = cluster, findings
+        self._preempted_at = {}
+
+    def judge(self, evicted, nominated):
+        """Judge the pods that one session has evicted. The preemptors are the jobs whose pods it has nominated."""
+        cluster, view = self._cluster, View(self._cluster)
+        preemptors = {pod.job: pod.job.starts for pod in nominated if pod.job.pending}
+        self._preempted_at |= dict.fromkeys(preemptors, view.now)
+        free_soon = released(view.free, [pod for pod in view.bound if pod.is_terminating])
+        held = view.held + gpus_by_team(evicted)
+        reserved = reserved_nodes(cluster, [job for job in view.waiting if job not in preemptors])
+        detail = f"for {', '.join(map(str, preemptors))}; GPUs held {dict(held)}"
+        for victim in dict.fromkeys(pod.job for pod in evicted):
+            free = occupied(free_soon, [pod for pod in evicted if pod.job is victim and pod in view.bound])
+            is_needless = _all_fit(view, preemptors, free | dict.fromkeys(reserved, Amounts(0, 0, 0)))
+            verdicts = {
+                EVICTED: True,
+                NEEDLESS: is_needless,
+                BESIDE_RESERVED: not is_needless and _all_fit(view, preemptors, free),
+                WITHIN_SHARE: victim.gpus and held[victim.team] <= view.share(victim.team),
+                IN_TURN: view.now - self._preempted_at.get(victim, 0) < HOUR,
+                PARTIAL: victim.placed,
+            }
+            for kind in filter(verdicts.get, verdicts):
+                self._findings.add("evictions", kind, 1, victim, detail)
+            cluster.clock.after(5 * MINUTE, self._check_starts, victim, preemptors, detail)
+
+    def _check_starts(self, victim, preemptors, detail):
+        if any(job.starts == before and not job.state for job, before in preemptors.items()):
+            self._findings.add("evictions", USELESS, 1, victim, detail)
+
+
+def _all_fit(view, jobs, free):
+    for job in jobs:
+        free = free and view.fit(job, free)
+    return bool(free)

@@ -1,0 +1,53 @@
+"""When the judge looks at what."""
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.judge.advice import Advice
+from tests.week.judge.evictions import Evictions
+from tests.week.judge.findings import SAMPLE_H, SAMPLE_S, Episodes, Findings
+from tests.week.judge.gangs import BrokenGangs
+from tests.week.judge.idle import IdleGpus
+from tests.week.judge.reasons import Reasons
+from tests.week.judge.shares import BorrowedShares
+from tests.week.judge.view import View
+
+_ADVICE_S = 7 * HOUR
+
+
+class Judge:
+    """Watches a cluster: each eviction, its state every five minutes, reasons hourly, and advice every seven hours."""
+
+    def __init__(self, cluster, seed=0):
+        self.findings = findings = Findings()
+        self._cluster, self._seed = cluster, seed
+        self._samplers = [kind(cluster, findings) for kind in (IdleGpus, BrokenGangs, BorrowedShares)]
+        self._waits = Episodes(findings.hours["waits"])
+        self._evictions = Evictions(cluster, findings)
+        self._reasons = Reasons(cluster, findings)
+        self._advice = Advice(cluster, findings, seed)
+        cluster.on_session = self._after_session
+
+    def _after_session(self, evicted, nominated):
+        cluster, clock = self._cluster, self._cluster.clock
+        self.findings.where = f"seed {self._seed} at {clock.elapsed_s:.0f} s"
+        if evicted:
+            self._evictions.judge(evicted, nominated)
+        if clock.now % SAMPLE_S == 0:
+            self._sample(View(cluster))
+        if clock.now % HOUR == 0:
+            self._reasons.read_first(View(cluster))
+            clock.after(MINUTE, self._read_again)
+
+    def _read_again(self):
+        view = View(self._cluster)
+        self._reasons.read_again(view)
+        if view.now % _ADVICE_S == MINUTE:
+            self._advice.sample(view)
+
+    def _sample(self, view):
+        assert not view.overfilled(), f"{self.findings.where}: overfilled nodes: {view.overfilled()}"
+        working = sum(job.gpus * job.size for job in view.jobs if job.is_running)
+        self.findings.add("GPU-hours", "in service", view.gpus * SAMPLE_H)
+        self.findings.add("GPU-hours", "working", working * SAMPLE_H)
+        self._waits.sample([job for job in view.waiting if not view.mistake(job)])
+        for sampler in self._samplers:
+            sampler.sample(view)

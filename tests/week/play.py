@@ -1,0 +1,37 @@
+"""Plays one week under the judge."""
+
+import logging
+from contextlib import closing, contextmanager
+
+from tests.week import scenario
+from tests.week.clock import DAY
+from tests.week.cluster.cluster import Cluster
+from tests.week.judge.judge import Judge
+
+
+def play(conf, seed, days):
+    """Return the findings of a week. The same arguments give the same findings."""
+    with closing(Cluster(conf, seed)) as cluster:
+        scenario.set_up(cluster, seed, days)
+        findings = Judge(cluster, seed).findings
+        with _counting_errors(findings):
+            cluster.run(days * DAY)
+    return findings
+
+
+@contextmanager
+def _counting_errors(findings):
+    """The scheduler and the controllers survive an exception, so only their log shows it."""
+
+    class Counting(logging.StreamHandler):
+        def emit(self, record):
+            findings.add("errors", record.name)
+            super().emit(record)
+
+    handler = Counting()
+    handler.setLevel(logging.ERROR)
+    logging.getLogger().addHandler(handler)
+    try:
+        yield
+    finally:
+        logging.getLogger().removeHandler(handler)

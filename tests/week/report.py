@@ -1,0 +1,30 @@
+"""The figures and examples of several configurations, as text."""
+
+from collections import Counter
+
+from tests.week.figures import figures
+
+_EXAMPLES = 4
+
+
+def table(findings_by_conf):
+    """Return a table with a column for each configuration."""
+    columns, rows = [figures(findings) for findings in findings_by_conf.values()], []
+    for section in columns[0]:
+        rows += [("", ()), (section, findings_by_conf)]
+        for row in zip(*(column[section] for column in columns), strict=True):
+            rows.append((f"  {row[0].name}", [f"{figure.value:,}" for figure in row]))
+            for kind, _ in sum((Counter(figure.parts) for figure in row), Counter()).most_common():
+                rows.append((f"    {kind}", [f"{figure.parts.get(kind, 0):,}" for figure in row]))
+    width = max(len(name) for name, _ in rows)
+    return "\n".join((name.ljust(width) + "".join(cell.rjust(11) for cell in cells)).rstrip() for name, cells in rows)
+
+
+def examples(findings_by_conf):
+    """Return the jobs that add most to each kind of finding, with their first occurrence."""
+    lines = []
+    for conf, findings in findings_by_conf.items():
+        for (topic, kind), cases in sorted(findings.examples.items()):
+            lines.append(f"\n{conf}, {topic}: {kind}")
+            lines += [f"{round(amount, 1):>8,}  {text}" for text, amount in cases.most_common(_EXAMPLES)]
+    return "\n".join(lines)

@@ -1,0 +1,117 @@
+"""What happens in a week: 21 nodes, four teams, their jobs and their mishaps.
+
+It depends only on the seed, so that configurations and releases can be compared. A shorter week is its first days.
+"""
+
+import math
+import random
+from functools import partial
+from typing import NamedTuple
+
+from tests.week.clock import DAY, HOUR, MINUTE
+from tests.week.objects import PRIORITIES
+
+
+class Team(NamedTuple):
+    weight: int
+    cpu_per_gpu: int
+    memory_gi_per_gpu: int
+    models: tuple[str, ...]  # its jobs select one of these at random; "" is any
+
+
+TEAMS = {
+    "vision": Team(3, 7, 48, ("h100", "h100", "a100", "")),
+    "nlp": Team(2, 4, 60, ("h100", "h100", "h100", "")),
+    "speech": Team(2, 6, 32, ("a100", "a100", "h100", "")),
+    "robots": Team(1, 4, 24, ("a100", "a100", "", "")),
+}
+SHAPES = {(1, 1): 30, (1, 2): 14, (1, 4): 12, (1, 8): 9, (2, 4): 4, (2, 8): 7, (4, 8): 3, (1, 0): 13, (4, 0): 8}
+"""(pods, GPUs of each) -> percent of the jobs."""
+JOBS_A_DAY = 110
+_MISSPELLED_MODEL = "H100"
+
+
+def set_up(cluster, seed, days):
+    """Add the nodes and teams to an empty cluster, and set a timer for each event."""
+    rng, gpu_nodes = random.Random(seed), _add_nodes(cluster.nodes)
+    for name, team in TEAMS.items():
+        cluster.add_team(name, team.weight)
+    cluster.set_capability("robots", 32)
+    for day in range(days):
+        _plan_jobs(cluster, rng, day)
+        _plan_outage(cluster, rng, day, rng.choice(gpu_nodes))
+        _plan_administration(cluster, rng, day)
+
+
+def _add_nodes(nodes):
+    """Add all nodes, and return the names of those with GPUs."""
+    for number in range(8):
+        nodes.add(f"h{number}", "h100", f"rack-h{number // 4}")
+        nodes.add(f"a{number}", "a100", f"rack-a{number // 4}", cpu=64, memory_gi=512)
+    gpu_nodes = list(nodes.list())
+    for number in range(4):
+        nodes.add(f"c{number}", rack="rack-c", cpu=64, memory_gi=256)
+    nodes.add("master", rack="rack-c", cpu=8, memory_gi=32, taint="node-role.kubernetes.io/control-plane")
+    return gpu_nodes
+
+
+def _moment(rng, day):
+    return day * DAY + rng.triangular(0, DAY, 0.55 * DAY)
+
+
+def _plan_jobs(cluster, rng, day):
+    activity = [team.weight * rng.choice((0.3, 1, 3)) for team in TEAMS.values()]
+    for number, team in enumerate(rng.choices(list(TEAMS), activity, k=JOBS_A_DAY)):
+        submit = partial(_submit, cluster, luck=rng.random(), after_s=rng.uniform(5 * MINUTE, 4 * HOUR))
+        cluster.clock.after(_moment(rng, day), submit, f"{team}-{day}-{number}", team, _draw_job(rng, TEAMS[team]))
+
+
+def _submit(cluster, name, team, options, luck, after_s):
+    """Submit a job. Later its user cancels 8 % of the jobs and all that cannot run, and suspends 4 % for two hours."""
+    job = cluster.submit(name, team, **options)
+    if luck < 0.08 or job.model == _MISSPELLED_MODEL or not job.tolerates:
+        cluster.clock.after(after_s, cluster.cancel, job)
+    elif luck < 0.12:
+        cluster.clock.after(after_s, cluster.suspend, job)
+        cluster.clock.after(after_s + 2 * HOUR, cluster.resume, job)
+
+
+def _draw_job(rng, team):
+    ((size, gpus),) = rng.choices(list(SHAPES), SHAPES.values())
+    work_s, mistake = int(min(36 * HOUR, rng.lognormvariate(math.log(4 * HOUR), 1.0))), rng.random()
+    return {
+        "size": size,
+        "gpus": gpus,
+        "cpu": team.cpu_per_gpu * gpus or rng.choice((4, 8, 16, 30)),
+        "memory_gi": team.memory_gi_per_gpu * gpus or 48,
+        "model": (_MISSPELLED_MODEL if mistake < 0.015 else rng.choice(team.models)) if gpus else "",
+        "tolerates": not (gpus and mistake > 0.99),
+        "one_rack": size > 1 and gpus == 8 and rng.random() < 0.4,
+        "priority": rng.choices(list(PRIORITIES), (15, 77, 8))[0],
+        "work_s": work_s,
+        "estimate_s": int(work_s * rng.uniform(0.9, 2.5)) if rng.random() < 0.5 else 0,
+        "annotated": rng.random() < 0.5,
+        "failure_policy": rng.random() < 0.7,
+        "crashes": rng.random() < 0.05,
+        "timeout_s": rng.choice((0, 30 * MINUTE)) if size > 1 else 0,
+    }
+
+
+def _plan_outage(cluster, rng, day, node):
+    """On three days in turn, a node dies, is drained, or loses a GPU."""
+    nodes, at = cluster.nodes, _moment(rng, day)
+    begin, end = (
+        (nodes.fail, nodes.repair),
+        (nodes.drain, nodes.uncordon),
+        (partial(nodes.set_healthy_gpus, count=7), partial(nodes.set_healthy_gpus, count=8)),
+    )[day % 3]
+    cluster.clock.after(at, begin, node)
+    cluster.clock.after(at + rng.uniform(2, 12) * HOUR, end, node)
+
+
+def _plan_administration(cluster, rng, day):
+    if day % 2:
+        cluster.clock.after(_moment(rng, day), cluster.set_capability, "robots", rng.choice((32, 40, 48)))
+        cluster.clock.after(_moment(rng, day), cluster.set_weight, "speech", rng.choice((2, 3)))
+    if day % 3 == 1:
+        cluster.clock.after(_moment(rng, day), cluster.restart_scheduler)

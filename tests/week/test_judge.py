@@ -1,0 +1,173 @@
+"""The judge finds what is wrong, and nothing where all is right. Most tests play a faulty scheduler themselves."""
+
+import itertools
+import random
+import subprocess
+import sys
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from tests.week.clock import HOUR, MINUTE
+from tests.week.cluster.scheduler import Replica
+from tests.week.judge import advice, evictions, reasons
+from tests.week.judge.judge import Judge
+from tests.week.judge.sentences import CAUSE, MISLEADS, NUMBER, faults_of
+from tests.week.judge.view import Amounts, View
+from tests.week.objects import GPU
+
+
+@pytest.fixture
+def stop_scheduling(monkeypatch):
+    return lambda: monkeypatch.setattr(Replica, "session", lambda _: [])
+
+
+def test_the_judge_imports_nothing_from_vcsched():
+    program = "import sys, tests.week.judge.judge; sys.exit('vcsched' in sys.modules)"
+
+    assert subprocess.run([sys.executable, "-c", program], cwd=Path(__file__).parents[2]).returncode == 0
+
+
+@pytest.mark.parametrize("one_rack", [False, True])
+def test_its_fit_agrees_with_trying_every_placement(cluster_of, one_rack):
+    cluster, rng, answers = cluster_of("shipped", h100=6, a100=1), random.Random(1), set()
+    cluster.nodes.drain("h0")
+    job = cluster.submit("gang", "a", size=3, gpus=3, cpu=10, model="h100", one_rack=one_rack)
+    view, racks = View(cluster), {"h1": 0, "h2": 0, "h3": 0, "h4": 1, "h5": 1}
+
+    for _ in range(200):
+        free = {node: Amounts(rng.randrange(9), rng.randrange(40), 100) for node in view.nodes}
+        fits = any(
+            all(free[node].gpus >= 3 * pods and free[node].cpu >= 10 * pods for node, pods in Counter(nodes).items())
+            for nodes in itertools.combinations_with_replacement(racks, 3)
+            if not one_rack or len(set(map(racks.get, nodes))) == 1
+        )
+        assert bool(view.fit(job, free)) == fits
+        answers.add(fits)
+
+    assert answers == {False, True}
+
+
+def test_a_needed_reclaim_has_no_flaw(cluster_of):
+    cluster = cluster_of("impatient", h100=2)
+    sums = Judge(cluster).findings.sums
+    for number in range(2):
+        cluster.submit(f"borrower-{number}", "a", gpus=8)
+    cluster.run(MINUTE)
+
+    cluster.submit("owner", "b", gpus=8)
+    cluster.run(59 * MINUTE)
+
+    assert sums == {"GPU-hours": pytest.approx({"in service": 16, "working": 16}), "evictions": {evictions.EVICTED: 1}}
+
+
+def test_idle_gpus_count_once_and_only_within_the_capability(cluster_of, stop_scheduling):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.set_capability("a", 4)
+    for number, (team, gpus) in enumerate([("a", 4), ("a", 4), ("b", 8), ("b", 8)]):
+        cluster.submit(f"job-{number}", team, gpus=gpus)
+    cluster.restart_scheduler()
+    stop_scheduling()
+    findings = Judge(cluster).findings
+
+    cluster.run(65 * MINUTE)
+
+    assert findings.sums["idle"].total() == pytest.approx(4 + 8)
+    assert findings.hours["waits"] == pytest.approx([65 / 60] * 4)
+    assert (findings.sums["pod"]["samples"], findings.sums["pod"][reasons.NAMES_CAUSE]) == (4, 0)
+
+
+def test_the_surviving_ranks_of_a_gang_count_as_held(cluster_of, stop_scheduling):
+    cluster = cluster_of("shipped", h100=3)
+    cluster.submit("train", "a", size=3, gpus=8)
+    cluster.run(MINUTE)
+    stop_scheduling()
+    sums = Judge(cluster).findings.sums
+
+    cluster.nodes.fail("h0")
+    cluster.run(HOUR)
+
+    assert sums["broken"] == {"a pod is on a dead node": pytest.approx(16)}
+
+
+@pytest.mark.parametrize(("a100", "gpus", "hours"), [(0, 4, (1, 0)), (2, 4, (0, 1)), (0, 8, (0, 0))])
+def test_a_wait_for_borrowed_gpus_counts_if_the_job_is_within_its_share(cluster_of, a100, gpus, hours):
+    cluster = cluster_of("shipped", h100=2, a100=a100)
+    for number in range(2):
+        cluster.submit(f"borrower-{number}", "a", gpus=8, model="h100")
+    cluster.run(MINUTE)
+    sums = Judge(cluster).findings.sums
+
+    cluster.submit("owner", "b", size=2, gpus=gpus, model="h100")
+    cluster.run(65 * MINUTE)
+
+    assert (sums["owed"].total(), sums["owed of type"].total()) == pytest.approx(hours)
+
+
+def test_an_eviction_beside_idle_nodes_has_all_its_flaws_counted(cluster_of, stop_scheduling):
+    cluster = cluster_of("shipped", h100=6)
+    victim = cluster.submit("victim", "a", size=2, gpus=8)
+    cluster.run(MINUTE)
+    stop_scheduling()
+    sums, preemptor = Judge(cluster).findings.sums, cluster.submit("preemptor", "b", gpus=8)
+
+    cluster.nodes.drain(victim.pods[0].node)
+    cluster.on_session(victim.pods[:1], preemptor.pods)
+    cluster.run(5 * MINUTE)
+
+    expected = evictions.EVICTED, evictions.NEEDLESS, evictions.USELESS, evictions.WITHIN_SHARE, evictions.PARTIAL
+    assert sums["evictions"] == dict.fromkeys(expected, 1)
+
+
+@pytest.fixture
+def busy(cluster_of):
+    """A cluster whose H100s are taken, beside an idle A100 node. Team a may use 8 GPUs."""
+    cluster = cluster_of("shipped", h100=1, a100=1)
+    cluster.set_capability("a", 8)
+    cluster.submit("full", "b", gpus=8, model="h100")
+    cluster.run(HOUR)
+    return cluster
+
+
+@pytest.mark.parametrize(
+    ("options", "sentence", "fault"),
+    [
+        ({}, "no GPU is free", None),
+        ({}, "", CAUSE),
+        ({}, "it has completed", CAUSE),
+        ({}, "8 of 16 GPUs free", MISLEADS),
+        ({}, "3 of 16 GPUs free", NUMBER),
+        ({}, "2 nodes: 2 Insufficient cpu", MISLEADS),
+        ({}, "17.5 of 16 used or promised", MISLEADS),
+        ({}, "expected to be free at 00:30 UTC", NUMBER),
+        ({}, "expected to be free at 01:30 UTC", None),
+        ({"model": "H100"}, "no GPU is free", CAUSE),
+        ({"model": "H100"}, "no node matches its selector", None),
+        ({"tolerates": False}, "no GPU is free", CAUSE),
+        ({"size": 2}, f"queue a may use {GPU} 8; raise its capability", None),
+        ({"size": 2}, f"queue a may use {GPU} 8 (4 taken); raise its capability", NUMBER),
+    ],
+)
+def test_a_reason_is_compared_with_the_cluster(busy, options, sentence, fault):
+    job = busy.submit("job", "a", **{"gpus": 8, "model": "h100"} | options)
+
+    assert {kind for kind, _ in faults_of(View(busy), job, sentence)} == {fault} - {None}
+
+
+@pytest.mark.parametrize(
+    ("text", "outcome"),
+    [
+        ("one more node like h0", advice.STARTS),
+        ("2 more nodes like a0", advice.FAILS),
+        ("b/full gone", advice.STARTS),
+        (f"raise its capability by {GPU} 8", advice.FAILS),
+        ("a higher priority", advice.NOT_FOLLOWED),
+    ],
+)
+def test_advice_is_followed_in_a_copy(busy, text, outcome):
+    job = busy.submit("job", "a", gpus=8, model="h100")
+    busy.run(MINUTE)
+
+    assert advice.follow(busy, View(busy), job, text) == outcome
+    assert not busy.starts(job, 5 * MINUTE)

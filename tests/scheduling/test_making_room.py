@@ -224,3 +224,24 @@ def test_a_job_is_told_for_whom_idle_resources_are_held(namespace, whom):
 
     held = f"idle resources of node n are held for {whom}, which waits for pods to terminate; "
     assert world.why("small", namespace).startswith(held)
+
+
+@pytest.mark.parametrize(("priority_class", "starts"), [("high", "again"), ("", "urgent-0")])
+def test_a_preemptor_leaves_a_free_node_to_a_partially_bound_gang_of_its_priority(priority_class, starts):
+    world = LiveWorld(SHIPPED, leave_after=None)
+    world.priority_class("high", 1)
+    world.nodes(2, cpu=4)
+    protected = {"annotations": {"volcano.sh/preemptable": "false"}, "priority_class": priority_class}
+    world.gang("pair", pods=2, cpu=4, **protected)
+    world.play(2)
+    world.node("full", cpu=4)
+    world.running("low", on="full", cpu=4)
+    world.gang("urgent", cpu=4, priority_class="high", min_resources=None)
+    world.play(2)
+    assert world.nominated("urgent-0") == "full"
+
+    world.vanish("pair-1")
+    world.pod("again", gang="pair", cpu=4, **protected)
+    world.play()
+
+    assert list(world.rounds[-1].binds) == [f"default/{starts}"]

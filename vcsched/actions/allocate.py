@@ -48,7 +48,7 @@ class Allocate:
         first = [job for job in untried if job.partially_bound or has_nomination(job)] + retry_candidates.partial_gangs
         work = {job: tasks for job in first if (tasks := self._begin(ssn, job))}
         self._ssn, self._placer, self._trials = ssn, GangPlacer(ssn), DomainTrials(ssn)
-        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work))
+        place_on_nominated_nodes(ssn, work, _to_complete(ssn, work), lambda gang: self._could_be_whole(ssn, gang, work))
         done = set(first).difference(work)
         if partially_bound := _to_complete(ssn, work):
             self._complete(

@@ -19,6 +19,8 @@ from vcsched.placement.placer import GangPlacer
 from vcsched.placement.pod_run import ALLOCATE_NOW, taking_rows
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
@@ -44,12 +46,15 @@ def show_leaving(ssn: Session) -> None:
             ssn.accounting.place(task, task.status, task.node, hidden=False)
 
 
-def place_on_nominated_nodes(ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job]) -> None:
+def place_on_nominated_nodes(
+    ssn: Session, work: dict[Job, deque[Task]], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
+) -> None:
     """Place jobs on their nominated nodes, where they still fit, before other jobs are placed. Partially bound gangs go
     before jobs of equal or lower priority.
 
     The remaining tasks of a job that starts stay in `work`. A job that still waits for victims to terminate
-    starts on other nodes if it can. Otherwise it stays pipelined until the session ends, and is removed from `work`.
+    starts on other nodes if it can, unless a gang that goes before it `could_be_whole` now and may need them. Otherwise
+    it stays pipelined until the session ends, and is removed from `work`.
     """
     if not ssn.eviction_policy.keeps_nominations:
         return
@@ -83,8 +88,18 @@ def place_on_nominated_nodes(ssn: Session, work: dict[Job, deque[Task]], partial
             _start(job, statement, work)
         else:
             waiting.append((job, statement))
+    ahead = [
+        gang.precedence()
+        for gang in (partially_bound if waiting and not ssn.compat.first_choice_stands else [])
+        if gang in work
+        and not any(job is gang for job, _ in waiting)
+        and not ssn.job_ready(gang)
+        and gang not in ssn.cache.successors.expected
+        and could_be_whole(gang)
+    ]
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
-        if not ssn.compat.first_choice_stands and _move(ssn, job, statement):
+        is_next = all(job.priority > precedence for precedence in ahead)
+        if is_next and not ssn.compat.first_choice_stands and _move(ssn, job, statement):
             _start(job, statement, work)
         else:
             del work[job]  # the statement is left open until the session ends

@@ -7,6 +7,7 @@ fails to write the claims or the binding, and the cluster stays as it was for th
 from __future__ import annotations
 
 import copy
+import functools
 import itertools
 import time
 from pathlib import Path
@@ -23,6 +24,7 @@ PATIENCE_S = 60.0
 GATE = "e2e.vcsched.io/claims"
 
 
+@functools.cache  # the account outlives a test module
 def reader(plane: ControlPlane, api: Api) -> Path:
     """The kubeconfig of an account that may read everything and write only conditions and events of pods."""
     core = {"apiGroups": [""], "verbs": ["create", "patch"], "resources": ["events", "pods/status"]}

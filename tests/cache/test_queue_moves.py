@@ -15,6 +15,7 @@ from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import QUEUE, everything, indexed, made, samples
 from vcsched.cache.dumper.dump import dump_json
 from vcsched.cli.replay.sources import read
+from vcsched.daemon.questions.explain import explain
 from vcsched.kube.keys import GROUP_MIN_MEMBER, GROUP_NAME, PLUGINS_GROUP
 
 GANG = entry("gang", enableReclaimable=False)
@@ -210,6 +211,17 @@ def test_a_mover_is_told_why_once_and_grows_again_when_it_is_moved_back():
     edit(world, [world.get("PodGroup", "first", "default")], "spec", queue="ours")
     settle(world)
     assert world.bound("first") == 3
+
+
+def test_explain_names_a_denied_move_while_all_pods_run():
+    world = teams()
+    owner_annotation(world, "theirs")
+    settle(world)
+
+    answer = explain(world.cache, world.scheduler, {"kind": "job", "key": "default/first", "owner": "Job"})
+
+    assert (answer.state, answer.why.stage) == ("Running", "queue denied")
+    assert answer.why.sentence.endswith("its started pods count against queue ours")
 
 
 def test_a_job_does_not_move_while_its_binds_are_on_their_way():

@@ -121,6 +121,8 @@ def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | No
         or reasons.waits_for_volumes(cache, job)
         or reasons.waits_for_later_pods(cache, job)
     )
+    if why is None and job.denial and readiness.holding(job.counts):  # it runs, but could not replace a pod
+        return Why("queue denied", job.denial)
     if why is not None and why.stage == NO_ROOM and job.refusal is not None and job.refusal.stage == NO_ROOM:
         if (fresh := lack_of_nodes(cache.holdings, job, needs_of(job))) is None:
             return why

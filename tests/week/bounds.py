@@ -7,7 +7,7 @@ import yaml
 from tests.week.figures import LOWER, figures
 from tests.week.play import play
 
-CONFS, SEED, DAYS = ("shipped", "sharing"), 1, 3
+CONFS, SEED, DAYS = ("shipped", "sharing"), 2, 3  # with this seed, the dead node breaks a gang
 FILE = Path(__file__).with_suffix(".yaml")
 
 

@@ -5,6 +5,17 @@ from collections import Counter
 from tests.week.figures import figures
 
 _EXAMPLES = 4
+_TITLES = {
+    "idle": "GPU-hours idle beside a job that fits",
+    "broken": "GPU-hours held by broken gangs",
+    "owed": "team-hours of waits for a borrowed share",
+    "owed of type": "further team-hours, with shares by GPU type",
+    "evictions": "evictions",
+    "explain faults": "samples of reasons in explain",
+    "pod faults": "samples of reasons on pods",
+    "helps": "trials of advice in helps",
+    "raise": "trials of advice to raise a capability",
+}
 
 
 def table(findings_by_conf):
@@ -25,6 +36,6 @@ def examples(findings_by_conf):
     lines = []
     for conf, findings in findings_by_conf.items():
         for (topic, kind), cases in sorted(findings.examples.items()):
-            lines.append(f"\n{conf}, {topic}: {kind}")
+            lines.append(f"\n{conf}, {_TITLES[topic]}: {kind}")
             lines += [f"{round(amount, 1):>8,}  {text}" for text, amount in cases.most_common(_EXAMPLES)]
     return "\n".join(lines)

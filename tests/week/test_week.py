@@ -61,7 +61,7 @@ def test_the_command_prints_how_to_repeat_it_and_examples_and_the_table(capsys):
 
     output = capsys.readouterr().out
     assert output.startswith("make week SEEDS=2 CONF=impatient DAYS=1\n")
-    assert re.search(r"seed 2 at \d+ s: \w+-0-\d+ ", output)
+    assert re.search(r"seed 2 at \S+Z: \w+-0-\d+ ", output)
     assert re.search(r"GPU-hours in service +[23],\d\d\d\n", output)
 
 

@@ -1,6 +1,6 @@
 """When the judge looks at what."""
 
-from tests.week.clock import HOUR, MINUTE
+from tests.week.clock import HOUR, MINUTE, stamp
 from tests.week.judge.advice import Advice
 from tests.week.judge.evictions import Evictions
 from tests.week.judge.findings import SAMPLE_H, SAMPLE_S, Episodes, Findings
@@ -28,7 +28,7 @@ class Judge:
 
     def _after_session(self, evicted, nominated):
         cluster, clock = self._cluster, self._cluster.clock
-        self.findings.where = f"seed {self._seed} at {clock.elapsed_s:.0f} s"
+        self.findings.where = f"seed {self._seed} at {stamp(clock.now)}"
         if evicted:
             self._evictions.judge(evicted, nominated)
         if clock.now % SAMPLE_S == 0:

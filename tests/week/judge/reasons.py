@@ -22,7 +22,7 @@ class Reasons:
     def read_again(self, view):
         for job, topic, sentence, faults in self._read(view):
             if (job, topic) in self._earlier:
-                self._add(job, topic, sentence, faults & self._earlier[job, topic])
+                self._add(view, job, topic, sentence, faults & self._earlier[job, topic])
 
     def _read(self, view):
         for job in view.waiting:
@@ -30,7 +30,7 @@ class Reasons:
                 sentence = read(job)
                 yield job, topic, sentence, faults_of(view, job, sentence)
 
-    def _add(self, job, topic, sentence, faults):
+    def _add(self, view, job, topic, sentence, faults):
         add, kinds = self._findings.add, {kind for kind, _ in faults}
         add(topic, "samples")
         add(topic, NAMES_CAUSE, CAUSE not in kinds)
@@ -38,4 +38,5 @@ class Reasons:
         add(topic, NOT_MISLEADING, not kinds)
         add(topic, CHECKED, has_checked_numbers(sentence))
         for fault in sorted(faults):
-            add(f"{topic} faults", ": ".join(fault), 1, job, sentence)
+            facts = f"{view.usable_gpus(job)} GPUs are free for it, and its team holds {view.held[job.team]}"
+            add(f"{topic} faults", ": ".join(fault), 1, job, f"{facts}; it is told: {sentence}")

@@ -59,9 +59,8 @@ def _faults_of_numbers(view, job, sentence, causes):
         if f"{day}T{said[1]}" < stamp(view.now - 15 * MINUTE):
             yield NUMBER, "the expected time has passed"
     if said := _FREE_GPUS.search(sentence):
-        count, free = int(said[1] or 0), {node: max(0, free.gpus) for node, free in view.free.items()}
-        usable = sum(gpus for node, gpus in free.items() if view.allows(job, node))
-        if count not in (sum(free.values()), usable):
+        count, usable = int(said[1] or 0), view.usable_gpus(job)
+        if count not in (sum(max(0, free.gpus) for free in view.free.values()), usable):
             yield NUMBER, "free GPUs"
         elif count != usable and causes[0] == "resources":
             yield MISLEADS, "counts free GPUs that it cannot use"

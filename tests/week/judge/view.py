@@ -78,6 +78,10 @@ class View:
         tolerated = {each["key"] for each in job.pods[0].obj["spec"]["tolerations"]}
         return self.taints[node] <= tolerated and self.selects(job, node)
 
+    def usable_gpus(self, job):
+        """Return the free GPUs on the nodes that allow a job."""
+        return sum(max(0, free.gpus) for node, free in self.free.items() if self.allows(job, node))
+
     def fit(self, job, free, any_rack=False):
         """Return `free` less the job's pending pods, or None if they do not fit.
 

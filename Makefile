@@ -30,7 +30,7 @@ $(READY): pyproject.toml
 demo: $(READY) ## Run a demonstration on an embedded cluster, in under a minute
 	@$(BIN)/vcsched demo
 
-test: $(READY) ## Run the fast tests of every package, in under three minutes
+test: $(READY) ## Run the fast tests of every package
 	$(PYTEST) -m "$(NO_CLUSTER) and not slow and not browser"
 
 test-slow: $(READY) ## Run the tests that test-all adds to these

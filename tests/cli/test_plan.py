@@ -38,7 +38,6 @@ def run(world, monkeypatch):
         return done.exit_code, done.output
 
     monkeypatch.setattr("vcsched.cli.plan.ask", ask)
-    monkeypatch.setattr(trial, "TRIAL_S", 30.0)
     return invoke
 
 

@@ -54,8 +54,7 @@ def test_when_and_explain_name_the_domain():
 
 
 @pytest.mark.parametrize(("members", "said"), [(["A0", "B0"], "would start now in pair ab on"), (["A0"], "would wait")])
-def test_plan_applies_the_hypernodes_of_the_file(members, said, monkeypatch):
-    monkeypatch.setattr(plan, "TRIAL_S", 30.0)
+def test_plan_applies_the_hypernodes_of_the_file(members, said):
     world, file = racks.racks(more=racks.AWARE), World()
     world.session()
     file.hypernode("ab", 1, nodes=members, tier_name="pair")

@@ -37,11 +37,6 @@ NO_REQUESTS = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {scheduler
 NO_NAME = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano, containers: [{name: 3}]}}"
 
 
-@pytest.fixture(autouse=True)
-def _enough_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("vcsched.daemon.trials.plan.TRIAL_S", 30.0)
-
-
 def ask(world: SessionWorld, **args: Any) -> Any:
     return Branch(partial(plan, world.cache, world.scheduler, args)).answer(60.0)
 

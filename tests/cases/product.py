@@ -22,9 +22,9 @@ from vcsched.cache.options import CacheOptions
 from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.reader import parse
-from vcsched.framework import statuses
 from vcsched.framework.reasons import why
 from vcsched.framework.registry import Registry
+from vcsched.framework.reporting.phases import phase_of
 from vcsched.framework.scheduler import Scheduler
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Evict, Outbound, ReserveClaim, SwapIntents, Upsert, Wrote
@@ -169,7 +169,7 @@ class InMemory:
     def _read(self, session: Session, outcome: Outcome) -> None:
         """What only the open session knows."""
         for job in session.jobs.values():
-            outcome.phases[job.key] = statuses.phase_of(job, False, session.compat)
+            outcome.phases[job.key] = phase_of(job, False, session.compat)
             counts = collections.Counter(NAMES[task.status] for task in job.tasks.values())
             outcome.task_counts[job.key] = dict(counts)
             pipelined = [task.node.name for task in job.tasks.values() if task.status == PIPELINED and task.node]

@@ -13,14 +13,13 @@ from vcsched.framework.faults import FAULTS
 from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
 from vcsched.framework.reporting.conditions import Listed, says_scheduled, write_group_conditions, write_status
+from vcsched.framework.reporting.phases import phase_of
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
-from vcsched.model import podflags, readiness
-from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED, RUNNING
+from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
 from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import INCOMPLETE, NOTHING, WAITS, Why
 
 if TYPE_CHECKING:
-    from vcsched.conf.compat import Compatibility
     from vcsched.framework.reporting.node_requests import Cap
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -139,41 +138,6 @@ def _is_stuck(conditions: Listed) -> bool:
         if condition.type == REASON_UNSCHEDULABLE and condition.status == "True":
             return True
     return False
-
-
-def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
-    """Return the phase of a job (spec 03 §16.1). `stuck` says that the gang plugin found it unschedulable in this
-    session.
-
-    A completed job stays completed until it gets a new pod, and a job that has run stays admitted while it has a pod
-    left.
-    """
-    if job.counts[RUNNING] > 0 and stuck:
-        return "Unknown"
-    scheduled = job.already_scheduled
-    if scheduled >= job.min_available:
-        if scheduled > readiness.completed(job.counts):
-            return "Running"
-        if compat.loss_starts_anew or not _was_stopped(job):
-            return "Completed"
-    if job.phase == "Completed" and len(job.tasks) == readiness.completed(job.counts) and not compat.ended_waits_again:
-        return "Completed"
-    if not compat.loss_starts_anew and _has_lost_all(job):
-        return "Pending"
-    keeps = ("Inqueue",) if compat.loss_starts_anew else ("Inqueue", "Running", "Unknown")
-    return "Inqueue" if job.phase in keeps else "Pending"
-
-
-def _has_lost_all(job: Job) -> bool:
-    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded."""
-    has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
-    return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED]
-
-
-def _was_stopped(job: Job) -> bool:
-    """Return whether all pods of a job have ended because they were deleted, as in an eviction, so that replacements
-    are expected."""
-    return bool(job.tasks) and all(podflags.was_stopped(task.pod) for task in job.tasks.values())
 
 
 def _mark_pods(ssn: Session, job: Job, why: Why) -> None:

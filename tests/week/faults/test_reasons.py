@@ -60,7 +60,6 @@ def test_a_job_above_its_capability_is_also_told_that_no_gpu_is_free(cluster_of)
     assert "free" in reason_of_new_job(cluster)
 
 
-@known_fault("the failed pod completes the PodGroup")
 def test_a_job_whose_retry_waits_is_not_called_completed(cluster_of):
     cluster = cluster_of("shipped", h100=1)
     job = cluster.submit("crashes", "a", gpus=8, crashes=True)

@@ -1,0 +1,50 @@
+"""The phase of a PodGroup, as it follows from its pods (spec 03 §16.1)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model import podflags, readiness
+from vcsched.model.status import PIPELINED, RUNNING, SUCCEEDED
+
+if TYPE_CHECKING:
+    from vcsched.conf.compat import Compatibility
+    from vcsched.model.job import Job
+
+
+def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
+    """Return the phase of a job. `stuck` says that the gang plugin found it unschedulable in this session.
+
+    A completed job stays completed until it gets a new pod, and a job that has run stays admitted while it has a pod
+    left.
+    """
+    if job.counts[RUNNING] > 0 and stuck:
+        return "Unknown"
+    scheduled = job.already_scheduled
+    if scheduled >= job.min_available:
+        if scheduled > readiness.completed(job.counts):
+            return "Running"
+        if compat.loss_starts_anew:
+            return "Completed"
+        if scheduled and readiness.valid(job.counts) > job.counts[SUCCEEDED]:  # a retry, or the next task of an array
+            return "Running" if job.counts[SUCCEEDED] >= job.min_available else "Inqueue"
+        if not _was_stopped(job):
+            return "Completed"
+    if job.phase == "Completed" and len(job.tasks) == readiness.completed(job.counts) and not compat.ended_waits_again:
+        return "Completed"
+    if not compat.loss_starts_anew and _has_lost_all(job):
+        return "Pending"
+    keeps = ("Inqueue",) if compat.loss_starts_anew else ("Inqueue", "Running", "Unknown")
+    return "Inqueue" if job.phase in keeps else "Pending"
+
+
+def _has_lost_all(job: Job) -> bool:
+    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded."""
+    has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
+    return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED]
+
+
+def _was_stopped(job: Job) -> bool:
+    """Return whether all pods of a job have ended because they were deleted, as in an eviction, so that replacements
+    are expected."""
+    return bool(job.tasks) and all(podflags.was_stopped(task.pod) for task in job.tasks.values())

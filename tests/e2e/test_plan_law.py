@@ -164,8 +164,6 @@ def template(chance, name, pods):
 def manifest(chance, name):
     pods, kind = chance.randint(1, 5), chance.choice(["Job", "Job", "Job", "vcjob", "Deployment", "StatefulSet"])
     pod = template(chance, name, pods)
-    if kind in ("Deployment", "StatefulSet") and int(pod["metadata"]["annotations"].get(MINIMUM, 0)) > pods:
-        pod["metadata"]["annotations"][MINIMUM] = str(pods)  # a known exception; see docs/reference/questions.md
     version, spec = "apps/v1", {"replicas": pods, "selector": {"matchLabels": {"app": name}}, "template": pod}
     if kind == "Job":
         pod["spec"]["restartPolicy"] = "Never"

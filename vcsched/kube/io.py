@@ -148,6 +148,7 @@ class IO:
             objects={KINDS[r.kind].plural: len(r.known) for r in self._reflectors},
             leading=self._election.leading if self._election is not None else self._settings.lease is None,
             leader=self._election.holder if self._election is not None else "",
+            has_podgroup_controller=self._ungrouped.has_controller,
         )
 
     def requests(self) -> Figures:

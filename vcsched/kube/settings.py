@@ -109,3 +109,4 @@ class Stats:
     objects: dict[str, int]  # by kind
     leading: bool
     leader: str  # identity of who holds the lease; "" if that is not known
+    has_podgroup_controller: bool  # one creates PodGroups for plain pods

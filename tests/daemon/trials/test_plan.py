@@ -33,6 +33,18 @@ spec:
     replicas: 3
     template: {spec: {containers: [{name: main, resources: {requests: {cpu: 1}}}]}}
 """
+REPLICAS = """
+apiVersion: apps/v1
+kind: %s
+metadata: {name: web}
+spec:
+  replicas: 2
+  template:
+    metadata: {annotations: {scheduling.volcano.sh/group-min-member: "%s"}}
+    spec:
+      schedulerName: volcano
+      containers: [{name: main, resources: {requests: {cpu: 1}}}]
+"""
 NO_REQUESTS = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano, containers: [{}]}}"
 NO_NAME = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulerName: volcano, containers: [{name: 3}]}}"
 
@@ -51,6 +63,30 @@ def test_where_a_job_would_go(world: SessionWorld) -> None:
     assert (solver["job"], solver["nodes"]) == ("default/solver", [["n-0", 1], ["n-1", 1]])
     assert (ring["job"], ring["starts"], sum(pods for _, pods in ring["nodes"])) == ("research/ring", True, 3)
     assert not world.cache.cluster_state.jobs
+
+
+@pytest.mark.parametrize("manifest", [REPLICAS % ("Deployment", 2), JOB % 1], ids=["Deployment", "Job"])
+def test_plain_pods_must_be_admitted_where_a_controller_groups_them(world: SessionWorld, manifest: str) -> None:
+    world.nodes(1, cpu=4)
+    world.gang("lacks-pods", pods=1, cpu=1, min_member=4, min_resources={"cpu": 4})
+    world.session()
+
+    (alone,), (grouped,) = ask(world, manifest=manifest), ask(world, manifest=manifest, has_podgroup_controller=True)
+
+    assert (alone["starts"], grouped["starts"], grouped["job"]) == (True, False, alone["job"])
+    assert "lacks-pods" in grouped["why"]["sentence"]
+
+
+@pytest.mark.parametrize(("kind", "pods", "starts"), [("Deployment", 2, True), ("StatefulSet", 1, False)])
+def test_that_controller_lowers_a_minimum_to_the_replicas(
+    world: SessionWorld, kind: str, pods: int, starts: bool
+) -> None:
+    world.nodes(1, cpu=4)
+    world.session()
+
+    (web,) = ask(world, manifest=REPLICAS % (kind, 3), has_podgroup_controller=True)
+
+    assert (web["pods"], web["starts"]) == (pods, starts)
 
 
 def test_a_pod_without_requests_waits_where_no_node_takes_it(world: SessionWorld) -> None:

@@ -50,6 +50,9 @@ class Asker:
             if stats.leading:
                 raise TimeoutError("no answer yet: this replica has just become the leader")
             raise TimeoutError(f"this replica stands by; {stats.leader} leads: ask there" if stats.leader else "")
+        if question == "plan":
+            stats = await asyncio.to_thread(self._scheduling.io.stats)
+            args = {**args, "has_podgroup_controller": stats.has_podgroup_controller}
         if question in SHOWN:
             return await self._show(question, args)
         if question not in TRIED:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from vcsched.conf.findings import did_you_mean
 from vcsched.daemon.questions.schema import Planned, Reason
 from vcsched.daemon.trials.defaults import ManifestError
+from vcsched.daemon.trials.generated import with_generated_group
 from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import LATE, why_no_pods
 from vcsched.kube.keys import GROUP_NAME, LWS_GROUP_INDEX, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 _ANOTHER_NAME = "an update of running pods cannot be tried; give it another name to try it as a new one"
 
 
-def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planned]]:
+def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) -> tuple[dict[str, str], list[Planned]]:
     """Apply a manifest to the cluster state of a trial. Raises `ManifestError`.
 
     Returns the keys of its jobs, each with the name to show or "", and the answers for workloads without pods.
@@ -47,6 +48,8 @@ def apply(life: Life, entries: list[Entry]) -> tuple[dict[str, str], list[Planne
             continue
         tasks = existing.get((entry.given["apiVersion"], entry.kind, entry.namespace, entry.name), [])
         objects = _missing(entry, tasks) if tasks else _in_namespace_queue(state, entry)
+        if has_podgroup_controller and not tasks:
+            objects = with_generated_group(life.cache, entry, objects)
         tasks = [task for task in tasks if task.status not in TERMINATED]
         _check_claims(state, entry, objects, claims)
         _check_topology(entry, reads_owners=OWNERS in life.cache.options.gangs_from)
@@ -193,7 +196,7 @@ def _create(life: Life, entry: Entry, objects: list[Object]) -> list[Task]:
     pods = [obj for obj in objects if isinstance(obj, Pod)]
     if pods and entry.kind == "StatefulSet" and entry.given["spec"].get("podManagementPolicy") != "Parallel":
         # Its controller waits for each pod to be ready, so a gang never gets the second one.
-        life.happen(upserts([*(obj for obj in objects if isinstance(obj, Workload)), pods[0]]))
+        life.happen(upserts([*(obj for obj in objects if not isinstance(obj, Pod)), pods[0]]))
         first = state.tasks[pods[0].metadata.uid]
         if first.job is not None and len(first.job.tasks) < first.job.min_available:
             return [first]

@@ -68,10 +68,12 @@ MOST_BYTES = 64 << 20
 
 @dataclass(slots=True)
 class Entry:
-    """One object of a manifest. `objects` is the object itself, or what its controller creates."""
+    """One object of a manifest. `objects` is the object itself, or what its controller creates.
+    `sample_pod` is one of its pods, with the fields that the scheduler does not read."""
 
     given: Obj
     objects: list[Object] = field(default_factory=list)
+    sample_pod: Obj | None = None
 
     @property
     def kind(self) -> str:
@@ -193,6 +195,8 @@ def _entries(given: list[Obj], schedulers: tuple[str, ...], classes: dict[str, P
                 entry.objects.append(_stored(obj, schedulers, classes, own))
             except (ManifestError, msgspec.ValidationError) as error:
                 raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+            if obj["kind"] == "Pod":
+                entry.sample_pod = obj
     # As with kubectl, the last of several objects of one name counts.
     return list({(_kind(entry.given), entry.namespace, entry.name): entry for entry in entries}.values())
 

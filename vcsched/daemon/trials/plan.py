@@ -50,22 +50,23 @@ def plan(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     """What would happen with a manifest, another configuration, or other shares. To be asked in a branch."""
     life = Life(cache, scheduler, args.get("hidden", ()))
     if "manifest" in args:
-        return _of_manifest(life, args["manifest"], args.get("namespace", "default"))
+        return _of_manifest(life, args)
     return _compared(life, _other_rules(cache, scheduler, args))
 
 
 # ------------------------------------------------------------------ a manifest
 
 
-def _of_manifest(life: Life, text: str, namespace: str) -> list[Planned]:
+def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
     cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
+    namespace = args.get("namespace", "default")
     try:
-        entries = read_manifest(text, namespace, schedulers, cluster_state.priority_classes)
+        entries = read_manifest(args["manifest"], namespace, schedulers, cluster_state.priority_classes)
         for entry in entries:
             if (own := entry.namespace) and own in life.hidden:
                 raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
-        names, idle = apply(life, entries)
+        names, idle = apply(life, entries, has_podgroup_controller=args.get("has_podgroup_controller", False))
     except ManifestError as error:
         raise UnusableError(str(error)) from None
     keys = list(names)

@@ -1,14 +1,31 @@
 """Hours are booked to the queue that the scheduler charges, and only for pods that were on a node."""
 
+from functools import partial
+
+import msgspec
 import pytest
 
 from tests.cache.test_queue_access import allow
-from tests.cache.test_queue_moves import ESCAPES, MOVES, RESTARTS, edit, podgroup_spec, run_gang, settle, teams
+from tests.cache.test_queue_moves import (
+    ESCAPES,
+    MOVES,
+    RESTARTS,
+    edit,
+    owner_annotation,
+    podgroup_spec,
+    run_gang,
+    settle,
+    teams,
+)
 from tests.harness import start_pod
 from tests.history.conftest import SQLITE_ONLY
 from tests.history.served import HOUR
 from tests.history.world import HistoryWorld
 from tests.workloads.operators import QUEUE
+from vcsched.cli.past.listing import _update
+from vcsched.daemon.questions.queues import queues
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
 from vcsched.simulator.storage.registry import stamp_of
 
 pytestmark = SQLITE_ONLY
@@ -100,3 +117,21 @@ def test_a_queue_that_is_recorded_late_does_not_prolong_a_pod_that_the_kubelet_r
     settle(world)
     world.restart_history()
     assert (cpu_hours(world), world.only_job().queue) == ({}, "default")
+
+
+@pytest.mark.parametrize("move", [owner_annotation, podgroup_spec])
+def test_a_denied_job_that_has_lost_its_pods_waits_for_the_same_queue_in_every_list(world, move):
+    move(world, "theirs")
+    settle(world)
+    world.now += HOUR
+    world.delete(*world.made.values())
+    settle(world)
+
+    live = Branch(partial(listing, world.cache, world.scheduler, {})).answer(60.0)["jobs"]
+    recorded = msgspec.to_builtins(world.ask("jobs").jobs)
+
+    assert not _update(recorded, live)
+    assert [(job["queue"], job["state"]) for job in live + recorded] == [("theirs", "Pending")] * 2
+    shares = queues(world.cache, world.scheduler, {}).queues
+    assert {each.name: (each.jobs, each.waits) for each in shares if each.jobs or each.waits} == {"theirs": (1, 1)}
+    assert cpu_hours(world) == {"ours": 2}

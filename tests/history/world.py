@@ -8,7 +8,7 @@ from tests.e2e.daemon import CONFIGURATION
 from tests.harness import wire
 from tests.history.conftest import ask
 from tests.workloads.conftest import WorkloadWorld
-from vcsched.history.collect.objects import DetailedPod, Owner
+from vcsched.history.collect.objects import DetailedPod, Vcjob
 from vcsched.history.collect.tracker import Tracker
 from vcsched.history.settings import Settings
 from vcsched.history.store.writes import tracked, write
@@ -21,12 +21,10 @@ def as_watched(obj):
     """Return what the history's watches make of an object."""
     raw, source = json.dumps(obj).encode(), kinds.BY_KIND.get((obj["apiVersion"], obj["kind"]))
     if obj["kind"] == "Pod":
-        return [msgspec.json.decode(raw, type=DetailedPod)]
-    is_owner = obj["kind"] == "RayJob" or obj["apiVersion"].startswith("batch.volcano.sh")
-    found = [msgspec.json.decode(raw, type=Owner)] if is_owner else []
-    if source is not None and source not in kinds.REPLICATED:
-        found.append(kinds.read(source, obj["apiVersion"], raw))
-    return found or [wire(obj)]
+        return msgspec.json.decode(raw, type=DetailedPod)
+    if obj["apiVersion"].startswith("batch.volcano.sh"):
+        return msgspec.json.decode(raw, type=Vcjob)
+    return wire(obj) if source is None or source in kinds.REPLICATED else kinds.read(source, obj["apiVersion"], raw)
 
 
 class HistoryWorld(WorkloadWorld):
@@ -38,7 +36,7 @@ class HistoryWorld(WorkloadWorld):
     def restart_history(self):
         stored = tracked(self.engine)
         self.tracker = Tracker(Settings(gangs_from=self.gangs_from), stored)
-        listed = [Upsert(each) for read in self._existing.values() for each in read]
+        listed = [Upsert(each) for each in self._existing.values()]
         write(self.engine, self.tracker.catch_up(listed, self.now, stored.seen or self.now))
 
     def upsert(self, objects):
@@ -46,13 +44,13 @@ class HistoryWorld(WorkloadWorld):
         super().upsert(objects)
         read = {obj["metadata"]["uid"]: as_watched(obj) for obj in objects}
         self._existing |= read
-        self._record([Upsert(each) for found in read.values() for each in found])
+        self._record([Upsert(each) for each in read.values()])
 
     def delete(self, *objects):
         for obj in objects:
             super().delete(obj)
             meta = obj["metadata"]
-            self._record([Deleted(type(each), meta["name"], meta["uid"]) for each in self._existing.pop(meta["uid"])])
+            self._record([Deleted(type(self._existing.pop(meta["uid"])), meta["name"], meta["uid"])])
 
     def _record(self, messages):
         if self.tracker is not None and messages:  # None: the history is down

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.history import History
 from vcsched.kube.keys import GROUP_NAME, QUEUE_NAME
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.model import podflags
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import MOST, QuantityError
@@ -135,7 +136,7 @@ class Groups:
             job.priority_class = priority_class
             self._cluster_state.priorities.set(job, self._cluster_state.job_priority(priority_class))
             self.rebuild_subjobs(job)
-            self.name_queue(job, meta.annotations.get(QUEUE_NAME) or self.default_queue(job.namespace))
+            self.name_queue(job, queue_of([meta.annotations.get(QUEUE_NAME)], (), self.default_queue(job.namespace)))
         elif (minimum, priority_class) != (job.stated_minimum, job.priority_class) and all(
             task.created >= other.created for other in job.tasks.values()
         ):
@@ -159,7 +160,7 @@ class Groups:
             self._accounting.touch(job)
 
     def set_stopped(self, owner_uid: str, jobs: list[Job | None], *, is_stopped: bool) -> None:
-        """Note whether the owner of these jobs is suspended or has failed. They then reserve nothing in their queue."""
+        """Note whether the owner of these jobs is suspended or has ended. They then reserve nothing in their queue."""
         if is_stopped:
             self.stopped_owners.add(owner_uid)
         else:

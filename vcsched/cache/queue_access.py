@@ -43,6 +43,7 @@ class QueueAccess:
         self._version = -1
         self._restrictions: Restrictions = {}
         self._obstacles: dict[str, str] = {}
+        self._queues: set[str] = set()  # those of the last session
 
     def configure(self, is_enforced: bool) -> None:
         """Turn the lists on or off. Detached jobs are touched, so that new plugins learn of those that come back."""
@@ -58,19 +59,19 @@ class QueueAccess:
         if self._version != state.global_version:
             self._version = state.global_version
             restrictions = _restrictions(state.queues) if self._is_enforced else {}
-            obstacles = _obstacles(state.queues, self._cache.namespace_queues.has_tree)
+            obstacles = _obstacles(state.queues, self._cache.namespace_queues.has_tree) if restrictions else {}
             if restrictions and not self._restrictions:
                 self._accept_started()
-            if restrictions != self._restrictions or (restrictions and obstacles != self._obstacles):
+            if restrictions != self._restrictions or obstacles != self._obstacles:
                 jobs = state.jobs
-            self._restrictions, self._obstacles = restrictions, obstacles
+            self._restrictions, self._obstacles, self._queues = restrictions, obstacles, set(state.queues)
         for job in list(jobs.values()):
             self._judge(job)
 
     def _accept_started(self) -> None:
         """Handle the first list: the queues of the last session were open to all, so their pods are there by right."""
         for job in self._cache.cluster_state.attached.values():
-            if job.queue_name in self._obstacles:
+            if job.queue_name in self._queues:
                 for task in self._started(job):
                     task.queue_name = job.queue_name
 

@@ -46,7 +46,7 @@ def _delete(cluster: Cluster, found: Found, query: dict[str, str]) -> None:
             if error.status != 404:  # it may have gone with an earlier one
                 raise
     deleted = "would be deleted" if query else "was deleted"
-    if end := end_of(found.obj):
+    if end := end_of(found):
         click.echo(f"{found} had already {end}, and {deleted} with its logs", err=True)
     if others := [str(each) for each in objects if each is not found]:
         click.echo(f"{found} {deleted} together with {listed(others[::-1], 10)}", err=True)  # controllers first

@@ -10,6 +10,7 @@ import click
 from vcsched.cli.asking import ask, asks, show
 
 _COLUMNS = ("used", "deserved", "guaranteed", "limit")
+_REMARKS = {"lent": "unused", "borrowed": "borrowed"}
 
 
 @click.command(epilog="Example: vcsched queues --resource cpu")
@@ -18,7 +19,7 @@ _COLUMNS = ("used", "deserved", "guaranteed", "limit")
 def queues(resource: str, daemon: str, token: str, output: str) -> None:
     """Show the tree of queues with their usage and shares of one resource.
 
-    A queue lends the part of its share that it does not use, and borrows what it uses beyond its share.
+    A queue borrows what it uses beyond its share. Others may borrow the unused part of its share.
     With the plugin fairshare, AVERAGE is its recent average usage. A queue that is not open has its state at the end.
     """
     show(ask(daemon, token, "/queues", {"resource": resource}), output, lines)
@@ -35,6 +36,6 @@ def lines(answer: dict[str, Any], _: bool = False) -> Iterator[str]:
     for row in rows:
         name = "  " * row["depth"] + row["name"]
         amounts = "".join(f"{row.get(column, '-'):>11}" for column in columns)
-        said = next((f"  {word} {row[word]}" for word in ("lent", "borrowed") if word in row), "")
+        said = next((f"  {word} {row[key]}" for key, word in _REMARKS.items() if key in row), "")
         said += f"  {row['state']}" if "state" in row else ""
         yield f"{name:<{width}} {row['jobs']:>5} {row['waits']:>5}{amounts}{said}"

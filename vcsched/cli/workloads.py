@@ -15,11 +15,11 @@ from vcsched.cli.targets import SHORT_NAMES, kind_of, suggested_kind
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, Resource, VolcanoJob
 from vcsched.kube.printable import printable
-from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads import kinds, status
 from vcsched.kube.workloads.discovery import served
-from vcsched.kube.workloads.outline import Obj, at, items, number_in, text
+from vcsched.kube.workloads.outline import Obj, at, items, number_in
 
-VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs")
+VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs", reader=status.vcjob)
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
 _SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
 POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")
@@ -27,9 +27,7 @@ PLAIN = (POD, kinds.Source("deployment", "Deployment", "apps", ("v1",), "deploym
 """Kinds that every cluster has, and that are found only by kind and name."""
 _SERVICES = ("cronjob", "rayservice", "leaderworkerset", "revision", "podgang", "notebook", "devworkspace")
 """Kinds that are no jobs. They are changed only if their kind is named."""
-_PHASES = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
-_ENDS = {"complete": "completed", "completed": "completed", "succeeded": "completed"}
-_ENDS |= {"failed": "failed", "terminated": "failed"}
+_ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "been cancelled"}
 
 WORKLOADS = together(
     click.argument("words", nargs=-1, metavar="[KIND/NAME... | KIND NAME... | NAME...]"),
@@ -69,11 +67,9 @@ def controller_of(obj: Obj) -> tuple[str, str] | None:
     return None
 
 
-def end_of(obj: Obj) -> str:
-    """Return "completed" or "failed" for a workload that has ended, and otherwise ""."""
-    states = [text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"]
-    states += [text(obj, path) for path in _PHASES]
-    return next((_ENDS[each.lower()] for each in states if each.lower() in _ENDS), "")
+def end_of(found: Found) -> str:
+    """Return how a workload has ended, in words that follow "it has"; "" if it has not."""
+    return _ENDS.get(found.source.status_of(found.obj).state, "")
 
 
 Change = Callable[[Cluster, Found, dict[str, str]], None]
@@ -221,11 +217,11 @@ def send_command(cluster: Cluster, action: str, resource: Resource, obj: Any, qu
 
 def set_suspended(cluster: Cluster, found: Found, query: dict[str, str], *, value: bool) -> None:
     """Suspend or resume a workload. Its controller then deletes or creates the pods."""
-    if end := end_of(found.obj):
+    if end := end_of(found):
         advice = "there is nothing to suspend" if value else "it cannot be resumed; submit a new job"
         raise click.ClickException(f"it has already {end}, so {advice}")
     if found.source is VCJOB:
-        if value or at(found.obj, "status.state.phase") in ("Aborting", "Aborted"):
+        if value or VCJOB.status_of(found.obj).state == status.SUSPENDED:
             send_command(cluster, "AbortJob" if value else "ResumeJob", found.resource, found.obj, query)
         return
     if not found.source.suspend:

@@ -37,7 +37,9 @@ from vcsched.controllers.watches import Outlines, Reflection
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import Object, ReplicaSet, StatefulSet
+from vcsched.kube.objects import Object, ObjectMeta, ReplicaSet, StatefulSet, Workload
+from vcsched.kube.workloads.kinds import JOB
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.model import generated_group
 from vcsched.model.gotext import parse_int
 
@@ -80,11 +82,12 @@ def pod_group(pod: Obj, owner: Obj | None, default_queue: str = "") -> Obj:
     meta |= without_empty({"annotations": annotations, "labels": generated_group.labels(labels_of(pod))})
     least = min_member(owner, pod)
     least = _clamped(1 if least is None else least, owner)
-    of_job = inherited.get(keys.QUEUE_NAME) if refers_to(controller_of(pod), kinds.BATCH_JOB) else None
+    is_of_job = refers_to(controller_of(pod), kinds.BATCH_JOB)  # no other owner gives the queue
+    chain = [Workload(metadata=ObjectMeta(annotations=inherited), source=JOB.name)] if is_of_job else []
     spec = {
         "minResources": quota.quantities(quota.total([(least, quota.pod_usage(pod["spec"]))])),
         "priorityClassName": pod["spec"].get("priorityClassName"),
-        "queue": given.get(keys.QUEUE_NAME) or of_job or default_queue,
+        "queue": queue_of([given.get(keys.QUEUE_NAME)], chain, default_queue),
         "networkTopology": _topology(given),
     }
     return {"metadata": meta, "spec": {"minMember": least, **without_empty(spec)}, "status": {"phase": "Pending"}}

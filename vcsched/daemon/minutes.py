@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import deque
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.cache.job_states import counts_as_waiting
 from vcsched.daemon.questions.board import main_resource
 from vcsched.daemon.questions.names import shown
 from vcsched.model.job_names import ANOTHER_JOB
@@ -38,6 +39,7 @@ class Minutes:
     """`take` after each session; `answer` between two of them."""
 
     def __init__(self) -> None:
+        self._stopped: set[str] = set()  # keys of the jobs that lack pods and do not wait
         self._kept: deque[Minute] = deque(maxlen=KEPT)
 
     def take(self, cache: SchedulerCache, report: Report) -> None:
@@ -49,13 +51,16 @@ class Minutes:
         if last is not None:
             self._kept.pop()
         cluster_state = cache.cluster_state
+        pending = cluster_state.pending_jobs()
+        if last is None:  # once a minute, since it reads every pending job
+            self._stopped = {key for key, job in pending.items() if not counts_as_waiting(cache, job)}
         column, unit = main_resource(cluster_state)
         self._kept.append(
             Minute(
                 at,
                 round(float(cluster_state.total("used")[column]) / unit, 1),
                 round(float(cluster_state.total("alloc")[column]) / unit, 1),
-                len(cluster_state.pending_jobs()),
+                len(pending) - len(pending.keys() & self._stopped),
                 report.bound + (last.bound if last is not None else 0),
                 report.evicted + (last.evicted if last is not None else 0),
                 round(max(report.seconds * 1e3, last.longest_ms if last is not None else 0.0), 1),

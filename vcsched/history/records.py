@@ -64,6 +64,7 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     evicted: float = 0.0
     checkpoint: float = 0.0
     exit_code: int | None = None  # see `Summary`
+    driver_reason: str = ""  # why its Spark driver has ended
 
 
 class JobRecord(msgspec.Struct, kw_only=True):

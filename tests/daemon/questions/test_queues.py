@@ -37,6 +37,7 @@ def test_each_queue_stands_below_its_parent_with_what_it_lends_and_borrows() -> 
     assert (by_name["vision"]["jobs"], by_name["speech"]["waits"]) == (1, 1)
     table = list(lines(told))
     assert table[-1].split() == ["vision", "1", "0", "4", "2", "-", "-", "borrowed", "2"]
+    assert table[-2].endswith("unused 6")  # only 2 of them are borrowed
 
 
 def test_a_pod_without_requests_that_no_node_takes_waits(world: SessionWorld) -> None:

@@ -8,7 +8,9 @@ from typing import Any
 import msgspec
 import pytest
 
+from tests.workloads import operators
 from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.endings import conditions
 from tests.workloads.operators import everything, indexed, job_set, made
 from tests.workloads.test_captured import Replay
 from vcsched.cli import jobs
@@ -20,6 +22,7 @@ from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
+from vcsched.kube import keys
 from vcsched.simulator.minting import owner_reference
 
 
@@ -149,3 +152,74 @@ def test_a_queue_does_not_count_ended_jobs(world: WorkloadWorld) -> None:
     assert [each.jobs for each in queues(world.cache, world.scheduler, {}).queues] == [1]
     assert board.overview(world.cache, world.scheduler, {})["queues"]["jobs"] == [1]
     assert explain(world.cache, world.scheduler, {"kind": "queue", "key": "default"}).jobs == 1
+
+
+def listed_in(world: WorkloadWorld) -> set[str]:
+    """The lists and counts that have the only job."""
+    world.now += 600
+    world.session(2)
+    asked = world.cache, world.scheduler
+    found = {
+        "running": board.jobs(*asked, {"state": "runs"})["count"],
+        "waiting": board.jobs(*asked, {})["count"],
+        "alert": b"vcsched_longest_wait_seconds{" in world.scheduler.metrics.exposition(),
+    }
+    assert found["waiting"] == sum(each.waits for each in queues(*asked, {}).queues)
+    assert (found["running"], found["waiting"]) == (len(rows(world, state="Running")), len(rows(world, waiting=True)))
+    return {name for name, count in found.items() if count}
+
+
+@pytest.mark.parametrize("size", [1, 2])
+def test_a_job_with_a_failed_pod_is_in_one_list_at_a_time(world: WorkloadWorld, size: int) -> None:
+    world.nodes(1, cpu=size)
+    job, first, *others = everything(made("batch/v1", "Job", "a", indexed(size)))
+    world.create(job, first, *others)
+    first["status"]["phase"] = "Failed"
+    world.create(first)
+    assert (listed_in(world), rows(world)) == ({"running"}, ["Job/a Failing"])
+
+    world.create(operators.pod("retry", operators.template(nodeSelector={"zone": "none"}), job))
+
+    assert (listed_in(world), rows(world)) == ({"waiting", "alert"}, ["Job/a Pending"])
+
+
+@pytest.mark.parametrize("change", [{"status": conditions(Failed=True)}, {"spec": indexed(2) | {"suspend": True}}])
+def test_a_failed_or_suspended_gang_does_not_set_off_the_alert(world: WorkloadWorld, change: dict[str, Any]) -> None:
+    world.nodes(1, cpu=2)
+    job, first, _ = everything(made("batch/v1", "Job", "a", indexed(2)))
+    first["spec"]["nodeName"], first["status"]["phase"] = "n-0", "Running"
+    world.create(job, first)
+    assert listed_in(world) == {"waiting", "alert"}
+
+    world.create(job | change)
+
+    assert listed_in(world) <= {"running"}
+
+
+@pytest.mark.parametrize("size", [1, 2], ids=["generated", "derived"])
+def test_a_deleted_job_is_not_told_to_create_anything(world: WorkloadWorld, size: int) -> None:
+    world.nodes(1, cpu=2)
+    job, *pods = everything(made("batch/v1", "Job", "a", indexed(size)))
+    group = made(keys.SCHEDULING_API, "PodGroup", f"podgroup-{job['metadata']['uid']}", {"minMember": 1}, job)
+    for pod in pods:
+        pod["metadata"]["annotations"][keys.GROUP_NAME] = group["metadata"]["name"]
+    world.create(job, group, *pods)
+
+    world.delete(job)
+    world.delete(group)
+    for pod in pods:
+        pod["metadata"]["deletionTimestamp"] = "2030-01-01T00:00:00Z"
+    world.create(*pods)
+
+    said = [line for line in explained(world, "job").splitlines() if line.startswith("why")]
+    assert (said, listed_in(world)) == (["why    it was deleted or stopped, and its pods are terminating"], set())
+
+
+def test_a_failed_vcjob_has_not_completed_when_its_podgroup_is_gone(world: WorkloadWorld) -> None:
+    world.nodes(1, cpu=2)
+    vcjob = made("batch.volcano.sh/v1alpha1", "Job", "a", {})
+    world.pod("a-0", owner=vcjob, node="n-0", annotations={keys.GROUP_NAME: "a-1f"})["status"]["phase"] = "Failed"
+    world.session()
+
+    assert "it has failed" in explained(world, "job")
+    assert "create it" not in explained(world, "job")

@@ -153,7 +153,7 @@ class DerivedGangs:
         self._deleted.discard(name)
         self._note(workload, regroups=old is None or _without_status(old) != _without_status(workload))
         meta, groups = workload.metadata, self._cache.groups
-        if workload.is_stopped != (meta.uid in groups.stopped_owners):
+        if workload.is_stopped != (meta.uid in groups.stopped_owners) or _state(old) != _state(workload):
             generated = self._cache.cluster_state.jobs.get(f"{meta.namespace}/podgroup-{meta.uid}")
             groups.set_stopped(meta.uid, [generated, *self._readers.get(name, ())], is_stopped=workload.is_stopped)
         if workload.note and (old is None or old.note != workload.note):
@@ -180,6 +180,10 @@ class DerivedGangs:
             self._deleted.discard(name)
             self.workloads.remove(workload)
             self._note(workload, regroups=True)
+
+    def is_deleted(self, workload: Workload) -> bool:
+        """Return whether a known workload is being deleted, or is only kept for its pods."""
+        return workload.metadata.deletion_timestamp is not None or name_of(workload) in self._deleted
 
     def _note(self, workload: Workload, *, regroups: bool) -> None:
         self._last = None
@@ -282,6 +286,10 @@ class DerivedGangs:
         self._cache.cluster_state.touched[job.key] = job
 
 
+def _state(workload: Workload | None) -> str:
+    return workload.summary.state if workload is not None and workload.summary is not None else ""
+
+
 def _existing(job: Job) -> list[Task]:
     return [task for task in job.tasks.values() if not task.is_placeholder]
 
@@ -294,7 +302,7 @@ def describe(derived: Derived, member: Member) -> None:
     derived.names = (derived.name, *(each.metadata.name for each in member.chain))
     if origin is None:
         return
-    shown = next((each for each in member.chain if each.source in ("rayjob", "rayservice", "trainjob")), origin)
+    shown = next((each for each in member.chain if each.source in kinds.WRAPPERS), origin)
     shown = origin if origin.source == kinds.JOB.name else shown
     derived.kind, derived.name = kinds.BY_NAME[shown.source].kind, shown.metadata.name
     if origin.gangs > 1:

@@ -19,7 +19,8 @@ from vcsched.kube.objects import (
     Workload,
 )
 from vcsched.kube.workloads import kinds
-from vcsched.kube.workloads.outline import number_in
+from vcsched.kube.workloads.outline import FieldError, number_in
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import reference_to
 from vcsched.model import generated_group
 from vcsched.model.amounts.resources import quantities
@@ -62,6 +63,11 @@ def leaves(workloads: Workloads, group: Workload, depth: int = 0) -> list[Worklo
     return [leaf for child in children for leaf in leaves(workloads, child, depth + 1)]
 
 
+def chain_of(member: Member, groups: list[Workload]) -> list[Workload]:
+    """Return the objects that a gang inherits from, nearest first. `groups` are its `leaves`, if any."""
+    return [*groups, *member.chain] if len(groups) == 1 else member.chain
+
+
 def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], default_queue: str) -> PodGroup:
     """Return the PodGroup of a job with these existing pods. `groups` are its `leaves`, if any. Raises `Obstacle`."""
     origin = member.origin
@@ -71,7 +77,7 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
         raise Obstacle(text, is_missing=True)
     if origin is not None and origin.flaw:
         raise Obstacle(f"{described(origin)}: {origin.flaw}")
-    chain = [*groups, *member.chain] if len(groups) == 1 else member.chain
+    chain = chain_of(member, groups)
     inherited = {name: text for each in reversed(chain) for name, text in each.metadata.annotations.items()}
     is_group = source is not None and source.family == kinds.GROUPS
     if origin is None:
@@ -80,7 +86,10 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
         minimum, roles = _of_group(origin, groups, tasks[0])
     else:
         minimum, roles = _of_owner(job, origin, chain, inherited, tasks)
-    own = next((each.metadata.annotations.get(keys.QUEUE_NAME) for each in chain[:1] if is_group), None)
+    try:
+        queue = queue_of([task.pod.metadata.annotations.get(keys.QUEUE_NAME) for task in tasks], chain, default_queue)
+    except FieldError as error:
+        raise Obstacle(str(error)) from None
     first = min(tasks, key=lambda task: task.created).pod.metadata
     is_shared = origin is None or job.name.count(":") > 2  # one object, several gangs
     meta = origin.metadata if origin is not None and not is_shared else first
@@ -100,7 +109,7 @@ def derive(job: Job, tasks: list[Task], member: Member, groups: list[Workload], 
         spec=PodGroupSpec(
             min_member=max(1, minimum),
             min_task_member=roles if len({*roles, *(task.role for task in tasks)}) > 1 else {},
-            queue=own or _queue_of_pods(tasks) or inherited.get(keys.QUEUE_NAME) or default_queue,
+            queue=queue,
             priority_class_name=next((each.priority_class for each in chain if each.priority_class), "")
             or _priority_class_of(tasks),
             min_resources=stated or _min_resources(job, max(1, minimum), roles),
@@ -138,13 +147,6 @@ def _number(meta: ObjectMeta, annotation: str, kind: str) -> int:
         where = f"{kind} {meta.namespace}/{meta.name}: annotation {annotation}"
         raise Obstacle(f'{where} is "{text[:60]}"; write a whole number of pods, 0 or more')
     return number
-
-
-def _queue_of_pods(tasks: list[Task]) -> str:
-    named = sorted({task.pod.metadata.annotations.get(keys.QUEUE_NAME, "") for task in tasks} - {""})
-    if len(named) > 1:
-        raise Obstacle(f"its pods name the queues {named[0]} and {named[1]} in {keys.QUEUE_NAME}; name one")
-    return named[0] if named else ""
 
 
 def _of_group(origin: Workload, groups: list[Workload], task: Task) -> tuple[int, dict[str, int]]:

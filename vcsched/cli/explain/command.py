@@ -12,6 +12,7 @@ from vcsched.cli.explain import node, pod, podgroup, queue, waiting
 from vcsched.cli.explain.timeline import find_timeline, show_timeline
 from vcsched.cli.targets import TARGET, Target, answer_about, target
 
+_ENDED = ("Failed", "Completed", "Cancelled")
 _SHOWN = {"pod": pod.lines, "queue": queue.lines, "node": node.lines}
 
 
@@ -64,10 +65,10 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
         return
     job = (answer.get("group") or {}) if about.kind == "pod" else answer
     is_whole = about.kind != "pod" or job.get("kind") == "Pod"
-    if is_whole and job.get("state") in ("Failed", "Completed") and output in ("table", "wide"):
+    if is_whole and job.get("state") in _ENDED and output in ("table", "wide"):
         with suppress(click.ClickException):
             timeline = find_timeline(Target("job", job["name"], job["kind"]), namespace, daemon, token)
-            if timeline["job"]["state"] == job["state"]:  # the history may lag behind
+            if timeline["job"]["state"] in _ENDED:  # the history may lag behind, but only it reads a vcjob's phase
                 show_timeline(timeline, output)
                 return
     show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))

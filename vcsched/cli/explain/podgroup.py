@@ -16,8 +16,6 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     head += f"  {answer['state']}" if answer.get("trouble") else f"  phase {answer['phase']}"
     if answer["ageSeconds"] is not None:
         head += f"  since {words.age(answer['ageSeconds'])}"
-    if answer["inCacheOnly"] and answer["gang"]["statuses"]:
-        head += "  (pods without a PodGroup object)"
     shown = [
         head,
         words.gang(answer["gang"]),

@@ -13,13 +13,13 @@ import msgspec
 
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
-from vcsched.cli.workloads import POD, VCJOB, Found, end_of
+from vcsched.cli.workloads import POD, VCJOB, Found
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, ObjectMeta, Pod
 from vcsched.kube.printable import printable
-from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads import kinds, status
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 from vcsched.model.topology.ranks import rank_of
 
@@ -27,6 +27,7 @@ POLL_S = 1.0
 """The time between two lists of up to 100 pods. It grows with their number."""
 OUTAGE_S = 120.0
 """Requests are retried for so long."""
+_ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "was cancelled"}
 
 
 def rank(pod: Obj) -> int | None:
@@ -41,7 +42,7 @@ def say(message: str) -> None:
 
 
 class Progress:
-    """A job as of the last `refresh`. `end` is "" until it is "completed", "failed" or "was deleted"."""
+    """A job as of the last `refresh`. `end` is "" until it is one of `_ENDS` or "was deleted"."""
 
     def __init__(self, client: Client, found: Found, only_rank: int | None = None) -> None:
         self.client, self.found, self.only_rank = client, found, only_rank
@@ -73,10 +74,12 @@ class Progress:
         if at(obj, "metadata.uid") != self.obj["metadata"]["uid"]:
             self.end = "was deleted"
             return
-        self.obj, self.end = obj, end_of(obj)
+        said = source.status_of(obj)
+        self.obj, self.end = obj, "" if said.is_early else _ENDS.get(said.state, "")
         pods = [obj] if source is POD else await self._list_pods()
         if (has_only_pods or source in GROUPS) and not self.end:  # only Volcano's PodGroups have a phase for the end
-            phases = {text(pod, "status.phase") for pod in pods}
+            drivers = [pod for pod in pods if status.is_driver(mapping(pod, "metadata.labels"))]
+            phases = {text(pod, "status.phase") for pod in drivers or pods}
             if phases == {"Succeeded"} or (has_only_pods and phases <= {"Succeeded", "Failed"}):
                 self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
         self.pods = [pod for pod in pods if self.only_rank is None or rank(pod) == self.only_rank]
@@ -90,7 +93,7 @@ class Progress:
             self._said = why
 
     async def _why(self) -> str:
-        if at(self.obj, self.found.source.suspend) or at(self.obj, "status.state.phase") == "Aborted":
+        if self.found.source.status_of(self.obj).state == status.SUSPENDED:
             return "it is suspended"
         if not self.pods:
             which = "" if self.only_rank is None else f" of rank {self.only_rank}"

@@ -41,7 +41,7 @@ def show_history(daemon: str, token: str, output: str, query: dict[str, str], li
 
 
 def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Give open records the scheduler's state and reason. Return a record for each live job that has none.
+    """Give open records the scheduler's queue, state and reason. Return a record for each live job that has none.
 
     Names are used again, so a live job is that of an ended record only if it existed before that end.
     """
@@ -52,7 +52,7 @@ def _update(records: list[dict[str, Any]], live: list[dict[str, Any]]) -> list[d
         why, created = job.get("trouble") or job["why"] or {}, time.time() - (job["ageSeconds"] or 0)
         present = {"state": job["state"], "reason": why.get("stage", ""), "message": why.get("sentence", "")}
         if record is not None and record["ended"] is None:
-            record |= present
+            record |= present | {"queue": job["queue"] or record["queue"]}
         elif record is None or (job["state"] not in ENDED and created > record["ended"] - _ROUNDING_S):
             same = {key: job[key] for key in ("namespace", "kind", "name", "queue", "priority", "pods")}
             unrecorded.append(_UNRECORDED | same | present | {"submitted": created})

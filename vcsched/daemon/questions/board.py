@@ -11,10 +11,11 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.job_states import counts_as_running
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
-from vcsched.daemon.questions.states import SUSPENDED, count_live, state_of, trouble_of
+from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
 from vcsched.framework import reasons
 from vcsched.model import readiness
@@ -42,7 +43,9 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
     )
     at = {queue.name: number for number, queue in enumerate(queues)}
     waits, why = Counter[str](), Counter[str]()
-    for job in all_waiting(cache):
+    waiting = all_waiting(cache)
+    live = jobs_by_queue(cache, waiting)
+    for job in waiting:
         waits[job.queue_name] += 1
         why[_stage(cache, scheduler, job)] += 1
     if flaws := unreadable(cache):
@@ -72,7 +75,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         "queues": {
             "name": [queue.name for queue in queues],
             "parent": [at.get(queue.obj.spec.parent, -1) for queue in queues],
-            "jobs": [count_live(cache, queue.jobs.values()) for queue in queues],
+            "jobs": [live[queue.name] for queue in queues],
             "waits": [waits[queue.name] for queue in queues],
             **columns,
         },
@@ -108,7 +111,7 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
 
 def _in_state(cache: SchedulerCache, args: Mapping[str, Any]) -> Iterable[Job]:
     if args.get("state") == "runs":
-        return [job for job in cache.cluster_state.attached.values() if readiness.holding(job.counts)]
+        return [job for job in cache.cluster_state.attached.values() if counts_as_running(cache, job)]
     if args.get("state") == "suspended":
         with_group = [job for job in cache.cluster_state.jobs.values() if state_of(cache, job) == SUSPENDED]
         return with_group + podless(cache, (SUSPENDED,), "", args.get("vcjobs", ()))

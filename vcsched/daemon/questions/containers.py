@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Trouble
-from vcsched.daemon.questions.states import FAILED, FAILING
+from vcsched.daemon.questions.states import ENDED, FAILING
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 
@@ -69,7 +69,7 @@ def _completed(read: Read, namespace: str, state: str, trouble: Trouble) -> tupl
     if reason:
         said = f"pod {trouble.pod}: {reason}" + (f", {detail[:_LONGEST_MESSAGE]}" if detail else "")
         trouble = Trouble(reason, f"{trouble.sentence}; {said}", trouble.pod)
-    return FAILING if has_crashed and state != FAILED else state, trouble
+    return FAILING if has_crashed and state not in ENDED else state, trouble
 
 
 def _cause(status: Obj) -> tuple[str, str, bool]:

@@ -10,7 +10,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
-from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
+from vcsched.daemon.questions.states import is_stopped, progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import age, obstacle, reason, with_turn
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
@@ -32,6 +32,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         job = podless_job(cache, args)
     if job is None:
         return None
+    lacks_nothing = job.has_started() and is_stopped(cache, job)  # not even the PodGroup that went at its end
     return AboutPodGroup(
         pod_group=job.key,
         kind=kind_and_name(job)[0],
@@ -45,7 +46,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         phase=job.phase or "Pending",
         age_seconds=age(cache, job.created),
         gang=_gang(job),
-        why=reason(with_turn(scheduler, job, obstacle(cache, scheduler.compat, job))),
+        why=None if lacks_nothing else reason(with_turn(scheduler, job, obstacle(cache, scheduler.compat, job))),
         nodes=_nodes(scheduler, job),
         reservation=_reservation(job, cache.clock()),
         queue_usage=usage(cache, scheduler, job.queue, args.get("hidden", ()), job.namespace)

@@ -8,13 +8,15 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.job_states import summary_for
 from vcsched.daemon.questions.states import PENDING, STOPPED, SUSPENDED
-from vcsched.kube import keys
 from vcsched.kube.objects import ObjectMeta, PodGroup, Workload
-from vcsched.kube.workloads.kinds import BY_NAME
+from vcsched.kube.workloads.kinds import BY_NAME, is_job
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import reference_to
 from vcsched.model.derived import Derived
 from vcsched.model.job import Job
+from vcsched.model.namespace_queues import queue_name
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -33,12 +35,12 @@ def podless(
         uid: each
         for uid, each in ({} if cache.options.shard else cache.derived.workloads.by_uid).items()
         if each.summary is not None
-        and (each.summary.state or PENDING) in states
+        and ((summary_for(cache, each) or each.summary).state or PENDING) in states
         and each.summary.scheduler in cache.options.scheduler_names
         and namespace in ("", each.metadata.namespace)
         and _key(each) not in jobs  # these two spare most workloads the search below
         and f"{each.metadata.namespace}/podgroup-{uid}" not in jobs
-        and not any(owner.summary for owner in _owners(cache, each.metadata))
+        and not any(map(is_job, _owners(cache, each.metadata)))
     }
     namespaces = {each.metadata.namespace for each in found.values()}
     for job in jobs.values() if found else ():
@@ -81,11 +83,14 @@ def _job(cache: SchedulerCache, workload: Workload) -> Job:
     job.derived = derived = Derived()
     derived.kind, derived.name = BY_NAME[shown.source].kind, shown.metadata.name
     derived.names, derived.labels = (meta.name, derived.name), chain[-1].metadata.labels
-    queues = [workload.summary.queue, *(each.metadata.annotations.get(keys.QUEUE_NAME) for each in chain)]
-    job.queue_name = next(filter(None, queues), cache.groups.default_queue(meta.namespace))
+    job.queue_name = _queue(cache, meta, workload.summary.queue, chain)
     job.min_available = workload.size
     job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
     return job
+
+
+def _queue(cache: SchedulerCache, meta: ObjectMeta, of_pods: str, chain: list[Workload]) -> str:
+    return queue_name(queue_of([of_pods], chain, cache.groups.default_queue(meta.namespace)), meta.namespace)
 
 
 def _of_vcjobs(cache: SchedulerCache, vcjobs: Iterable[Vcjob]) -> Iterator[Job]:
@@ -97,7 +102,7 @@ def _of_vcjobs(cache: SchedulerCache, vcjobs: Iterable[Vcjob]) -> Iterator[Job]:
             job.obj, job.phase = PodGroup(metadata=ObjectMeta()), SUSPENDED
             job.derived = derived = Derived()
             derived.kind, derived.name, derived.names, derived.labels = "vcjob", meta.name, (meta.name,), meta.labels
-            job.queue_name = each.spec.queue or cache.groups.default_queue(meta.namespace)
+            job.queue_name = _queue(cache, meta, each.spec.queue, [])
             job.min_available = each.status.min_available
             job.created = meta.creation_timestamp.timestamp() if meta.creation_timestamp else 0.0
             yield job

@@ -12,7 +12,7 @@ from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
-from vcsched.daemon.questions.states import count_live
+from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
@@ -32,7 +32,8 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
     if not total.get(name):
         return None
     column, cluster_state = cache.cluster_state.space.index[name], cache.cluster_state
-    waits = Counter([job.queue_name for job in all_waiting(cache)])
+    waiting = all_waiting(cache)
+    waits, live = Counter([job.queue_name for job in waiting]), jobs_by_queue(cache, waiting)
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
     return Queues(
         resource=name,
@@ -42,7 +43,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
                 queue.name,
                 depth,
                 waits[queue.name],
-                count_live(cache, queue.jobs.values()),
+                live[queue.name],
                 state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
                 **_amounts(scheduler, queue, name, column, written),
             )

@@ -139,7 +139,7 @@ class Helps(Answer):
 
 
 class AboutPodGroup(Versioned):
-    """`explain` of a PodGroup or job. `inCacheOnly`: its pods have no PodGroup. `kind`, `name`: of its workload.
+    """`explain` of a PodGroup or job. `inCacheOnly`: no PodGroup defines it. `kind`, `name`: of its workload.
     `batchJob`: the batch/v1 Job that owns the pods, if any. `warnings`: what may harm the job later.
     `domain`: the topology domain of its placed pods. `devices`: how many devices its claims hold, by driver.
     `progress`: how many tasks of an array have ended."""
@@ -274,7 +274,8 @@ class AboutNode(Versioned):
 
 
 class Share(Answer, omit_defaults=True):
-    """A queue, so deep in the tree; what it has none of is left out, and so is the `state` Open."""
+    """A queue, so deep in the tree; what it has none of is left out, and so is the `state` Open.
+    `lent`: the part of its share that it does not use, whether or not another queue borrows it."""
 
     name: str
     depth: int

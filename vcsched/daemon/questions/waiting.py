@@ -7,9 +7,10 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.job_states import counts_as_waiting
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
-from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of
+from vcsched.daemon.questions.states import PENDING, trouble_of
 from vcsched.framework import reasons
 from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
 from vcsched.model import readiness
@@ -44,7 +45,7 @@ def all_waiting(cache: SchedulerCache) -> list[Job]:
     and of the `unreadable` ones."""
     jobs, pending = cache.cluster_state.jobs, cache.cluster_state.pending_jobs()
     held = [jobs[key] for key in cache.binder.volume_binds.jobs() if key in jobs and key not in pending]
-    active = [job for job in pending.values() if not is_stopped(cache, job)]
+    active = [job for job in pending.values() if counts_as_waiting(cache, job)]
     return [*active, *waiting_of(cache, held), *podless(cache, (PENDING,))]
 
 
@@ -72,7 +73,9 @@ def namespaces(cache: SchedulerCache, _: Scheduler, __: Mapping[str, Any]) -> li
 def waiting_of(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
     """Those of these jobs that wait for room, for pods or for volumes."""
     held = cache.binder.volume_binds
-    return [job for job in jobs if (job.is_waiting() and not is_stopped(cache, job)) or (held and held.told(job.key))]
+    return [
+        job for job in jobs if (job.is_waiting() and counts_as_waiting(cache, job)) or (held and held.told(job.key))
+    ]
 
 
 def listed(

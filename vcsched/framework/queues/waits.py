@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING
 
+from vcsched.cache.job_states import counts_as_waiting
 from vcsched.framework import reasons
 
 if TYPE_CHECKING:
@@ -20,7 +21,7 @@ def note(ssn: Session, job: Job) -> None:
     behind scheduling gates does not count."""
     said, waiting = job.verdict, ssn.metrics.waiting
     stage = said.obstacle.partition(":")[0] if said is not None else ""
-    if job.is_ready() or job.phase == "Completed" or stage in ("", "gated"):
+    if job.is_ready() or job.phase == "Completed" or stage in ("", "gated") or not counts_as_waiting(ssn.cache, job):
         waiting.over(job.key)
         return
     waiting.waits(job.key, job.queue_name, stage, ssn.now if job.whole_with else job.created)

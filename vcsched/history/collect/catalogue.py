@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
-from vcsched.history.collect.objects import Owner
+from vcsched.history.collect.objects import Vcjob
 from vcsched.kube.objects import KINDS, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
@@ -22,7 +22,7 @@ class Catalogue:
         self.workloads = Workloads(gangs_from)
         self.by_uid: dict[str, Object] = {}
         self.restricted_queues: set[str] = set()  # uids; while there are any, the scheduler records queues on pods
-        self._owners: dict[str, Summary] = {}
+        self._vcjobs: dict[str, Summary] = {}
         self._by_key: dict[tuple[type, str], Any] = {}
 
     def add(self, obj: Object) -> None:
@@ -31,8 +31,8 @@ class Catalogue:
         self.restricted_queues.discard(obj.metadata.uid)
         if isinstance(obj, Queue) and is_restricted(obj):
             self.restricted_queues.add(obj.metadata.uid)
-        if isinstance(obj, Owner):
-            self._owners[obj.metadata.uid] = obj.summary
+        if isinstance(obj, Vcjob):
+            self._vcjobs[obj.metadata.uid] = obj.summary
         elif isinstance(obj, Workload):
             self.workloads.add(obj)
         elif not isinstance(obj, ReplicaSet | StatefulSet):
@@ -44,7 +44,7 @@ class Catalogue:
 
     def remove(self, uid: str) -> None:
         """Forget an object, but not a successor of the same name."""
-        self._owners.pop(uid, None)
+        self._vcjobs.pop(uid, None)
         self.restricted_queues.discard(uid)
         if (workload := self.workloads.by_uid.get(uid)) is not None:
             self.workloads.remove(workload)
@@ -58,7 +58,7 @@ class Catalogue:
     def summary(self, uid: str) -> Summary | None:
         """Return what an owner says about its state; None if it is gone, or of a kind that says nothing."""
         workload = self.workloads.by_uid.get(uid)
-        return self._owners.get(uid) or (workload.summary if workload is not None else None)
+        return self._vcjobs.get(uid) or (workload.summary if workload is not None else None)
 
     def controllers(self, obj: Object) -> list[Workload]:
         """Return the known controller of an object and its controllers, upwards."""

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from vcsched.cache.derived.gangs import describe
 from vcsched.cache.derived.membership import Member, name_of
+from vcsched.cache.derived.podgroup import Obstacle, chain_of, leaves
 from vcsched.history.collect.catalogue import Catalogue, controller_uid
 from vcsched.kube import keys
 from vcsched.kube.objects import Namespace, Object, Pod, PodGroup, PriorityClass, Workload
 from vcsched.kube.workloads import kinds
 from vcsched.kube.workloads.outline import number_in
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import has_podgroup, is_generated
 from vcsched.model import podflags
 from vcsched.model.derived import Derived
@@ -57,14 +60,14 @@ def of_pod(known: Catalogue, pod: Pod) -> Identity | None:
         found = Identity(podflags.job_key(pod), "PodGroup", meta.annotations[keys.GROUP_NAME], queue)
     else:  # also the pods of an ended vcjob, whose PodGroup is deleted
         queue = queue or (meta.annotations.get(keys.JOB_QUEUE_NAME, "") if has_podgroup(meta) else "")
-        queue = queue or _queue_of_namespace(known, meta.namespace)
+        queue = queue_of([queue], (), _queue_of_namespace(known, meta.namespace))
         found = Identity(controller_uid(pod) or meta.uid, *named_after("Pod", meta), queue)
     if not has_podgroup(meta):
         stated = meta.annotations.get(keys.GROUP_MIN_MEMBER) or meta.annotations.get(keys.KUEUE_GROUP_SIZE, "")
         found.min_member = number_in(stated) or found.min_member
     found.role = member.role if member is not None else podflags.role(pod)
     found.priority = found.priority or pod.spec.priority or 0
-    found.anchors += [each.metadata.uid for each in known.controllers(pod) if each.summary][-1:]
+    found.anchors += [each.metadata.uid for each in known.controllers(pod) if kinds.is_job(each)][-1:]
     return _completed(known, found, pod)
 
 
@@ -74,7 +77,7 @@ def without_pods(known: Catalogue, obj: Object, scheduler_names: tuple[str, ...]
         return _completed(known, _of_group(known, obj), obj)
     if isinstance(obj, Workload) and obj.summary is not None and obj.summary.scheduler in scheduler_names:
         owners = known.controllers(obj)
-        if not any(each.summary for each in owners):
+        if not any(map(kinds.is_job, owners)):
             member = Member("", "", name_of(obj), obj, [obj, *owners])
             return _completed(known, _derived(known, member, obj.summary.queue), obj)
     return None
@@ -90,10 +93,11 @@ def _of_group(known: Catalogue, group: PodGroup) -> Identity:
 
 def _derived(known: Catalogue, member: Member, queue_of_pod: str) -> Identity:
     describe(derived := Derived(), member)
-    origin, queues = member.origin, [each.metadata.annotations.get(keys.QUEUE_NAME) for each in member.chain]
-    is_group = origin is not None and kinds.BY_NAME[origin.source].family == kinds.GROUPS
-    queues.insert(1 if is_group else 0, queue_of_pod)
-    queue = next(filter(None, queues), "") or _queue_of_namespace(known, member.name[1])
+    origin, groups = member.origin, []
+    if origin is not None and origin.source == kinds.COMPOSITE.name:
+        with suppress(Obstacle):
+            groups = leaves(known.workloads, origin)
+    queue = queue_of([queue_of_pod], chain_of(member, groups), _queue_of_namespace(known, member.name[1]))
     found = Identity(member.key, derived.kind, derived.name, queue, labels=derived.labels)
     if origin is not None and derived.about is not None:
         found.min_member, found.priority = origin.minimum, _priority(known, origin.priority_class)

@@ -91,12 +91,16 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
         return RUNNING if has_task_ended or progress.last_reason == COMPLETED else PENDING
     if progress.owner:
         return ""
+    if progress.driver_reason:
+        return _STATE_AFTER.get(progress.driver_reason, FAILED)
     if progress.succeeded >= job.min_member:
         return COMPLETED
     if progress.failure is not None and progress.failure.at >= progress.last_start and progress.last_reason != DELETED:
         return FAILED
     if progress.last_reason in ("", EVICTED) and progress.key in progress.anchors:
         return COMPLETED if group is not None and group.status.phase == COMPLETED else PENDING
+    if progress.last_reason == DELETED and group is not None and group.metadata.uid == progress.key:
+        return CANCELLED if group.status.phase == COMPLETED else PENDING  # the scheduler waits for new pods
     if not progress.last_reason:
         return PENDING if group is not None and not pods else ""
     return _STATE_AFTER.get(progress.last_reason, FAILED)
@@ -115,7 +119,7 @@ def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
         job.reason, job.exit_code = failure.reason, failure.exit_code
         job.message = f"pod {failure.pod} {_FAILURES.get(failure.reason, f'failed with {failure.reason}')}"
         job.message += f" (exit code {failure.exit_code})" if failure.exit_code else ""
-    elif progress.last_reason == EVICTED:
+    elif EVICTED in (progress.last_reason, progress.driver_reason):
         job.reason, job.message = EVICTED, "it was evicted and not restarted"
     else:
         job.reason, job.message = as_text(summary.reason), as_text(summary.message)

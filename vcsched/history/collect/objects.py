@@ -1,18 +1,15 @@
-"""The fields that the history reads beyond the scheduler's: how containers, vcjobs and RayJobs have ended."""
+"""The fields that the history reads beyond the scheduler's: how containers and vcjobs have ended."""
 
 from __future__ import annotations
 
 from datetime import datetime
 from typing import Any
 
-from vcsched.history.answers import CANCELLED, COMPLETED, FAILED, SUSPENDED
 from vcsched.kube.objects import Object, pod
 from vcsched.kube.objects.base import Wire, part
 from vcsched.kube.objects.workload import Summary
-from vcsched.kube.workloads.outline import mapping, text
-
-_STATES = {"Completed": COMPLETED, "Failed": FAILED, "Terminated": CANCELLED, "Aborted": SUSPENDED}
-_STATES |= {"SUCCEEDED": COMPLETED, "FAILED": FAILED, "STOPPED": CANCELLED, "Suspended": SUSPENDED}  # of Ray
+from vcsched.kube.workloads.status import vcjob
+from vcsched.kube.workloads.summary import summary_of
 
 
 class Terminated(Wire, frozen=True, kw_only=True):
@@ -52,22 +49,16 @@ class DetailedPod(pod.Pod, frozen=True, kw_only=True):
         return next((each for each in self.status.conditions if (each.type, each.status) == (kind, status)), None)
 
 
-class Owner(Object, frozen=True, kw_only=True):
-    """A vcjob or a RayJob. They state a phase instead of conditions."""
+class Vcjob(Object, frozen=True, kw_only=True):
+    """A vcjob with its status. It is no `Workload`, since it has a PodGroup."""
 
     status: dict[str, Any] | None = None
 
     @property
     def summary(self) -> Summary:
         """Its state, as a `Workload` has it."""
-        state = mapping(self.status, "state") or self.status
-        phases = [text(state, field) for field in ("phase", "jobDeploymentStatus", "jobStatus")]
-        return Summary(
-            state=next((_STATES[phase] for phase in phases if phase in _STATES), ""),
-            reason=text(state, "reason"),
-            message=text(self.status, "state.message"),  # that of a RayJob quotes its log
-            ended=text(state, "lastTransitionTime") or text(state, "endTime"),
-        )
+        obj = {"status": self.status}
+        return summary_of(obj, vcjob(obj), "", [])
 
 
 def seconds(time: datetime | None, otherwise: float) -> float:

@@ -13,6 +13,7 @@ from vcsched.history.records import DELETED, EVICTED, OPEN, Failure, JobRecord, 
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition
 from vcsched.kube.printable import printable
+from vcsched.kube.workloads.status import is_driver
 from vcsched.model import podflags
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.requests import pod_request
@@ -48,6 +49,7 @@ class TrackedPod:
         self.is_leaving = False  # it has ended or is being deleted
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
+        self._is_driver = False
         self._checkpoint = self._disrupted = 0.0
 
     @property
@@ -63,7 +65,7 @@ class TrackedPod:
         has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
         self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
         self._is_stopped |= podflags.was_stopped(pod) or (is_deleted and not has_ended)
-        self.queue = podflags.charged_queue(pod)
+        self.queue, self._is_driver = podflags.charged_queue(pod), is_driver(pod.metadata.labels)
         if self.run is None and _is_on_node(pod):
             self._start(pod, now)
         self._measure(pod, known)
@@ -88,6 +90,8 @@ class TrackedPod:
             at = run.ended = max(at, run.started)
             reason = run.reason = EVICTED if run.cause and reason != COMPLETED else reason
             progress.succeeded += reason == COMPLETED
+            if self._is_driver:
+                progress.driver_reason = reason
             if reason == EVICTED:
                 marked = max(run.started, min(at, self._disrupted or at))
                 if run.started > progress.evicted or abs(marked - progress.evicted) > _ONE_EVICTION_S:

@@ -21,6 +21,7 @@ from vcsched.history.records import DELETED, Batch, JobRecord, Progress
 from vcsched.history.settings import Settings
 from vcsched.kube.link import Deleted, Inbound, Upsert
 from vcsched.kube.objects import Node, Object, PodGroup, Queue, key_of
+from vcsched.kube.workloads import kinds
 from vcsched.model.namespace_queues import queue_name
 
 log = logging.getLogger(__name__)
@@ -98,7 +99,7 @@ class Tracker:
             self._discard_if_unused(old.job.progress.key)
         self._pods[uid] = self._members[found.key][uid] = TrackedPod(job, as_text(found.role))
         for owner_of_pod in self._known.controllers(pod):
-            if owner_of_pod.summary is not None:
+            if kinds.is_job(owner_of_pod):
                 self._discard_if_unused(owner_of_pod.metadata.uid)
 
     def _take_owner(self, obj: Object, now: float) -> None:

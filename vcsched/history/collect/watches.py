@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from vcsched.history.collect.objects import DetailedPod, Owner
+from vcsched.history.collect.objects import DetailedPod, Vcjob
 from vcsched.history.settings import Settings
 from vcsched.kube import objects
 from vcsched.kube.http.client import Client
@@ -18,7 +18,7 @@ from vcsched.kube.objects import KINDS
 from vcsched.kube.settings import IOSettings
 from vcsched.kube.watch.reflector import Reflector
 from vcsched.kube.watch.workloads import WorkloadWatches
-from vcsched.kube.workloads.kinds import BY_NAME, OWNERS
+from vcsched.kube.workloads.kinds import OWNERS
 
 log = logging.getLogger(__name__)
 
@@ -26,7 +26,6 @@ _PLAIN: tuple[type[objects.Object], ...] = (
     objects.PodGroup, objects.Queue, objects.Node, objects.Namespace, objects.PriorityClass, objects.ResourceClaim,
     objects.ReplicaSet, objects.StatefulSet,
 )  # fmt: skip
-_OWNERS = KINDS[objects.VolcanoJob], BY_NAME["rayjob"].resource("v1")
 
 
 class Watches:
@@ -46,7 +45,7 @@ class Watches:
         self._workloads = WorkloadWatches(client, self.link, kinds, lambda each: self._follow(each.run()))
         self._reflectors: list[Reflector[Any]] = [
             Reflector(client, DetailedPod, self._put, self._is_ours, vital=True, resource=KINDS[objects.Pod]),
-            *(Reflector(client, Owner, self._put, resource=resource) for resource in _OWNERS),
+            Reflector(client, Vcjob, self._put, resource=KINDS[objects.VolcanoJob]),
         ]
         for each in self._reflectors:
             each.known.decode = msgspec.json.Decoder(each.kind).decode

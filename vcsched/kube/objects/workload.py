@@ -42,7 +42,7 @@ class Role(Wire, frozen=True, kw_only=True):
 
 
 class Summary(Wire, frozen=True, kw_only=True):
-    """What answers need of an owner that runs to an end. `state` is Suspended, Failed, Completed or "", and `message`
+    """What answers need of an owner that runs to an end. `state` is that of `workloads.status`, and `message`
     says why it failed. `scheduler` is "" if no pods are to be expected here."""
 
     state: str = ""

@@ -1,6 +1,6 @@
 """The kinds that gangs are derived from, and how an object of each becomes a `Workload`.
 
-A new kind is a line in `SOURCES`, a rule in `owners`, and a rule in `deploy/rbac.yaml`.
+A new kind is a line in `SOURCES`, a rule in `owners`, a reader in `status`, and a rule in `deploy/rbac.yaml`.
 """
 
 from __future__ import annotations
@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from vcsched.kube import keys
 from vcsched.kube.objects import Object, ObjectMeta, Resource, Workload
 from vcsched.kube.objects.workload import Role
-from vcsched.kube.workloads import groups, owners
-from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, items, text
+from vcsched.kube.workloads import groups, owners, status
+from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, text
 from vcsched.kube.workloads.spark import spark_template
 from vcsched.kube.workloads.summary import summary_of
 
@@ -31,6 +31,7 @@ class Source(NamedTuple):
 
     A kind with the rule `plain` forms no gang itself. `label` is the pod label that names the object, for kinds that
     controller references do not lead to. `role_label` names a pod's role. `suspend` is the field that stops its pods.
+    A kind with a `reader` reports its own state; the jobs of any other end with their pods.
     """
 
     name: str
@@ -43,18 +44,28 @@ class Source(NamedTuple):
     role_label: str = ""
     suspend: str = ""
     family: str = OWNERS
+    reader: Callable[[Obj], status.Status] | None = None
 
     def resource(self, version: str) -> Resource:
         return Resource(self.group, version, self.plural, True, self.kind)
 
+    def status_of(self, obj: Obj) -> status.Status:
+        """Return whether an object of this kind has ended or is suspended."""
+        found = (self.reader or status.by_convention)(obj)
+        return found if found.state else status.Status(status.SUSPENDED if at(obj, self.suspend) else "")
 
-def _owner(kind: str, group: str, versions: str, rule: Callable[[Obj], Outline] = owners.plain, **more: str) -> Source:
+
+def _owner(kind: str, group: str, versions: str, rule: Callable[[Obj], Outline] = owners.plain, **more: Any) -> Source:
     return Source(kind.lower(), kind, group, tuple(versions.split()), f"{kind.lower()}s", rule, **more)
+
+
+def _job(kind: str, group: str, versions: str, rule: Callable[[Obj], Outline] = owners.plain, **more: Any) -> Source:
+    return _owner(kind, group, versions, rule, **{"suspend": _SUSPEND, "reader": status.by_conditions, **more})
 
 
 def _kubeflow(kind: str, versions: str = "v1", role_label: str = keys.KUBEFLOW_REPLICA_TYPE) -> Source:
     rule = owners.kubeflow_job
-    return _owner(kind, "kubeflow.org", versions, rule, role_label=role_label, suspend="spec.runPolicy.suspend")
+    return _job(kind, "kubeflow.org", versions, rule, role_label=role_label, suspend="spec.runPolicy.suspend")
 
 
 RAY = "ray.io"
@@ -67,26 +78,28 @@ WORKLOAD = Source("wkl", "Workload", _K8S, ("v1alpha1",), "workloads", groups.wo
 PLUGINS_GROUP = Source(
     "spl", "PodGroup", "scheduling.x-k8s.io", ("v1alpha1",), "podgroups", groups.plugins_group, family=GROUPS
 )
-JOB = _owner("Job", "batch", "v1", owners.job, suspend=_SUSPEND)
-JOB_SET = _owner("JobSet", "jobset.x-k8s.io", "v1alpha2", owners.job_set, role_label=keys.JOBSET_ROLE, suspend=_SUSPEND)
+JOB = _job("Job", "batch", "v1", owners.job)
+JOB_SET = _job("JobSet", "jobset.x-k8s.io", "v1alpha2", owners.job_set, role_label=keys.JOBSET_ROLE)
 LEADER_WORKER_SET = _owner(
     "LeaderWorkerSet", "leaderworkerset.x-k8s.io", "v1", owners.leader_worker_set, label=keys.LWS_NAME
 )
-SPARK = _owner(
+SPARK = _job(
     "SparkApplication",
     "sparkoperator.k8s.io",
     "v1beta2",
     owners.spark_application,
     label=keys.SPARK_APPLICATION,
     role_label=keys.SPARK_ROLE,
-    suspend=_SUSPEND,
+    reader=status.spark_application,
 )
 STEPS = (
-    _owner("Workflow", "argoproj.io", "v1alpha1", suspend=_SUSPEND),
-    _owner("TaskRun", "tekton.dev", "v1 v1beta1"),
-    _owner("PipelineRun", "tekton.dev", "v1 v1beta1"),
+    _job("Workflow", "argoproj.io", "v1alpha1", reader=status.workflow),
+    _owner("TaskRun", "tekton.dev", "v1 v1beta1", reader=status.tekton_run),
+    _owner("PipelineRun", "tekton.dev", "v1 v1beta1", reader=status.tekton_run),
 )
 """Kinds of which each pod is a job of its own."""
+WRAPPERS = ("rayjob", "rayservice", "trainjob")
+"""Names of the kinds that stand for the RayCluster or JobSet that they create."""
 
 SOURCES: tuple[Source, ...] = (
     POD_GROUP,
@@ -98,9 +111,9 @@ SOURCES: tuple[Source, ...] = (
     JOB_SET,
     *(_kubeflow(kind) for kind in ("PyTorchJob", "TFJob", "XGBoostJob", "JAXJob", "PaddleJob")),
     _kubeflow("MPIJob", "v2beta1 v1", keys.KUBEFLOW_JOB_ROLE),
-    _owner("TrainJob", "trainer.kubeflow.org", "v1alpha1", suspend=_SUSPEND),
-    _owner("RayCluster", RAY, "v1 v1alpha1", owners.ray_cluster, role_label=keys.RAY_GROUP, suspend=_SUSPEND),
-    _owner("RayJob", RAY, "v1 v1alpha1", suspend=_SUSPEND),
+    _job("TrainJob", "trainer.kubeflow.org", "v1alpha1"),
+    _job("RayCluster", RAY, "v1 v1alpha1", owners.ray_cluster, role_label=keys.RAY_GROUP),
+    _job("RayJob", RAY, "v1 v1alpha1", reader=status.ray_job),
     _owner("RayService", RAY, "v1 v1alpha1"),
     # A PodGang may span LeaderWorkerSets, so its label is looked for first.
     _owner("PodGang", "scheduler.grove.io", "v1alpha1", owners.pod_gang, label=keys.GROVE_GANG,
@@ -145,14 +158,22 @@ class _Parts(msgspec.Struct):
     status: dict[str, Any] | None = None
 
 
+class _RawParts(msgspec.Struct):
+    metadata: ObjectMeta
+    spec: dict[str, msgspec.Raw] | None = None
+    status: dict[str, msgspec.Raw] | None = None
+
+
+_LONGEST_FIELD = 2_000  # bytes
+_RAW_PARTS = msgspec.json.Decoder(_RawParts)
 _PARTS = msgspec.json.Decoder(_Parts)
 _METADATA = msgspec.json.Decoder(Object)
 
 
 def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
     """Return the normal form of an object. Raises `msgspec.DecodeError` if its metadata cannot be read."""
-    if source.rule is owners.plain:  # the status of a Workflow may be a megabyte
-        return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
+    if source.rule is owners.plain:
+        return _read_plain(source, api_version, raw)
     parts = _PARTS.decode(raw)
     meta = parts.metadata
     obj: Obj = {"metadata": {"labels": meta.labels, "annotations": meta.annotations}, "spec": parts.spec}
@@ -162,6 +183,7 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
     except FieldError as error:
         outline = Outline(minimum=1, fields={"flaw": str(error)})
     pod_sets = outline.pod_sets
+    said = source.status_of(obj) if source.family == OWNERS else status.Status()
     minimum = sum(pods.least for pods in pod_sets) if outline.minimum is None else outline.minimum
     return Workload(
         metadata=_trimmed(source, meta, outline.annotations),
@@ -171,11 +193,30 @@ def read(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload
         size=min(MOST, sum(pods.count for pods in pod_sets)),
         gangs=outline.gangs,
         roles=_roles(source, obj, pod_sets),
-        is_stopped=meta.deletion_timestamp is not None or _is_stopped(source, obj),
+        is_stopped=meta.deletion_timestamp is not None or (bool(said.state) and not said.is_early),
         priority_class=outline.priority_class,
-        summary=summary_of(obj, source.suspend, pod_sets) if source.suspend else None,
+        summary=summary_of(obj, said, source.suspend, pod_sets) if source.reader else None,
         **outline.fields,
     )
+
+
+def _read_plain(source: Source, api_version: str, raw: bytes | msgspec.Raw) -> Workload:
+    """Return the normal form of an owner that forms no gang itself. Its state changes no placement."""
+    if source.reader is None:
+        return from_metadata(source, api_version, _METADATA.decode(raw).metadata)
+    parts = _RAW_PARTS.decode(raw)
+    obj = {"spec": _short_fields(parts.spec or {}), "status": _short_fields(parts.status or {})}
+    said = source.status_of(obj)
+    if source in STEPS and said.state == status.SUSPENDED:  # the steps that exist go on
+        said = status.Status()
+    summary = summary_of(obj, said, source.suspend, [])
+    return replace(from_metadata(source, api_version, parts.metadata), summary=summary)
+
+
+def _short_fields(fields: dict[str, msgspec.Raw]) -> Obj:
+    """Decode what a status reader may need. The whole status of a Workflow may be a megabyte."""
+    names = [name for name, raw in fields.items() if len(raw) <= _LONGEST_FIELD or name == "conditions"]
+    return {name: msgspec.json.decode(fields[name]) for name in names}
 
 
 def template_of(source: Source, obj: Obj, pods: PodSet) -> Obj:
@@ -199,9 +240,10 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
     return tuple(role for role in roles if role.name)
 
 
-def _is_stopped(source: Source, obj: Obj) -> bool:
-    states = {text(each, "type") for each in items(obj, "status.conditions") if each.get("status") == "True"}
-    return bool(at(obj, source.suspend)) or not states.isdisjoint(("Completed", "Succeeded", "Failed"))
+def is_job(workload: Workload) -> bool:
+    """Return whether a workload reports its state and has the templates of its pods. It is then a job before it has
+    pods, and the workloads that it controls are parts of it."""
+    return workload.summary is not None and BY_NAME[workload.source].rule is not owners.plain
 
 
 def is_inherited(annotation: str) -> bool:

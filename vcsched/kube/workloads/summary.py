@@ -6,30 +6,24 @@ import re
 
 from vcsched.kube import keys
 from vcsched.kube.objects.workload import Summary
-from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, items, mapping, number_in, text
+from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, mapping, number_in, text
+from vcsched.kube.workloads.status import FAILED, Status
 
 _LONGEST_MESSAGE = 300
 
 
-def summary_of(obj: Obj, suspend: str, pod_sets: list[PodSet]) -> Summary:
+def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -> Summary:
     """Return the summary of an owner; `suspend` is the path of the field that suspends it."""
-    true = {text(each, "type"): each for each in items(obj, "status.conditions") if each.get("status") == "True"}
-    success = true.get("Complete") or true.get("Completed") or true.get("Succeeded")
-    if failure := true.get("Failed") or true.get("FailureTarget"):
-        state = "Failed"
-    elif success:
-        state = "Completed"
-    else:
-        state = "Suspended" if at(obj, suspend) else ""
+    failure = status if status.state == FAILED else Status()
     template = next((pods.template for pods in pod_sets if pods.count), {})
     runs_elsewhere = text(obj, suspend.removesuffix("suspend") + "managedBy").endswith("/multikueue")
     return Summary(
-        state=state,
-        message=text(failure, "message")[:_LONGEST_MESSAGE],
+        state=status.state,
+        message=failure.message[:_LONGEST_MESSAGE],
         scheduler="" if runs_elsewhere else text(template, "spec.schedulerName"),
         queue=str(mapping(template, "metadata.annotations").get(keys.QUEUE_NAME, "")),
-        reason=text(failure, "reason")[:_LONGEST_MESSAGE],
-        ended=text(failure or success, "lastTransitionTime"),
+        reason=failure.reason[:_LONGEST_MESSAGE],
+        ended=status.ended,
         progress=_progress(obj),
         exit_code=number_in(mapping(obj, "metadata.annotations").get(keys.EXIT_CODE)),
     )

@@ -1,0 +1,102 @@
+"""The state of a job as its user sees it, from its workload and its pods. Answers and metrics read it; no scheduling
+decision does."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED, is_driver
+from vcsched.model import podflags, readiness, status
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import ObjectMeta, Workload
+    from vcsched.kube.objects.workload import Summary
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+PENDING, STARTING, RUNNING, FAILING, TERMINATING = "Pending", "Starting", "Running", "Failing", "Terminating"
+ENDED = (FAILED, COMPLETED, CANCELLED, TERMINATING)
+STOPPED = (SUSPENDED, *ENDED)
+
+
+def state_of(cache: SchedulerCache, job: Job) -> str:
+    """Return the state of a job. What its workload says comes before what its pods show."""
+    owner, counts = owner_of(cache, job), job.counts
+    summary = summary_for(cache, owner)
+    if summary is not None and summary.state:
+        return summary.state
+    if job.phase == SUSPENDED:  # only `podless` gives this phase
+        return SUSPENDED
+    if readiness.holding(counts) and job.has_started():
+        is_short = counts[status.RUNNING] + counts[status.SUCCEEDED] < job.min_available or not counts[status.RUNNING]
+        return STARTING if is_short and unstarted_pods(job) else RUNNING
+    has_live_pods = readiness.valid(counts) > counts[status.SUCCEEDED]
+    if not has_live_pods and _is_terminating(cache, job, owner):
+        return TERMINATING
+    is_over = bool(job.tasks) and not (has_live_pods or counts[status.RELEASING] or counts[status.UNKNOWN])
+    if (is_over or readiness.valid(counts) < job.min_available) and failed_pods(job):
+        return _end_after_failure(job) if is_over and summary is None else FAILING
+    if owner is not None and summary is not None and (summary.progress or kinds.BY_NAME[owner.source] in kinds.STEPS):
+        return RUNNING if is_over and job.has_started() else PENDING  # it goes on between two tasks or steps
+    return COMPLETED if job.phase == "Completed" or (is_over and job.has_started()) else PENDING
+
+
+def counts_as_waiting(cache: SchedulerCache, job: Job) -> bool:
+    """Return whether a job that lacks pods or nodes is in the lists, counts and metrics of waiting jobs. One that is
+    failing is not, nor is one that is suspended or has ended and has no pending pod."""
+    if job.pending:
+        return not job.counts[status.FAILED] or state_of(cache, job) != FAILING
+    return state_of(cache, job) == PENDING
+
+
+def counts_as_running(cache: SchedulerCache, job: Job) -> bool:
+    """Return whether a job is listed as running. One that has ended is, as long as it has pods on nodes."""
+    state = state_of(cache, job)
+    return readiness.holding(job.counts) > 0 if state in ENDED else state not in (PENDING, SUSPENDED)
+
+
+def owner_of(cache: SchedulerCache, job: Job) -> Workload | None:
+    """Return the controller of a job's PodGroup or, without one, of its pods, if that is watched."""
+    if job.obj is not None:
+        return _controller(cache, job.obj.metadata)
+    return next((_controller(cache, task.pod.metadata) for task in job.tasks.values()), None)
+
+
+def summary_for(cache: SchedulerCache, owner: Workload | None) -> Summary | None:
+    """Return what an owner says about its state. A RayJob speaks for its RayCluster, and a TrainJob for its JobSet."""
+    if owner is None:
+        return None
+    outer = None if owner.source == kinds.JOB.name else _controller(cache, owner.metadata)
+    if outer is not None and outer.source in kinds.WRAPPERS and outer.summary is not None and outer.summary.state:
+        return outer.summary
+    return owner.summary
+
+
+def unstarted_pods(job: Job) -> list[Task]:
+    """Return the pods that have a node and do not run yet."""
+    statuses = status.ALLOCATED, status.BINDING, status.BOUND
+    return [task for task in job.tasks.values() if task.status in statuses and not task.is_placeholder]
+
+
+def failed_pods(job: Job) -> list[Task]:
+    """Return the pods that failed by themselves, and not because they were deleted or evicted."""
+    return [task for task in job.tasks.values() if task.status == status.FAILED and not podflags.was_stopped(task.pod)]
+
+
+def _controller(cache: SchedulerCache, meta: ObjectMeta) -> Workload | None:
+    return next((cache.derived.workloads.by_uid.get(ref.uid) for ref in meta.owner_references if ref.controller), None)
+
+
+def _is_terminating(cache: SchedulerCache, job: Job, owner: Workload | None) -> bool:
+    """Return whether pods of a job are being deleted together with its owner or its PodGroup."""
+    is_deleted = (job.obj is None and not job.bare) or (owner is not None and cache.derived.is_deleted(owner))
+    return is_deleted and any(task.pod.metadata.deletion_timestamp is not None for task in job.tasks.values())
+
+
+def _end_after_failure(job: Job) -> str:
+    """Return the state of a job of which all pods have ended and some have failed, where no owner tells it."""
+    if drivers := [task.status for task in job.tasks.values() if is_driver(task.pod.metadata.labels)]:
+        return FAILED if status.FAILED in drivers else COMPLETED
+    return COMPLETED if job.min_available and job.has_started() else FAILED  # an ended vcjob has lost its minimum

@@ -1,0 +1,98 @@
+"""The status reader of each kind of workload: whether it has ended, how and when.
+
+The scheduler, the history and the commands all ask `Source.status_of`, which calls one of these.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import Obj, items, mapping, text
+
+SUSPENDED, COMPLETED, FAILED, CANCELLED = "Suspended", "Completed", "Failed", "Cancelled"
+
+_CONDITIONS = {"Failed": FAILED, "Complete": COMPLETED, "Completed": COMPLETED, "Succeeded": COMPLETED}
+_EARLY_CONDITIONS = {"FailureTarget": FAILED, "SuccessCriteriaMet": COMPLETED}
+_PHASES = _CONDITIONS | {"Terminated": CANCELLED}
+_PHASE_FIELDS = ("status.phase", "status.state.phase", "status.jobDeploymentStatus", "status.applicationState.state")
+
+
+class Status(NamedTuple):
+    """What a workload says about itself. `state` is "" while it goes on, and `ended` is a time as it is written.
+    With `is_early`, the outcome is decided but its controller still waits for pods to terminate."""
+
+    state: str = ""
+    reason: str = ""
+    message: str = ""
+    ended: str = ""
+    is_early: bool = False
+
+
+def by_conditions(obj: Obj) -> Status:
+    """Read a Job, a JobSet or one of Kubeflow's jobs, which end with a true condition."""
+    true = {text(each, "type"): each for each in items(obj, "status.conditions") if each.get("status") == "True"}
+    for name, state in (_CONDITIONS | _EARLY_CONDITIONS).items() if true else ():
+        if name in true:
+            return _with_details(state, true[name])._replace(is_early=name in _EARLY_CONDITIONS)
+    return Status()
+
+
+def by_convention(obj: Obj) -> Status:
+    """Read a kind without a reader of its own, such as a pod, by the usual names of phases and conditions."""
+    for path in _PHASE_FIELDS:
+        if state := _PHASES.get(text(obj, path).capitalize()):
+            return Status(state)
+    return by_conditions(obj)
+
+
+def vcjob(obj: Obj) -> Status:
+    """Read a vcjob. An aborted one can be resumed."""
+    said = mapping(obj, "status.state")
+    phase = text(said, "phase")
+    return _with_details(SUSPENDED if phase in ("Aborting", "Aborted") else _PHASES.get(phase, ""), said)
+
+
+def ray_job(obj: Obj) -> Status:
+    """Read a RayJob. `jobStatus` is that of one attempt, which may be retried. Its message quotes the job's log, and
+    is not read."""
+    deployment, ended = text(obj, "status.jobDeploymentStatus"), text(obj, "status.endTime")
+    attempt = {"SUCCEEDED": COMPLETED, "FAILED": FAILED, "STOPPED": CANCELLED}.get(text(obj, "status.jobStatus"), "")
+    if deployment in ("Failed", "ValidationFailed"):
+        state = FAILED
+    elif deployment == "Complete":
+        state = attempt or COMPLETED
+    else:
+        state = attempt if deployment == "Running" and ended else ""
+    return Status(state, text(obj, "status.reason"), "", ended)
+
+
+def spark_application(obj: Obj) -> Status:
+    """Read a SparkApplication. After FAILING, SUCCEEDING and SUBMISSION_FAILED its restart policy may run it again."""
+    said = mapping(obj, "status.applicationState")
+    state = {"COMPLETED": COMPLETED, "FAILED": FAILED}.get(text(said, "state"), "")
+    return Status(state, "", text(said, "errorMessage").partition("\n")[0], text(obj, "status.terminationTime"))
+
+
+def workflow(obj: Obj) -> Status:
+    """Read a Workflow of Argo. Its condition Completed is also true after a failure."""
+    failure = CANCELLED if text(obj, "spec.shutdown") else FAILED
+    state = {"Succeeded": COMPLETED, "Failed": failure, "Error": failure}.get(text(obj, "status.phase"), "")
+    return Status(state, "", text(obj, "status.message"), text(obj, "status.finishedAt"))
+
+
+def tekton_run(obj: Obj) -> Status:
+    """Read a TaskRun or PipelineRun, whose condition Succeeded is Unknown until the end."""
+    said = next((each for each in items(obj, "status.conditions") if each.get("type") == "Succeeded"), {})
+    failure = CANCELLED if text(said, "reason").endswith("Cancelled") else FAILED
+    return _with_details({"True": COMPLETED, "False": failure}.get(text(said, "status"), ""), said)
+
+
+def is_driver(labels: Mapping[str, str]) -> bool:
+    """Return whether a pod is a Spark driver. An application of `spark-submit` has no object, and ends as that pod."""
+    return labels.get(keys.SPARK_ROLE) == "driver"
+
+
+def _with_details(state: str, said: Obj) -> Status:
+    return Status(state, text(said, "reason"), text(said, "message"), text(said, "lastTransitionTime"))

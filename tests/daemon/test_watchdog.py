@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import faulthandler
+import itertools
 import subprocess
 import sys
 import threading
@@ -13,7 +14,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from vcsched.conf.arguments import Arguments
-from vcsched.daemon.watchdog import SAY_AFTER, Watchdog, whereabouts
+from vcsched.daemon.watchdog import SAY_AFTER, Watchdog, progress_of, whereabouts
 from vcsched.framework.combining import Opening
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.session import Session
@@ -82,6 +83,38 @@ def test_who_works_too_long_is_said_and_ended(caplog: pytest.LogCaptureFixture) 
     said = [record.getMessage() for record in caplog.records]
     assert [text.partition(":")[0] for text in said] == ["no sign of life for 10 s", "no sign of life for 0.02 s"]
     assert "the process ends" in said[1]
+
+
+def test_work_is_ended_only_once_it_goes_round_in_circles() -> None:
+    ended, steps = threading.Event(), iter(range(20))
+    places = itertools.cycle(steps)
+    watchdog = Watchdog(0.003, ended.set, look_s=0.001, progress=lambda: next(places))
+    watchdog.work()
+    watchdog.start()
+
+    assert ended.wait(60.0)
+    assert not list(steps)
+
+
+def test_each_pod_that_a_session_reaches_is_progress_whether_or_not_it_fits(world: SessionWorld) -> None:
+    seen = {}
+
+    class Watching(Plugin):
+        name = "watching"
+
+        def open(self, ssn: Session) -> None:
+            ssn.allocatable.add(self, lambda queue, task: bool(seen.setdefault(task.name, progress_of(world.cache))))
+
+    world.nodes(1, cpu=8)
+    world.gang("fits", pods=2, cpu=1)
+    for zone in "ab":
+        world.gang(zone, cpu=1, node_selector={"zone": zone})
+    world.sync()
+    world.scheduler.plugins.append((Opening("watching", 9, lambda switch: True), Watching(Arguments())))
+
+    world.session()
+
+    assert len(set(seen.values())) == 4
 
 
 BLOCKED = """

@@ -127,6 +127,7 @@ class ClusterState:
         self.distinct = DistinctRows(self.nodes, self.room_log)  # nodes with the same room
         self.overcounted: dict[str, float] = {}  # by resource: what several nodes offer, and exists only once
         self._totals: dict[str, tuple[tuple[int, int, int], FloatArray]] = {}
+        self.job_in_turn = ""  # key of the job that an action last turned to, for the watchdog
         self.epoch = 0  # counts renumberings of rows
         self.changes = 0  # counts everything that came in from outside and everything committed
         self.global_version = 0  # counts what may change any answer: of queues, of the clock, of the numbers of rows

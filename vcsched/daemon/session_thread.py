@@ -30,7 +30,7 @@ from vcsched.daemon.own_pod import own_pod
 from vcsched.daemon.questions.questions import Questions
 from vcsched.daemon.reload import InForce
 from vcsched.daemon.standby import Standby
-from vcsched.daemon.watchdog import Watchdog
+from vcsched.daemon.watchdog import Watchdog, progress_of
 from vcsched.framework.registry import Registry
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.http.errors import ApiError
@@ -84,7 +84,7 @@ class SchedulingThread:
         self._stopped = threading.Event()
         self._loop: Loop | None = None
         self._led = False
-        self._watchdog = Watchdog(options.session_timeout, self._give_up)
+        self._watchdog = Watchdog(options.session_timeout, self._give_up, progress=lambda: progress_of(self.cache))
         self.lost = ""
         self._registry = Registry(options.plugins_dir)
         self.minutes = Minutes() if options.page_address else None

@@ -1,6 +1,8 @@
 """Detects that the session thread hangs: after ten seconds the plugin and the line are logged, later the process ends.
 
-A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over.
+A plugin may loop forever. The lease would still be renewed and probes answered, so no standby would take over. A long
+session is not ended while it makes progress: it binds or evicts, or reaches a job or pod at which no earlier check has
+seen it. One that goes round in circles runs out of such places.
 
 Code may also keep all other threads from running, such as a very slow regular expression. Then nobody can see a signal,
 either, and no other process can kill the first one of a container. So there is a timer of the interpreter that ends the
@@ -17,14 +19,17 @@ import faulthandler
 import logging
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from types import CodeType, FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from vcsched.framework.combining import Point
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.points import Points
 from vcsched.framework.session import Session
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
 
 log = logging.getLogger(__name__)
 
@@ -39,10 +44,19 @@ is to work."""
 class Watchdog:
     """Watches the thread that calls `work` and `rest`.
 
-    `hangs()` is called once, in a thread of its own, after `limit_s` of work without a sign of life (0: never).
+    `hangs()` is called once, in a thread of its own, after `limit_s` of work without a sign of life (0: never). A value
+    of `progress()` that is new in this piece of work is such a sign.
     """
 
-    def __init__(self, limit_s: float, hangs: Callable[[], None], look_s: float = LOOK_S) -> None:
+    def __init__(
+        self,
+        limit_s: float,
+        hangs: Callable[[], None],
+        look_s: float = LOOK_S,
+        progress: Callable[[], Hashable] = tuple,
+    ) -> None:
+        self._progress = progress
+        self._seen: set[Hashable] = set()
         self._limit = limit_s
         self._hangs = hangs
         self._look_s = look_s
@@ -57,6 +71,7 @@ class Watchdog:
     def work(self) -> None:
         """A piece of work begins: a session, taking in what arrived, reading the configuration."""
         self._thread = threading.get_ident()
+        self._seen = {self._progress()}
         self._looks = 0
         self._works = True
 
@@ -90,6 +105,10 @@ class Watchdog:
                 self._wind_up()
             if not self._works:
                 continue
+            if not self._ends and (progress := self._progress()) not in self._seen:
+                self._seen.add(progress)
+                self._looks = 0
+                continue
             self._looks += 1
             if self._looks == SAY_AFTER:
                 log.error("no sign of life for %d s: %s", SAY_AFTER, whereabouts(self._thread))
@@ -108,6 +127,13 @@ class Watchdog:
     def _unwind(self) -> None:
         if not self._ends:
             faulthandler.cancel_dump_traceback_later()
+
+
+def progress_of(cache: SchedulerCache) -> Hashable:
+    """Return how far the session thread has got. It reads only single values, so any thread may call it."""
+    state = cache.cluster_state
+    job = state.jobs.get(key := state.job_in_turn)
+    return cache.binder.sent, cache.evictor.sent, len(state.tasks), key, len(job.pending) if job is not None else 0
 
 
 def whereabouts(thread: int) -> str:

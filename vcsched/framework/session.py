@@ -230,6 +230,7 @@ class Session(SessionAliases):
     def guard(self, job: Job, action: str = "") -> Guard:
         """Return a context in which a plugin's error ends only this job's turn. If `action` is given, the job is then
         blocked for that action until something changes."""
+        self.cluster_state.job_in_turn = job.key
         return Guard(self, job, action)
 
     def retry_on(self, job: Job, condition: RetryCondition | None) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import threading
 from collections.abc import Mapping
 from pathlib import Path
@@ -17,7 +18,7 @@ from vcsched.daemon.questions.questions import Failed, Questions, ask
 from vcsched.daemon.reload import InForce
 from vcsched.daemon.watchdog import Watchdog
 from vcsched.framework.registry import PluginLoadError, Registry
-from vcsched.kube.link import Deleted, Synced, Unwatched
+from vcsched.kube.link import Deleted, Question, Synced, Unwatched
 from vcsched.kube.objects import Pod, Queue
 
 
@@ -27,7 +28,7 @@ def loop_of(world: SessionWorld, conf: str = "", plugins: str = "", answers: Map
     scheduler = world.scheduler
     in_force = InForce(scheduler.registry, conf, plugins, scheduler.metrics, strict=False)
     in_force.load()
-    return Loop(world.cache, scheduler, in_force, Questions(answers or {}), 0.0, Watchdog(0, lambda: None))
+    return Loop(world.cache, scheduler, in_force, Questions(answers or {}, math.inf), 0.0, Watchdog(0, lambda: None))
 
 
 def test_a_session_that_fails_is_told_and_the_next_one_runs(
@@ -124,6 +125,23 @@ def test_a_stopped_loop_ends_its_pause(world: SessionWorld) -> None:
 
     thread.join(60)
     assert not thread.is_alive()
+
+
+def test_a_due_session_does_not_wait_for_all_questions_nor_the_rest_for_the_next_one(world: SessionWorld) -> None:
+    world.nodes(1, cpu=1)
+    world.gang("new", cpu=1)
+    world.sync()
+    scheduler, answers = world.scheduler, list[int]()
+    in_force = InForce(scheduler.registry, "", "", scheduler.metrics, strict=False)
+    questions = Questions({"bound": lambda cache, *_: cache.binder.sent}, slice_s=0.0)
+    loop = Loop(world.cache, scheduler, in_force, questions, 60.0, Watchdog(0, lambda: None))
+    for reply in (answers.append, answers.append, lambda _: loop.stop()):
+        world.cache.link.put(Question("bound", {}, reply))
+
+    loop.once()
+    loop._rest()
+
+    assert answers == [0, 1]
 
 
 def test_who_asks_gets_the_answer_or_why_there_is_none(world: SessionWorld, caplog: pytest.LogCaptureFixture) -> None:

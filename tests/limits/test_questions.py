@@ -14,7 +14,8 @@ import pytest
 
 from tests.harness import SessionWorld
 from vcsched.daemon import recorder
-from vcsched.daemon.http.asker import MOST_TRIALS, Asker
+from vcsched.daemon.http.asker import Asker
+from vcsched.daemon.http.lanes import MOST_TRIALS
 from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.routes import health_routes, metrics_routes
 from vcsched.daemon.http.server import MAX_BODY_BYTES, serve

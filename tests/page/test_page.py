@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import itertools
 import json
 import urllib.request
 from collections.abc import Iterator
@@ -148,6 +149,23 @@ def test_what_would_help_is_tried_at_a_click(page: Page, address: str) -> None:
 
     page.wait_for_selector(".helps li")
     assert "minMember 4 instead of 5" in page.inner_text(".helps")
+
+
+def test_the_page_waits_for_an_answer_before_it_asks_again(page: Page, address: str) -> None:
+    held, changes = list[Route](), itertools.count()
+    page.add_init_script("const later = setTimeout; setTimeout = (call) => later(call, 1)")
+    page.route("**/api/changes?*", lambda route: route.fulfill(json={"changes": next(changes), "ms": 1}))
+    page.route("**/api/queues?*", lambda route: held.append(route))
+    page.goto(f"{address}/#/queues")
+    while not held:
+        page.wait_for_timeout(10)
+
+    page.wait_for_timeout(300)
+
+    assert len(held) == 1
+    with page.expect_request("**/api/queues?*"):
+        held[0].continue_()
+    page.unroute_all(behavior="ignoreErrors")
 
 
 def test_a_job_that_is_not_there_yet_gets_its_place(page: Page, address: str) -> None:

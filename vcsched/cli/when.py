@@ -66,6 +66,9 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         return
     held, judged = answer["held"]
     ground, (low, high) = answer["ground"], answer["between"]
+    if (reached := answer.get("stoppedAtSeconds")) is not None:
+        yield f"{name}: no estimate; the simulation ran out of time, and it had not started after {age(reached)}"
+        return
     if answer["seconds"] is None:
         why = answer["why"]
         if why and why["stage"] not in ("no pods", "pod failed"):  # not up to the scheduler

@@ -119,7 +119,7 @@ class Loop:
 
     def _take_in(self) -> None:
         self._cache.drain()
-        self._questions.answer_all(self._cache, self._scheduler)
+        self._questions.answer_some(self._cache, self._scheduler)
 
     def _rest(self) -> None:
         """Sleep a period, taking in what arrives meanwhile; less if a session is due at once."""
@@ -131,7 +131,7 @@ class Loop:
             if left_s <= 0:
                 return
             self._watchdog.rest()
-            if not self._cache.link.wait(left_s):
+            if not self._cache.questions and not self._cache.link.wait(left_s):
                 return
             arrived = time.monotonic()
             self._stopped.wait(min(taken + _GATHER_S, until) - arrived)

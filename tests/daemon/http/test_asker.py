@@ -8,7 +8,9 @@ from typing import Any
 
 import pytest
 
+from vcsched.daemon.http import lanes, polled
 from vcsched.daemon.http.asker import Asker
+from vcsched.daemon.http.server import BusyError
 
 
 @pytest.mark.parametrize(
@@ -26,3 +28,55 @@ def test_who_runs_no_sessions_says_why(missing: list[str], is_leading: bool, say
 
     with pytest.raises(TimeoutError, match=says):
         asyncio.run(Asker(scheduling).ask("waiting", {}))
+
+
+async def behind_two_when() -> tuple[Asker, list[asyncio.Task[Any]]]:
+    """Return an asker whose session thread answers with the arguments, but never to `when`, and two such questions."""
+    link = SimpleNamespace(put=lambda asked: asked.name == "when" or asked.reply(asked.args))
+    io = SimpleNamespace(stats=lambda: SimpleNamespace(has_podgroup_controller=True))
+    asker = Asker(SimpleNamespace(runs_sessions=True, link=link, io=io))  # type: ignore[arg-type]
+    others = [asyncio.create_task(asker.ask("when", {})) for _ in range(2)]
+    await asyncio.sleep(0)
+    return asker, others
+
+
+def test_jobs_and_plan_do_not_wait_for_when() -> None:
+    async def play() -> None:
+        asker, others = await behind_two_when()
+
+        assert await asker.ask("listing", {"start": "yes"})
+        assert (await asker.ask("plan", {"manifest": "text"}))["has_podgroup_controller"]
+        assert not any(each.done() for each in others)
+
+    asyncio.run(play())
+
+
+def test_a_trial_that_waits_too_long_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def play() -> None:
+        asker, _others = await behind_two_when()
+        monkeypatch.setattr(lanes, "WAIT_S", 0.0)
+
+        with pytest.raises(BusyError, match="ask again"):
+            await asker.ask("helps", {})
+
+    asyncio.run(play())
+
+
+def test_a_poll_gets_the_progress_and_an_abandoned_trial_is_not_started(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(polled, "POLL_S", 0.0)
+
+    async def play() -> None:
+        lane, end, begun = lanes.Lane(), asyncio.Event(), []
+        trials = polled.PolledTrials(lane)
+
+        async def work(report: Any) -> None:
+            begun.append(report("half"))
+            await end.wait()
+
+        assert [await trials.poll(key, work, "none") for key in "aabb"] == ["none", "half", "none", "none"]
+        monkeypatch.setattr(polled, "ABANDONED_S", -1.0)
+        end.set()
+        async with lane.turn():
+            assert len(begun) == 1
+
+    asyncio.run(play())

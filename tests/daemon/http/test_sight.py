@@ -83,7 +83,7 @@ def caller(world: SessionWorld) -> Caller:
     ],
 )
 def test_why_a_gang_waits_is_told_to_whoever_may_list_it(caller: Caller, token: str, key: str, status: int) -> None:
-    for path in ("/explain", "/when"):
+    for path in ("/explain", "/helps", "/when"):
         assert caller(path, token, kind="podgroup", key=key)[0] == status
 
 

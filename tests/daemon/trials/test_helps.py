@@ -5,6 +5,8 @@ from __future__ import annotations
 from functools import partial
 from unittest.mock import patch
 
+import pytest
+
 from tests.harness import SessionWorld
 from tests.topology import racks
 from vcsched.daemon.trials.branch import Branch
@@ -110,3 +112,40 @@ def test_drained_nodes_are_to_be_uncordoned_and_not_tolerated(world: SessionWorl
     world.session()
 
     assert (helps(world, "one")[0], helps(world, "two")[0]) == ("uncordon node n-0", "uncordon the 2 cordoned nodes")
+
+
+@pytest.mark.parametrize(("ahead", "advice"), [(0, "one more node"), (2, "3 more nodes"), (4, "5 more nodes")])
+def test_no_more_nodes_are_advised_than_start_the_job(world: SessionWorld, ahead: int, advice: str) -> None:
+    world.nodes(1, cpu=4)
+    for number in range(ahead):
+        world.gang(f"ahead-{number}", cpu=4, min_resources=None)
+    world.gang("mine", pods=2, cpu=4)
+    world.session()
+
+    assert f"{advice} like n-0" in helps(world, "mine")
+    world.upsert(world.nodes(ahead + 1, cpu=4, prefix="new"))
+    world.session()
+    assert world.bound("mine") == 2
+
+
+def test_further_nodes_get_the_pods_of_daemon_sets(world: SessionWorld) -> None:
+    world.nodes(1, cpu=4)
+    agent = world.pod("agent", cpu=1)
+    agent["metadata"]["ownerReferences"] = [{"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "d", "uid": "d"}]
+    agent["spec"] |= {"nodeName": "n-0", "schedulerName": "default-scheduler"}
+    world.gang("halves", pods=3, cpu=2, min_resources=None)
+    world.session()
+
+    assert "2 more nodes like n-0" in helps(world, "halves")
+
+
+def test_advice_is_reported_as_it_is_found(world: SessionWorld) -> None:
+    world.nodes(1, cpu=4)
+    world.running("runs", on="n-0", cpu=4)
+    world.gang("waits", cpu=4, min_resources=None)
+    world.session()
+    reports = []
+
+    Branch(partial(what_helps, world.cache, world.scheduler, {"key": "default/waits"})).answer(120.0, reports.append)
+
+    assert [(each["tried"], len(each["found"])) for each in reports] == [(0, 0), (1, 0), (2, 1)]

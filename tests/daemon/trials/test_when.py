@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -12,12 +13,14 @@ import pytest
 from tests.harness import SessionWorld
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
+from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.estimates import Estimates
+from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.run_times import RunTimes
-from vcsched.daemon.trials.when import when
+from vcsched.daemon.trials.when import Future, when
 
 
 def ask(world: SessionWorld, key: str) -> Any:
@@ -198,3 +201,30 @@ def test_a_pod_without_a_run_time_costs_only_the_jobs_that_wait_for_it_their_est
 
     assert (for_gpu["seconds"], for_gpu["reliable"], for_cpu["reliable"]) == (7200, True, False)
     assert {each["name"]: each["startsInSeconds"] for each in listed["jobs"]} == {"for-gpu": 7200, "for-cpu": None}
+
+
+def test_many_pods_that_end_close_together_share_a_session(
+    world: SessionWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    full(world, **{f"n{second}": second for second in range(1, 61)})
+    world.gang("wide", pods=40, cpu=1, min_resources=None)
+    world.session()
+    assert ask(world, "wide")["seconds"] == pytest.approx(40, rel=0.05)
+    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 60)
+
+    sessions = Branch(lambda: list(Future(Life(world.cache, world.scheduler), 1.0, {}).sessions())).answer(60.0)
+
+    assert len([passed for passed in sessions if passed <= 60]) == 5
+    assert 40 <= ask(world, "wide")["seconds"] <= 55
+
+
+def test_a_simulation_that_runs_out_of_time_says_so(world: SessionWorld, monkeypatch: pytest.MonkeyPatch) -> None:
+    full(world, a=100)
+    world.gang("waits", cpu=1, min_resources=None)
+    world.session()
+    monkeypatch.setattr("vcsched.daemon.trials.when.COURSE_S", 0.0)
+    monkeypatch.setattr(Life, "session", lambda _: signal.pause())
+
+    (line,) = _lines(ask(world, "waits"), wide=False)
+
+    assert line.startswith("default/waits: no estimate; the simulation ran out of time")

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import suppress
+from functools import partial
 from typing import Any
 
 import click
 
 from vcsched.cli.asking import NotAllowedError, NotFoundError, UnavailableError, ask, asks, show
 from vcsched.cli.explain import node, pod, podgroup, queue, waiting
+from vcsched.cli.explain.advice import follow_advice
 from vcsched.cli.explain.timeline import find_timeline, show_timeline
 from vcsched.cli.targets import TARGET, Target, answer_about, target
 
@@ -52,9 +55,10 @@ def explain(
 
 def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: str, output: str) -> None:
     """Print the scheduler's answer, or the timeline of a job that has ended. JSON and YAML keep the scheduler's form
-    as long as it knows the job."""
+    as long as it knows the job, and wait for the advice."""
+    trial = os.urandom(8).hex() if output in ("table", "wide") else ""
     try:
-        answer = answer_about(lambda each: _about(each, daemon, token), about, word, namespace, daemon, token)
+        answer = answer_about(lambda each: _about(each, trial, daemon, token), about, word, namespace, daemon, token)
     except (NotFoundError, NotAllowedError) as unknown:
         try:
             show_timeline(find_timeline(about, namespace, daemon, token), output)
@@ -72,11 +76,14 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
                 show_timeline(timeline, output)
                 return
     show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
+    if job.get("helps") and (about.kind != "pod" or answer["status"] == "Pending"):
+        poll = partial(ask, daemon, token, "/helps", {"key": job["podGroup"], "trial": trial})
+        follow_advice(job["helps"], poll, wide=output == "wide")
 
 
-def _about(about: Target, daemon: str, token: str) -> Any:
+def _about(about: Target, trial: str, daemon: str, token: str) -> Any:
     """A name without a kind is that of a PodGroup, or else of a job, as for `when`."""
-    query = {"key": about.key, "owner": about.owner, "helps": "yes"}
+    query = {"key": about.key, "owner": about.owner, "helps": "yes", "trial": trial}
     try:
         return ask(daemon, token, "/explain", {"kind": about.kind or "podgroup", **query})
     except NotFoundError:

@@ -34,10 +34,11 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     if group is None:
         return [*shown, words.row("", "another scheduler has placed it")]
     if answer["status"] == "Pending":
-        shown += [*words.ahead(group.get("ahead")), *words.helps(group.get("helps"), wide)]
+        shown += words.ahead(group.get("ahead"))
     return [
         *shown,
         words.gang(group["gang"]),
         *words.warnings(group),
         *words.queue(group["queue"], group["queueUsage"]),
+        *words.helps(group.get("helps") if answer["status"] == "Pending" else None, wide),
     ]

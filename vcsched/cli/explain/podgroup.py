@@ -30,4 +30,4 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
         names, when = kept["nodes"], words.age(kept["inSeconds"])
         listed = words.listed(names, len(names) if wide else SHOWN)
         shown.append(words.row("kept", f"{len(names):,} nodes, expected to be free in {when}: {listed}"))
-    return [*shown, *words.helps(answer.get("helps"), wide), *words.queue(answer["queue"], answer["queueUsage"])]
+    return [*shown, *words.queue(answer["queue"], answer["queueUsage"]), *words.helps(answer.get("helps"), wide)]

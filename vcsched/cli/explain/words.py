@@ -17,12 +17,13 @@ def row(title: str, text: str) -> str:
 
 
 def age(seconds: int | None) -> str:
-    """`12m`, as kubectl writes it; `?` if it is not known."""
+    """`12m` or `2h56m`: a small number has a second unit, as in kubectl. `?` if it is not known."""
     if seconds is None:
         return "?"
-    for unit, length in (("d", 86400), ("h", 3600), ("m", 60)):
-        if seconds >= 2 * length:
-            return f"{seconds // length}{unit}"
+    for unit, length, smaller, part in (("d", 86400, "h", 3600), ("h", 3600, "m", 60), ("m", 60, "s", 1)):
+        whole, rest = seconds // length, seconds % length // part
+        if whole >= 2:
+            return f"{whole}{unit}" + (f"{rest}{smaller}" if rest and whole < 10 else "")
     return f"{seconds}s"
 
 
@@ -100,8 +101,9 @@ def helps(found: dict[str, Any] | None, wide: bool) -> list[str]:
     if found is None:
         return []
     changes = [f"{each['change']}{_leads_to(each) if wide else ''}" for each in found["found"]]
-    changes += [f"{found['untried']:,} possible changes took too long to try"] if found["untried"] else []
-    return [row("" if number else "helps", change) for number, change in enumerate(changes)]
+    if found["untried"] and not found.get("running"):
+        changes.append(f"{number(found['untried'], 'possible change')} took too long to try")
+    return [row("" if index else "helps", change) for index, change in enumerate(changes)]
 
 
 def _leads_to(helped: dict[str, Any]) -> str:

@@ -8,10 +8,12 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.http.server import BusyError
+from vcsched.daemon.http.lanes import Lane
+from vcsched.daemon.http.polled import PolledTrials
 from vcsched.daemon.http.sight import Sights
-from vcsched.daemon.questions.answers import SHOWN, TRIED
+from vcsched.daemon.questions.answers import SHOWN, TRIED, takes_long
 from vcsched.daemon.questions.questions import ask
+from vcsched.daemon.questions.schema import Helps
 
 if TYPE_CHECKING:
     from vcsched.daemon.session_thread import SchedulingThread
@@ -26,9 +28,6 @@ fifth of a core at most."""
 TRIAL_S = 60.0
 """How long something may be tried out."""
 
-MOST_TRIALS = 8
-"""How many trials may run or wait; more are refused at once."""
-
 
 class Asker:
     """One for all servers of the daemon."""
@@ -37,8 +36,8 @@ class Asker:
         self._scheduling = scheduling
         self._one_look = asyncio.Lock()
         self._shown: dict[Any, tuple[float, Any]] = {}  # by question: until when the answer holds, and what it is
-        self._one_trial = asyncio.Lock()  # each is a copy of the process that works hard: never two at a time
-        self._trials = 0
+        self._short, self._long = Lane(), Lane()
+        self._polled = PolledTrials(self._long)
         self.see = Sights(self.listable, partial(self.ask, "namespaces", {})).of
 
     async def ask(self, question: str, args: Mapping[str, Any]) -> Any:
@@ -57,14 +56,11 @@ class Asker:
             return await self._show(question, args)
         if question not in TRIED:
             return await ask(self._scheduling.link, question, args, ANSWER_S)
-        if self._trials >= MOST_TRIALS:
-            raise BusyError(f"{MOST_TRIALS} questions are waiting to be tried out; ask again in a moment")
-        self._trials += 1
-        try:
-            async with self._one_trial:
-                return await ask(self._scheduling.link, question, args, TRIAL_S)
-        finally:
-            self._trials -= 1
+        trial = partial(ask, self._scheduling.link, question, args, TRIAL_S)
+        if question == "helps" and args.get("trial"):
+            return await self._polled.poll(tuple(sorted(args.items())), trial, Helps([], 0, running=True))
+        async with (self._long if takes_long(question, args) else self._short).turn():
+            return await trial()
 
     async def _show(self, question: str, args: Mapping[str, Any]) -> Any:
         """What is shown: made once for all who look within a second."""

@@ -84,8 +84,8 @@ async def told(ask: Ask, question: str, args: Mapping[str, Any], unknown: str = 
 
 
 def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
-    """`/explain?kind=…&key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`, `/nodes?by=…` and
-    `/record?seconds=…`."""
+    """`/explain?kind=…&key=…`, `/helps?key=…`, `/plan`, `/queues?resource=…`, `/when?key=…`, `/jobs`, `/nodes?by=…`
+    and `/record?seconds=…`."""
 
     async def explain(asked: Asked) -> Any:
         kind, key = asked.query.get("kind", ""), asked.query.get("key", "")
@@ -101,10 +101,17 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         args = {"kind": kind, "key": key, "owner": asked.query.get("owner", ""), "hidden": sight.hidden}
         answer = await told(ask, "explain", args, f"there is no {kind} {key}{hint}")
         if isinstance(answer, AboutPodGroup):
-            answer = await _tried_out(ask, answer, sight, "helps" in asked.query)
+            answer = await _tried_out(ask, answer, sight, asked)
         elif isinstance(answer, AboutPod) and answer.group is not None:
-            answer = replace(answer, group=await _tried_out(ask, answer.group, sight, "helps" in asked.query))
+            answer = replace(answer, group=await _tried_out(ask, answer.group, sight, asked))
         return answer
+
+    async def helps(asked: Asked) -> Any:
+        key = asked.query.get("key", "")
+        if not (namespace := _namespace("podgroup", key)):
+            raise Refused("give key=NAMESPACE/NAME of a PodGroup", 400)
+        found = await _helps(ask, key, await sight_of(asked, namespace, see), asked)
+        return {"formatVersion": ANSWER, **msgspec.to_builtins(found)}
 
     async def plan(asked: Asked) -> Any:
         args = _planned(asked)
@@ -152,7 +159,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             raise Refused("give seconds=NUMBER", 400)
         return {"formatVersion": ANSWER, "file": await told(ask, "record", {"seconds": seconds})}
 
-    return {f"/{work.__name__}": in_json(work) for work in (explain, plan, queues, when, jobs, nodes, record)}
+    return {f"/{work.__name__}": in_json(work) for work in (explain, helps, plan, queues, when, jobs, nodes, record)}
 
 
 def _selector(asked: Asked) -> str:
@@ -167,16 +174,21 @@ def _selector(asked: Asked) -> str:
     return text
 
 
-async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, helps: bool) -> AboutPodGroup:
+async def _tried_out(ask: Ask, group: AboutPodGroup, sight: Sight, asked: Asked) -> AboutPodGroup:
     """A group that waits, with who is ahead and perhaps with what helps, or with what of it could be found out."""
     if group.why is not None and (group.trouble is None or group.gang.statuses.get("pending")):
         with suppress(Refused):
             found = await told(ask, "ahead", {"key": group.pod_group})
             group = replace(group, ahead=msgspec.convert(found, Ahead | None))
-            if helps:
-                found = await told(ask, "helps", {"key": group.pod_group, "hidden": sight.hidden})
-                group = replace(group, helps=msgspec.convert(found, Helps))
+            if "helps" in asked.query:
+                group = replace(group, helps=await _helps(ask, group.pod_group, sight, asked))
     return group
+
+
+async def _helps(ask: Ask, key: str, sight: Sight, asked: Asked) -> Helps:
+    """Return what helps a PodGroup. A client that gives the `trial` a name gets what is known so far, and polls."""
+    args = {"key": key, "hidden": sight.hidden, "trial": asked.query.get("trial", "")}
+    return msgspec.convert(await told(ask, "helps", args), Helps)
 
 
 def _planned(asked: Asked) -> dict[str, str] | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
 from vcsched.daemon.questions import board, node_map
 from vcsched.daemon.questions.capacity import capacity
@@ -22,6 +23,11 @@ SHOWN = frozenset(("overview", "nodes", "jobs", "namespaces", "queues", "waiting
 
 TRIED = frozenset(("helps", "plan", "when", "listing"))
 """These let sessions run in a copy of the process, and take a while."""
+
+
+def takes_long(question: str, args: Mapping[str, Any]) -> bool:
+    """Return whether a trial may take half a minute in a large cluster. Those of `jobs` and `plan -f` take seconds."""
+    return bool(args.get("waiting")) if question == "listing" else "manifest" not in args
 
 
 def answers(directory: str) -> Mapping[str, Answer]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
@@ -24,6 +25,9 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
+SLICE_S = 0.02
+"""After answering for so long, the session thread turns to events and to a session that is due."""
+
 Answer = Callable[["SchedulerCache", "Scheduler", Mapping[str, Any]], Any]
 
 
@@ -38,13 +42,15 @@ class Failed:
 class Questions:
     """What may be asked, by name."""
 
-    def __init__(self, answers: Mapping[str, Answer]) -> None:
+    def __init__(self, answers: Mapping[str, Answer], slice_s: float = SLICE_S) -> None:
+        self._slice_s = slice_s
         self._answers = {"wake": _nothing, **answers}
 
-    def answer_all(self, cache: SchedulerCache, scheduler: Scheduler) -> None:
-        """Answer all questions since the last call. An error affects only its own question."""
-        asked, cache.questions = cache.questions, []
-        for question in asked:
+    def answer_some(self, cache: SchedulerCache, scheduler: Scheduler) -> None:
+        """Answer the oldest questions for a slice of time, and at least one. An error affects only its own question."""
+        until = time.monotonic() + self._slice_s
+        while cache.questions:
+            question = cache.questions.pop(0)
             try:
                 reply = self._answers[question.name](cache, scheduler, question.args)
             except Exception as error:
@@ -52,6 +58,8 @@ class Questions:
                 reply = Failed(f"{type(error).__name__}: {error}")
             with contextlib.suppress(RuntimeError):  # the loop of the asking side is closed
                 question.reply(reply)
+            if time.monotonic() >= until:
+                return
 
 
 def tried(work: Answer) -> Answer:
@@ -59,9 +67,11 @@ def tried(work: Answer) -> Answer:
     return lambda cache, scheduler, args: Branch(partial(work, cache, scheduler, args))
 
 
-async def ask(link: Link, name: str, args: Mapping[str, Any], timeout_s: float) -> Any:
+async def ask(
+    link: Link, name: str, args: Mapping[str, Any], timeout_s: float, on_progress: Callable[[Any], None] | None = None
+) -> Any:
     """The answer, which may be `Failed`. TimeoutError if the session thread does not come to it in time, or a trial
-    takes longer; UnusableError for what cannot be tried."""
+    takes longer; UnusableError for what cannot be tried. `on_progress` gets partial answers, in another thread."""
     loop = asyncio.get_running_loop()
     future: asyncio.Future[Any] = loop.create_future()
 
@@ -73,7 +83,7 @@ async def ask(link: Link, name: str, args: Mapping[str, Any], timeout_s: float) 
 
     link.put(Question(name, dict(args), lambda value: _hand_over(loop, settle, value)))
     answer = await asyncio.wait_for(future, timeout_s)
-    return await asyncio.to_thread(answer.answer, timeout_s) if isinstance(answer, Branch) else answer
+    return await asyncio.to_thread(answer.answer, timeout_s, on_progress) if isinstance(answer, Branch) else answer
 
 
 def _hand_over(loop: asyncio.AbstractEventLoop, settle: Callable[[Any], None], value: Any) -> None:

@@ -132,10 +132,13 @@ class Help(Prediction, kw_only=True):
 
 
 class Helps(Answer):
-    """Changes that would help, and how many others there was no time to try."""
+    """Changes that would help, and how many others there was no time to try. `tried`: how many trials have
+    ended. `running`: more are to come, and `/helps` gives them."""
 
     found: list[Help]
     untried: int
+    tried: int = 0
+    running: bool = False
 
 
 class AboutPodGroup(Versioned):
@@ -339,7 +342,7 @@ class Ground(Answer):
 class Estimate(Versioned):
     """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
     `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
-    `ahead`, `podGroup`: as in `explain`."""
+    `ahead`, `podGroup`: as in `explain`. `stoppedAtSeconds`: how far the simulation got, if it ran out of time."""
 
     job: str
     started: bool
@@ -350,6 +353,7 @@ class Estimate(Versioned):
     learned_from: int = 0
     held: tuple[int, int] = (0, 0)
     reliable: bool = False
+    stopped_at_seconds: int | None = None
     domain: str = ""
     ahead: Ahead | None = None
     pod_group: str = ""

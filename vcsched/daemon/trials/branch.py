@@ -3,8 +3,8 @@
 The kernel copies a page only when somebody changes it, so a branch of a large cluster is there in some milliseconds,
 and nothing that it does can reach the cluster state, the API server or a later decision. It runs beside the sessions,
 not instead of them. Only the thread that made it goes on in the branch: what is tried there must not wait for others,
-so it gets a link and metrics of its own (`life.Life`). Its memory and CPU time are limited, as it shares a
-container with the scheduler.
+so it gets a link and metrics of its own (`life.Life`). Its memory and CPU time are limited, and its priority is below
+that of the sessions, as it shares a container with the scheduler.
 """
 
 from __future__ import annotations
@@ -28,9 +28,14 @@ import msgspec
 MEMORY_BYTES = 512 << 20
 """What a branch may allocate beyond what it inherits."""
 CPU_S = 30
+NICENESS = 5
+"""Added to that of the session thread, so that a session that shares a core with a branch gets three quarters of it."""
 
 _END_WITH_PARENT = 1  # PR_SET_PDEATHSIG
 _PIPE = 3
+_LENGTH = 4  # bytes before each message
+_PARTIAL = "partial"
+_is_branch = False
 
 
 class TookTooLongError(TimeoutError):
@@ -58,26 +63,32 @@ class Branch:
             _run(work, theirs)
         os.close(theirs)
 
-    def answer(self, limit_s: float) -> Any:
-        """Wait for the answer, a plain value. TookTooLongError after the time; UnusableError as the work raised it,
-        RuntimeError if it failed in another way."""
-        until, parts = time.monotonic() + limit_s, []
-        try:
-            while True:
+    def answer(self, limit_s: float, on_progress: Callable[[Any], None] | None = None) -> Any:
+        """Wait for the answer, a plain value, and pass on what the work gives to `report`. TookTooLongError after the
+        time; UnusableError as the work raised it, RuntimeError if it failed in another way."""
+        until = time.monotonic() + limit_s
+
+        def read(length: int) -> bytearray:
+            data = bytearray()
+            while len(data) < length:
                 if not select.select([self._pipe], [], [], max(0.0, until - time.monotonic()))[0]:
                     raise TookTooLongError(f"no answer in {limit_s:g} s")
-                part = os.read(self._pipe, 1 << 20)
-                if not part:
-                    break
-                parts.append(part)
+                if not (part := os.read(self._pipe, length - len(data))):
+                    raise RuntimeError("the process in which it was tried has ended without an answer")
+                data += part
+            return data
+
+        try:
+            while True:
+                found, kind, text = msgspec.msgpack.decode(read(int.from_bytes(read(_LENGTH))))
+                if not kind:
+                    return found
+                if kind != _PARTIAL:
+                    raise _ERRORS[kind](text)
+                if on_progress is not None:
+                    on_progress(found)
         finally:
             self.end()
-        if not parts:
-            raise RuntimeError("the process in which it was tried has ended without an answer")
-        found, kind, text = msgspec.msgpack.decode(b"".join(parts))
-        if kind:
-            raise _ERRORS[kind](text)
-        return found
 
     def end(self) -> None:
         """End the process, whether or not it has answered."""
@@ -86,6 +97,12 @@ class Branch:
             os.kill(self.pid, signal.SIGKILL)
             os.waitpid(self.pid, 0)
             self.pid = 0
+
+
+def report(so_far: Any) -> None:
+    """Send a partial answer to the process that waits for this branch. Outside a branch, do nothing."""
+    if _is_branch:
+        _send((so_far, _PARTIAL, ""))
 
 
 def stop_after(work_s: float, so_far: Callable[[], Any]) -> None:
@@ -97,7 +114,12 @@ def stop_after(work_s: float, so_far: Callable[[], Any]) -> None:
 
 def _run(work: Callable[[], Any], pipe: int) -> NoReturn:
     """The life of a branch."""
+    global _is_branch
     try:
+        if not _is_branch:
+            with suppress(OSError):
+                os.nice(NICENESS)
+        _is_branch = True
         if sys.platform == "linux":
             ctypes.CDLL(None).prctl(_END_WITH_PARENT, signal.SIGKILL)
         gc.disable()  # a collection would touch, and so copy, every object
@@ -139,7 +161,12 @@ def _answer(answer: tuple[Any, str, str]) -> NoReturn:
     """Say it, and end."""
     for number in (signal.SIGPROF, signal.SIGXCPU):  # one answer is enough
         signal.signal(number, signal.SIG_IGN)
-    left = memoryview(msgspec.msgpack.encode(answer))
+    _send(answer)
+    os._exit(0)
+
+
+def _send(message: tuple[Any, str, str]) -> None:
+    data = msgspec.msgpack.encode(message)
+    left = memoryview(len(data).to_bytes(_LENGTH) + data)
     while left:
         left = left[os.write(_PIPE, left) :]
-    os._exit(0)

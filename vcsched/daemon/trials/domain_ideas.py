@@ -5,14 +5,15 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Container, Iterator
+from functools import partial
 from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import replace
 
 from vcsched.cache.topology.domains import HYPERNODES
-from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, copy_of, counts_from, ended, kind_for, more_nodes_text
-from vcsched.daemon.trials.life import upserts
+from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, copies_of, ended, kind_for, more_nodes_like
+from vcsched.kube.objects import Pod
 from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSelector
 
 if TYPE_CHECKING:
@@ -49,9 +50,8 @@ class DomainIdeas:
             like, holds = kind_for(self._state, self._needed[0], domain.rows)
             if like is not None:
                 missing = max(1.0, len(self._needed) - self._free[domain.index])
-                for count in counts_from(math.ceil(missing / holds)):
-                    text = f"{more_nodes_text(count, like)} in {self._constraint.name_of(domain)}"
-                    yield Idea(text, upserts(self._copies(like, count)), "room")
+                where = f" in {self._constraint.name_of(domain)}"
+                yield from more_nodes_like(like, math.ceil(missing / holds), partial(self._copies, like), where)
                 return
 
     def others_gone(self, hidden: Container[str]) -> Iterator[Idea]:
@@ -70,14 +70,15 @@ class DomainIdeas:
 
     def _copies(self, like: Node, count: int) -> list[Object]:
         """Return copies of a node, and its HyperNode with them as members."""
-        nodes = [copy_of(like, number) for number in range(count)]
+        copies = copies_of(like, count)
         if self._constraint.key != HYPERNODES:
-            return [*nodes]
+            return copies
         tree = self._constraint.tree
         obj = self._state.domains.hypernodes[tree.domains[tree.leaf[like.row]].name].obj
+        nodes = [each for each in copies if not isinstance(each, Pod)]
         selectors = (MemberSelector(exact_match=ExactMatch(name=node.metadata.name)) for node in nodes)
         added = [HyperNodeMember(type="Node", selector=selector) for selector in selectors]
-        return [*nodes, replace(obj, spec=replace(obj.spec, members=(*obj.spec.members, *added)))]
+        return [*copies, replace(obj, spec=replace(obj.spec, members=(*obj.spec.members, *added)))]
 
     def _in_the_way(self, domain: Domain) -> list[Job]:
         """Return few jobs of the queue without which the pods fit a domain, or none if there are no such jobs."""

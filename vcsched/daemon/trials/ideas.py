@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -30,7 +31,6 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import IntArray
     from vcsched.kube.link import Inbound
-    from vcsched.kube.objects import Node as NodeObject
     from vcsched.kube.objects import Object, Taint
     from vcsched.model.job import Job
     from vcsched.model.node import Node
@@ -53,10 +53,14 @@ class Idea(NamedTuple):
     text: str
     news: list[Inbound]
     gives: str = ""  # a share or room, so that one of each may help together
+    nodes: int = 0  # how many it adds
+    resized: Callable[[int], Idea] | None = None  # the same idea with another number of nodes
 
     def along_with(self, other: Idea) -> Idea:
         """Both at once."""
-        return Idea(f"{self.text}, and {other.text}", [*self.news, *other.news])
+        both = other._replace(text=f"{self.text}, and {other.text}", news=[*self.news, *other.news])
+        resized = other.resized
+        return both if resized is None else both._replace(resized=lambda count: self.along_with(resized(count)))
 
 
 def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
@@ -208,19 +212,21 @@ def _more_nodes(cluster_state: ClusterState, needed: list[Task]) -> Iterator[Ide
     """Add nodes like the smallest on which such a pod has room when it is empty."""
     like, holds = kind_for(cluster_state, needed[0], np.arange(cluster_state.nodes.n))
     if like is not None:
-        for count in counts_from(math.ceil(len(needed) / holds)):
-            yield Idea(more_nodes_text(count, like), upserts(copy_of(like, n) for n in range(count)), "room")
+        yield from more_nodes_like(like, math.ceil(len(needed) / holds), partial(copies_of, like))
 
 
-def counts_from(count: int) -> Iterator[int]:
-    """Yield ever larger numbers of further nodes, because jobs that are ahead may take the first ones."""
-    while count <= MOST_NODES:
-        yield count
-        count *= 2
+def more_nodes_like(like: Node, estimate: int, added: Callable[[int], list[Object]], where: str = "") -> Iterator[Idea]:
+    """Yield ever larger numbers of further nodes, because jobs that are ahead may take the first ones. `added` returns
+    the objects that come with a number of nodes."""
 
+    def of(count: int) -> Idea:
+        nodes = "one more node" if count == 1 else f"{count} more nodes"
+        return Idea(f"{nodes} like {like.name}{where}", upserts(added(count)), "room", count, of)
 
-def more_nodes_text(count: int, like: Node) -> str:
-    return f"one more node like {like.name}" if count == 1 else f"{count} more nodes like {like.name}"
+    while estimate < MOST_NODES:
+        yield of(estimate)
+        estimate *= 2
+    yield of(MOST_NODES)
 
 
 def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[Node | None, int]:
@@ -239,12 +245,23 @@ def kind_for(cluster_state: ClusterState, task: Task, rows: IntArray) -> tuple[N
     return None, 0
 
 
-def copy_of(node: Node, number: int) -> NodeObject:
-    """Return a node like this one, with a name of its own."""
-    name = f"{node.name}-more-{number}"
+def copies_of(node: Node, count: int) -> list[Object]:
+    """Return nodes like this one, each with the DaemonSet pods and static pods that a new node would get."""
+    copies: list[Object] = []
     meta = node.obj.metadata
-    labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
-    return replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels))
+    pods = [task.pod for task in node.tasks.values() if _is_on_every_node(task)]
+    for number in range(count):
+        name = f"{node.name}-more-{number}"
+        labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
+        copies.append(replace(node.obj, metadata=replace(meta, name=name, uid=name, labels=labels)))
+        for pod in pods:
+            own = replace(pod.metadata, name=f"{pod.metadata.name}-{name}", uid=f"{pod.metadata.uid}-{name}")
+            copies.append(replace(pod, metadata=own, spec=replace(pod.spec, node_name=name)))
+    return copies
+
+
+def _is_on_every_node(task: Task) -> bool:
+    return any(owner.kind in ("DaemonSet", "Node") for owner in task.pod.metadata.owner_references)
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:

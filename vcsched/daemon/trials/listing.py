@@ -37,12 +37,13 @@ if TYPE_CHECKING:
 
 MOST = 2_000
 ESTIMATE_S = 3.0
-"""CPU time for one course; jobs that have not started by then get none."""
+"""CPU time for one course; jobs that have not started by then get none. For `when`, it takes up to `COURSE_S`."""
 
 
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
     """The jobs that match `namespace`, `queue`, `selector` and `state`: pending ones first, by queue and position.
     None if there are none and the queue does not exist. With `waiting`, they are the jobs that `explain` lists."""
+    until = time.monotonic() + COURSE_S
     namespace, queue, state = (args.get(name, "") for name in ("namespace", "queue", "state"))
     rule = compile_label_selector(parse_selector(args["selector"])) if args.get("selector") else None
     is_waiting, hidden = bool(args.get("waiting")), args.get("hidden", ())
@@ -65,7 +66,7 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     rows = {job: _row(cache, scheduler, job, main, positions.get(job)) for job in jobs[:MOST]}
     if args.get("start"):
         open_rows = {job: row for job, row in rows.items() if job in pending and job.tasks and job.attached}
-        _estimate(life, open_rows, args.get("deadlines", {}))
+        _estimate(life, open_rows, args.get("deadlines", {}), until if is_waiting else 0.0)
     flaws = unreadable(cache, namespace) if is_waiting and not queue and rule is None else []
     unread = [_unread_row(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden]
     return JobList(main, len(jobs) + len(unread), [*unread[:MOST], *rows.values()])
@@ -136,7 +137,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
     )
 
 
-def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float]) -> None:
+def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float) -> None:
     """Fill in the expected starts, as long as they rest on known or learned run times."""
     has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
     certain: dict[str, int] = {}
@@ -144,7 +145,7 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
         with suppress(TookTooLongError):
             certain = Branch(partial(_certain_starts, life, set(rows), deadlines)).answer(COURSE_S)
     future, waiting = Future(life, 1.0, deadlines), set(rows)
-    for passed, started in _starts(future, waiting):
+    for passed, started in _starts(future, waiting, until):
         is_guess = future.known < future.ended and not has_learned
         for job in started:
             if not is_guess:
@@ -160,12 +161,13 @@ def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float
     return {job.key: passed for passed, started in _starts(Future(life, NEVER, deadlines), waiting) for job in started}
 
 
-def _starts(future: Future, waiting: set[Job]) -> Iterator[tuple[int, list[Job]]]:
-    """After each session, yield the seconds passed and the jobs that have started, which are taken out of `waiting`."""
-    until = time.process_time() + ESTIMATE_S
+def _starts(future: Future, waiting: set[Job], until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:
+    """After each session, yield the seconds passed and the jobs that have started, which are taken out of `waiting`.
+    Go on for `ESTIMATE_S`, and at least until the monotonic time `until`."""
+    cpu_until = time.process_time() + ESTIMATE_S
     for passed in future.sessions() if waiting else ():
         started = [job for job in waiting if job.has_started() and job not in future.expired]
         waiting.difference_update(started)
         yield round(passed), started
-        if not waiting or time.process_time() > until:
+        if not waiting or (time.process_time() > cpu_until and time.monotonic() > until):
             return

@@ -15,7 +15,7 @@ from vcsched.columns.space import PODS
 from vcsched.daemon.questions.domains import asks_for_topology, domain_of
 from vcsched.daemon.questions.schema import Help, Helps, Prediction, Reason
 from vcsched.daemon.questions.waiting import reason
-from vcsched.daemon.trials.branch import Branch, TookTooLongError, stop_after
+from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError, report
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
@@ -36,10 +36,10 @@ if TYPE_CHECKING:
 
 SESSIONS = 4
 """A job that is admitted, for which others leave and which is then placed needs three."""
-TRIAL_S = 0.08
-"""One trial may work for so long, and a copy of a large process takes some milliseconds more."""
-ALL_S = 3.0
-"""So long ideas are tried: real time, so that nobody waits for longer."""
+TRIAL_S = 10.0
+"""How long one idea is tried, so that a slow one leaves time for the others."""
+ALL_S = 30.0
+"""How long all ideas are tried. Both are real time, because a client waits."""
 
 
 def outcome(life: Life, key: str) -> Prediction:
@@ -83,13 +83,14 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     without any change, once terminating pods are gone, gets no advice."""
     key: str = args["key"]
     life, state = Life(cache, scheduler, args.get("hidden", ())), cache.cluster_state
-    job = state.jobs[key]
+    if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
+        return Helps([], 0)
     if (why := reasons.why(cache, scheduler.compat, job)) is None or why.stage == WAITS or job.queue is None:
         return Helps([], 0)
     life.happen(_terminated(state))
     tries = _Tries(life, key)
-    if (unchanged := tries.seen([])) is not None and unchanged["starts"]:
-        return Helps([], 0)
+    if (unchanged := tries.seen([])) is None or unchanged["starts"]:
+        return tries.helps()
     if (news := any_number(job)) and (seen := tries.seen(news)) and (fits := sum(pods for _, pods in seen["nodes"])):
         tries.first_of(fewer_pods(job, fits) if fits < job.min_available else ())
     own = [list(alternatives) for alternatives in ideas(state, job)]
@@ -98,7 +99,7 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     for share in [] if tries.found else [idea for each in own for idea in each if idea.gives == "share"]:
         for alternatives in _of_capacity(life, job):
             tries.first_of(map(share.along_with, alternatives))
-    return Helps(tries.found, tries.untried)
+    return tries.helps()
 
 
 def _terminated(state: ClusterState) -> list[Inbound]:
@@ -131,30 +132,49 @@ class _Tries:
         self._key = key
         self._until = time.monotonic() + ALL_S
         self.found: list[Help] = []
-        self.untried = 0
+        self._tried = self._untried = 0
+
+    def helps(self, *, running: bool = False) -> Helps:
+        """Return what has been found so far."""
+        return Helps(self.found, self._untried, self._tried, running)
 
     def first_of(self, alternatives: Iterable[Idea]) -> None:
         """Keep the first idea that lets the job start. Give up at one that takes too long."""
+        too_few = 0
         for idea in alternatives:
             if (seen := self.seen(idea.news)) is None:
                 return
             if seen["starts"]:
-                self.found.append(msgspec.convert({**seen, "change": idea.text}, Help))
+                self.found.append(self._with_fewest_nodes(idea, seen, too_few))
                 return
+            too_few = idea.nodes
+
+    def _with_fewest_nodes(self, idea: Idea, seen: dict[str, Any], too_few: int) -> Help:
+        """Bisect the number of nodes that a working idea adds. It is often right, so one less is tried first."""
+        count = idea.nodes - 1
+        while idea.resized is not None and count > too_few:
+            fewer = idea.resized(count)
+            if (then := self.seen(fewer.news)) is None:
+                break
+            if then["starts"]:
+                idea, seen = fewer, then
+            else:
+                too_few = count
+            count = (too_few + idea.nodes) // 2
+        return msgspec.convert({**seen, "change": idea.text}, Help)
 
     def seen(self, news: list[Inbound]) -> dict[str, Any] | None:
-        """The outcome after these events; None if that takes too long."""
-        left_s = self._until - time.monotonic()
-        if left_s > 0:
-            with suppress(TookTooLongError):
+        """The outcome after these events; None if that exceeds the limits of a trial."""
+        report(self.helps(running=True))
+        if (left_s := min(TRIAL_S, self._until - time.monotonic())) > 0:
+            with suppress(TookTooLongError, UnusableError):
                 seen: dict[str, Any] = Branch(partial(_tried, self._life, news, self._key)).answer(left_s)
-                if not seen["stopped"]:
-                    return seen
-        self.untried += 1
+                self._tried += 1
+                return seen
+        self._untried += 1
         return None
 
 
 def _tried(life: Life, news: list[Inbound], key: str) -> Prediction:
-    stop_after(TRIAL_S, partial(unfinished, life, key))
     life.happen(news)
     return outcome(life, key)

@@ -21,7 +21,7 @@ from vcsched.daemon.trials.defaults import check_weight
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.never import never
-from vcsched.daemon.trials.outcome import TRIAL_S, outcome, unfinished
+from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
 from vcsched.framework import reasons
 from vcsched.model import readiness
@@ -37,6 +37,8 @@ if TYPE_CHECKING:
 SESSIONS = 3
 """What other rules change shows in the first sessions: one admits and evicts, the next ones use the room."""
 LIMIT_S = 30.0
+TRIAL_S = 5.0
+"""CPU time for the jobs of a manifest, after which the answer says how far they got."""
 READERS = {
     "deserved": ("capacity",),
     "capability": ("capacity", "proportion"),

@@ -23,7 +23,7 @@ from vcsched.daemon.questions.schema import Estimate, Ground, Reason
 from vcsched.daemon.questions.states import STOPPED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.ahead import ahead_of
-from vcsched.daemon.trials.branch import Branch, TookTooLongError
+from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
 from vcsched.framework import reasons
@@ -43,21 +43,25 @@ PACES = (0.07, 1.0, 5.0)
 `benchmarks/replay/estimates.py` measures how many starts are within the range."""
 NEVER = math.inf
 """The pace at which only pods with known ends end. A job that starts at the same time then waits for no other pod."""
-COURSE_S = 10.0
-"""One course is given up after this time."""
+COURSE_S, RANGE_S = 25.0, 15.0
+"""How long one course may take, and how much longer all courses of an estimate may take together."""
 HORIZON_S = 30 * 86400.0
 GRACE_S = 30.0
 """Pods that are being deleted are gone by then."""
-QUIET_S, QUIET = 15.0, 0.1
-"""While no pod ends, a session runs after so many seconds or this part of the time that has passed, whichever is more.
-Plugins also act on time alone, as when a gang has waited long enough for a reservation."""
+STEP_S, STEP = 15.0, 0.1
+"""A step of the clock is so many seconds or this part of the time that has passed, whichever is more. A step in which
+no pod ends has a session too: plugins also act on time alone, as when a gang has waited long enough for a
+reservation."""
+MANY_PODS = 1_000
+"""With so many pods on nodes, those that end within a step share a session, or the sessions would be too many. That
+makes starts somewhat later, since a short job holds its node for a whole step."""
 EVICTING_SESSIONS = 10
 """The most sessions at one moment."""
 GRAIN = 0.05
 """Pods that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
-_UNKNOWN |= {"assumes": False, "states": False}
+_UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
@@ -78,22 +82,24 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     if not job.tasks:
         why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
-    life = Life(cache, scheduler)
+    life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
-    def simulated(pace: float) -> dict[str, Any]:
+    def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:
+        course, reached = Branch(partial(_course, life, job.key, pace, args.get("deadlines", {}), horizon_s)), [0]
         try:
-            return dict(Branch(partial(_course, life, job.key, pace, args.get("deadlines", {}))).answer(COURSE_S))
+            return dict(course.answer(min(COURSE_S, until - time.monotonic()), reached.append))
         except TookTooLongError:
-            return _UNKNOWN
+            return _UNKNOWN | {"stopped_at": reached[-1]}
 
     expected = simulated(PACES[1])
     if expected["states"] and expected["known"] < expected["ended"] and expected["seconds"] is not None:
-        certain = simulated(NEVER)
+        certain = simulated(NEVER, _step_after(expected["seconds"]))
         if is_same_start(certain["seconds"], expected["seconds"]):
             expected = certain
     times = [expected["seconds"]]
     if expected["assumes"] and expected["states"]:
-        times += [simulated(pace)["seconds"] for pace in (PACES[0], PACES[2])]
+        earliest, latest = simulated(PACES[0]), simulated(PACES[2])
+        times += [earliest["seconds" if earliest["stopped_at"] is None else "stopped_at"], latest["seconds"]]
     elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
         times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
     found = [seconds for seconds in times if seconds is not None]
@@ -105,6 +111,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         why=Reason(**expected["why"]) if expected["why"] is not None else None,
         ground=Ground(*(expected[key] for key in ("ahead", "ended", "known"))),
         learned_from=cache.cluster_state.lengths.seen,
+        stopped_at_seconds=expected["stopped_at"],
         domain=expected["domain"],
         ahead=ahead_of(life, job),
     )
@@ -112,14 +119,18 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
 
 def is_same_start(certain_s: float | None, expected_s: float) -> bool:
     """Return whether a start at the pace `NEVER` is the expected one, within the steps of the simulated clock."""
-    return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=QUIET, abs_tol=QUIET_S)
+    return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=STEP, abs_tol=STEP_S)
 
 
-def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float]) -> dict[str, Any]:
-    """Let pods end and sessions run until the job has started."""
+def _step_after(passed_s: float) -> float:
+    return passed_s + max(STEP_S, STEP * passed_s)
+
+
+def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], horizon_s: float) -> dict[str, Any]:
+    """Let pods end and sessions run until the job has started, and report how far the clock has got."""
     job = life.cache.cluster_state.jobs[key]
     before = [each for each in (job.queue.jobs.values() if job.queue is not None else ()) if not each.has_started()]
-    until, future = time.monotonic() + COURSE_S, Future(life, pace, deadlines)
+    future = Future(life, pace, deadlines)
     why = None
     for passed in future.sessions():
         if job in future.expired:
@@ -128,8 +139,9 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float]) -
             ahead = max(0, sum(each.has_started() and each not in future.expired for each in before) - 1)
             found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
             return _UNKNOWN | future.basis() | found
-        if why is not None or time.monotonic() > until:
+        if why is not None or passed > horizon_s:
             break
+        report(round(passed))
     return _UNKNOWN | future.basis() | {"why": why or reason(reasons.why(life.cache, life.scheduler.compat, job))}
 
 
@@ -143,7 +155,8 @@ class Future:
         self.expired: set[Job] = set()
         self._life, self._pace, self._deadlines = life, pace, deadlines
         self._began, steady = cache.clock(), cache.steady()
-        self._passed = 0.0
+        self._passed = self._last_end = 0.0
+        self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
         self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
@@ -166,7 +179,7 @@ class Future:
             yield from self._decide()
             if not self._ends or self._passed > HORIZON_S:
                 return
-            if (later := self._passed + max(QUIET_S, QUIET * self._passed)) < self._ends[0][0]:
+            if (later := _step_after(self._passed)) < self._ends[0][0]:
                 self._passed = later
             else:
                 life.happen(upserts(self._next_to_end()))
@@ -185,15 +198,17 @@ class Future:
                 return
 
     def _next_to_end(self) -> Iterator[Pod]:
+        """Yield the pods that end before the next session, and move the clock to it."""
         self._passed = max(self._passed, self._ends[0][0])
-        last, seen = self._passed * (1 + GRAIN), set()
-        while self._ends and self._ends[0][0] <= last:
+        step, seen = _step_after(self._last_end) if self._is_large else 0.0, set()
+        while self._ends and self._ends[0][0] <= max(step, self._passed * (1 + GRAIN)):
             at, uid, is_known = heapq.heappop(self._ends)
             task = self._life.cache.cluster_state.tasks.get(uid)
             if task is None or uid in seen:
                 continue
             seen.add(uid)
             if task.status in ON_NODES:
+                self._passed = self._last_end = max(self._passed, at) if at <= step else self._passed
                 self.ended += 1
                 self.known += is_known
                 phase = "Failed" if _awaits_its_gang(task) else "Succeeded"

@@ -46,7 +46,7 @@ def page_routes(ask: Ask, see: See, news: News) -> Mapping[str, Route]:
     }
     api["node"] = _answer(ask, see, "node")
     api["job"] = lambda asked: questions["/explain"](asked._replace(query={**asked.query, "kind": "podgroup"}))
-    api["when"], api["plan"] = questions["/when"], questions["/plan"]
+    api |= {name: questions[f"/{name}"] for name in ("helps", "when", "plan")}
     api["changes"] = partial(_changes, see, news)
     return {**_files(files(__package__) / "files"), **{f"/api/{name}": route for name, route in api.items()}}
 

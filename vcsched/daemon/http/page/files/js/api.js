@@ -20,7 +20,8 @@ export const get = (path, query = {}) => ask(`api/${path}?${new URLSearchParams(
 export const post = (path, query, body) =>
   ask(`api/${path}?${new URLSearchParams(query)}`, { method: "POST", body });
 
-// Calls `onChange` whenever something has changed, at most once a second, and `onLost` with a sentence while nobody answers.
+// Calls `onChange` whenever something has changed, at least a second after its last call has finished,
+// and `onLost` with a sentence while nobody answers.
 export async function follow(onChange, onLost) {
   let since = -1;
   for (;;) {
@@ -30,7 +31,7 @@ export async function follow(onChange, onLost) {
       const news = await get("changes", { since });
       if (news.changes !== since) {
         since = news.changes;
-        onChange(news);
+        await onChange(news);
       }
     } catch (error) {
       onLost(error.message);

@@ -22,7 +22,14 @@ function place() {
   return { name: name in VIEWS ? name : "queues", path: rest, query: Object.fromEntries(new URLSearchParams(query)) };
 }
 
-async function draw() {
+let drawing = null; // the latest drawing, while it waits for its answers
+
+function draw() {
+  const mine = show().finally(() => drawing === mine && (drawing = null));
+  return (drawing = mine);
+}
+
+async function show() {
   const asked = location.hash;
   const { name, path, query } = place();
   for (const link of document.querySelectorAll("nav a"))
@@ -70,12 +77,13 @@ addEventListener("keydown", (event) => {
   }
 });
 draw();
-setInterval(() => !document.hidden && RECORDED.includes(place().name) && draw(), 30_000);
+setInterval(() => !document.hidden && !drawing && RECORDED.includes(place().name) && draw(), 30_000);
 follow(
-  (news) => {
+  async (news) => {
     health.className = "";
     health.textContent = `last session ${Math.round(news.ms)} ms`;
-    if (!["try", ...RECORDED].includes(place().name)) draw();
+    while (drawing) await drawing;
+    if (!["try", ...RECORDED].includes(place().name)) await draw();
   },
   (sentence) => {
     health.className = "bad";

@@ -114,15 +114,17 @@ async function story(key) {
 
 function tell(told, again) {
   const { key, answer } = told;
-  const look = (what, ask) => async () => {
-    stories.set(key, { ...told, [what]: "asking" });
-    again();
-    try {
-      stories.set(key, { ...stories.get(key), [what]: await ask() });
-    } catch (error) {
-      stories.set(key, { ...stories.get(key), [what]: error.message });
-    }
-    again();
+  const isOpen = (found) => found === "asking" || found?.running;
+  const look = (what) => async () => {
+    if (isOpen(stories.get(key)[what])) return;
+    const note = (found) => {
+      stories.set(key, { ...stories.get(key), [what]: found });
+      return again();
+    };
+    const trial = Math.random().toString(36).slice(2); // an unfinished answer is polled under this name
+    note("asking");
+    while (isOpen(stories.get(key)[what]))
+      await note(await get(what, { key: answer.podGroup, trial }).catch((error) => error.message));
   };
   const { gang, why, nodes, trouble } = answer;
   return html`
@@ -140,9 +142,9 @@ function tell(told, again) {
     ${answer.ahead ? ahead(answer.ahead) : ""} ${answer.warnings.map((text) => html`<p class="over">${text}</p>`)}
     ${why && (!trouble || gang.statuses.pending)
       ? html`
-          <h3>When does it start? <button @click=${look("when", () => get("when", { key }))}>Estimate</button></h3>
+          <h3>When does it start? <button @click=${look("when")}>Estimate</button></h3>
           ${estimate(told.when)}
-          <h3>What would make it start? <button @click=${look("helps", async () => (await get("job", { key, helps: "yes" })).helps)}>Try</button></h3>
+          <h3>What would make it start? <button @click=${look("helps")}>Try</button></h3>
           ${helps(told.helps)}
         `
       : ""}
@@ -165,6 +167,8 @@ function estimate(when) {
   if (typeof when === "string") return html`<p>${when}</p>`;
   if (when.started) return html`<p>It has started.</p>`;
   if (when.why?.stage === "no pods") return html`<p>No estimate: ${when.why.sentence}</p>`;
+  if (when.stoppedAtSeconds !== null)
+    return html`<p>No estimate: the simulation ran out of time, and it had not started after ${age(when.stoppedAtSeconds)}.</p>`;
   if (when.seconds === null || !when.reliable)
     return html`<p>${when.why ? `Not unless something changes: ${when.why.sentence}` : "No estimate: the run times of the pods before it are unknown."}</p>`;
   const [about, low, high] = [when.seconds, ...when.between].map(age);
@@ -177,8 +181,8 @@ function estimate(when) {
 function helps(told) {
   if (!told || told === "asking") return html`<p class="soft">${told ? "Trying, each in a copy of the scheduler…" : ""}</p>`;
   if (typeof told === "string") return html`<p>${told}</p>`;
-  const { found, untried } = told;
-  const more = untried ? `${count(untried, "change")} took too long to try.` : "";
+  const { found, untried, tried, running } = told;
+  const more = running ? `Trying… ${count(tried, "change")} so far.` : untried ? `${count(untried, "change")} took too long to try.` : "";
   if (!found.length) return html`<p>${more || "No small change that was tried would."}</p>`;
   return html`<ul class="helps">
     ${found.map(

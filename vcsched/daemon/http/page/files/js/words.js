@@ -6,8 +6,10 @@ export const count = (value, one, many = `${one}s`) => `${number(value)} ${numbe
 
 export function age(seconds) {
   if (seconds === null || seconds === undefined) return "?";
-  for (const [unit, length] of [["d", 86400], ["h", 3600], ["min", 60]])
-    if (seconds >= 2 * length) return `${Math.floor(seconds / length)} ${unit}`;
+  for (const [unit, length, smaller, part] of [["d", 86400, "h", 3600], ["h", 3600, "min", 60], ["min", 60, "s", 1]]) {
+    const [whole, rest] = [Math.floor(seconds / length), Math.floor((seconds % length) / part)];
+    if (whole >= 2) return `${whole} ${unit}${rest && whole < 10 ? ` ${rest} ${smaller}` : ""}`;
+  }
   return `${seconds} s`;
 }
 

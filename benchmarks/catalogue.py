@@ -7,7 +7,9 @@ from collections.abc import Callable
 from benchmarks import small, startup, teams_cost
 from benchmarks.campus import measure as campus
 from benchmarks.campus import memory, questions, restricted
+from benchmarks.cloud import live
 from benchmarks.cloud import measure as cloud
+from benchmarks.cloud import questions as cloud_questions
 from benchmarks.figures import Figure
 from benchmarks.measures import (
     atonce,
@@ -86,6 +88,7 @@ SUITES: dict[str, dict[str, Benchmark]] = {
         "churn": worlds.churn,
     },
     "cloud": {"shipped": cloud.shipped, "evict-pods": cloud.evict_pods, "evict-gangs": cloud.evict_gangs},
+    "answers": {"trials": cloud_questions.questions, "live": live.live},
     "check": {"campus": campus.small_shipped, "cloud": small.cloud, "serving": small.serving, "backlog": small.backlog},
     "full": {
         "idle-large": idle.large,

@@ -51,6 +51,19 @@ def test_jobs_and_plan_do_not_wait_for_when() -> None:
     asyncio.run(play())
 
 
+def test_a_command_waits_for_one_open_page_at_most() -> None:
+    order: list[str] = []
+    link = SimpleNamespace(put=lambda asked: asked.reply(order.append(asked.name)))
+    asker = Asker(SimpleNamespace(runs_sessions=True, link=link))  # type: ignore[arg-type]
+
+    async def play() -> None:
+        await asyncio.gather(*(asker.ask(question, {}) for question in ("overview", "nodes", "jobs", "ahead")))
+
+    asyncio.run(play())
+
+    assert order == ["overview", "ahead", "nodes", "jobs"]
+
+
 def test_a_trial_that_waits_too_long_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     async def play() -> None:
         asker, _others = await behind_two_when()

@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Collection, Mapping
+from contextlib import nullcontext
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.http.lanes import Lane
 from vcsched.daemon.http.polled import PolledTrials
 from vcsched.daemon.http.sight import Sights
-from vcsched.daemon.questions.answers import SHOWN, TRIED, takes_long
+from vcsched.daemon.questions.answers import OF_PAGES, SHOWN, TRIED, takes_long
 from vcsched.daemon.questions.questions import ask
 from vcsched.daemon.questions.schema import Helps
 
@@ -35,6 +36,7 @@ class Asker:
     def __init__(self, scheduling: SchedulingThread) -> None:
         self._scheduling = scheduling
         self._one_look = asyncio.Lock()
+        self._one_page = asyncio.Lock()  # taken first, so that a command waits for one page at most
         self._shown: dict[Any, tuple[float, Any]] = {}  # by question: until when the answer holds, and what it is
         self._short, self._long = Lane(), Lane()
         self._polled = PolledTrials(self._long)
@@ -65,7 +67,7 @@ class Asker:
     async def _show(self, question: str, args: Mapping[str, Any]) -> Any:
         """What is shown: made once for all who look within a second."""
         key = question, tuple(sorted(args.items()))
-        async with self._one_look:
+        async with self._one_page if question in OF_PAGES else nullcontext(), self._one_look:
             began = time.monotonic()
             self._shown = {key: seen for key, seen in self._shown.items() if began < seen[0]}
             if key not in self._shown:

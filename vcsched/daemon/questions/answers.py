@@ -18,7 +18,8 @@ from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.outcome import what_helps
 from vcsched.daemon.trials.plan import plan
 
-SHOWN = frozenset(("overview", "nodes", "jobs", "namespaces", "queues", "waiting", "ahead", "capacity"))
+OF_PAGES = frozenset(("overview", "nodes", "jobs"))
+SHOWN = OF_PAGES | {"namespaces", "queues", "waiting", "ahead", "capacity"}
 """These look at the whole cluster, and are asked again and again."""
 
 TRIED = frozenset(("helps", "plan", "when", "listing"))

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from functools import cmp_to_key
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.nominations import nominated_node_name
@@ -88,21 +89,29 @@ def place_on_nominated_nodes(
             _start(job, statement, work)
         else:
             waiting.append((job, statement))
-    ahead = [
-        gang.precedence()
-        for gang in (partially_bound if waiting and not ssn.compat.first_choice_stands else [])
-        if gang in work
-        and not any(job is gang for job, _ in waiting)
-        and not ssn.job_ready(gang)
-        and gang not in ssn.cache.successors.expected
-        and could_be_whole(gang)
-    ]
+    rivals = [gang for gang in partially_bound if gang in work]
+    ahead = _precedence_to_beat(ssn, [job for job, _ in waiting], rivals, could_be_whole)
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
-        is_next = all(job.priority > precedence for precedence in ahead)
-        if is_next and not ssn.compat.first_choice_stands and _move(ssn, job, statement):
+        if job.priority > ahead and _move(ssn, job, statement):
             _start(job, statement, work)
         else:
             del work[job]  # the statement is left open until the session ends
+
+
+def _precedence_to_beat(
+    ssn: Session, waiting: list[Job], partially_bound: list[Job], could_be_whole: Callable[[Job], bool]
+) -> float:
+    """Return the priority above which waiting jobs may start on other nodes. The gangs are in order of precedence."""
+    if not waiting or ssn.compat.first_choice_stands:
+        return inf
+    lowest = min([job.priority for job in waiting])
+    for gang in partially_bound:
+        if gang.precedence() < lowest:
+            break
+        is_served = gang in waiting or ssn.job_ready(gang) or gang in ssn.cache.successors.expected
+        if not is_served and could_be_whole(gang):
+            return gang.precedence()
+    return -inf
 
 
 def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None:

@@ -73,7 +73,7 @@ def has_won_from(ssn: Session, victim: Job, queue: Queue) -> bool:
     queue's share may grow, so it may try again after a back-off that doubles each time.
     """
     truce = ssn.cache.evictor.ledger.truce(victim, queue.name)
-    return truce is not None and (truce.until > ssn.steady or not ssn.reclaimable.weighs_queues)
+    return truce is not None and (truce.lasts(ssn.steady) or not ssn.reclaimable.weighs_queues)
 
 
 def may_take(ssn: Session, ask: Ask, victim: Task) -> bool:

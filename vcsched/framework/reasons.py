@@ -82,8 +82,7 @@ def _with_pause(cache: SchedulerCache, compat: Compatibility, job: Job, found: W
     pause = cache.evictor.overtaken.pause_of(job, cache.steady())
     if found is None or pause is None or compat.ignores_foreign_nominations:
         return found
-    taken = f"a pod of another scheduler took what was freed for it on node {pause.node_name}"
-    sentence = f"{taken}, so it evicts nothing for {pause.length_s:.0f} s; {found.sentence}"
+    sentence = f"{pause.cause}, so it evicts nothing for {pause.until - cache.steady():.0f} s; {found.sentence}"
     return Why(found.stage, sentence, "overtaken", found.text)
 
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
+from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
     from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
@@ -83,6 +84,7 @@ class Job:
         "obj",
         "other_revisions",
         "partially_bound",
+        "pause",
         "pending",
         "phase",
         "placeable",
@@ -96,7 +98,6 @@ class Job:
         "releasing_placed",
         "reserved",
         "restored",
-        "retry_at",
         "role_counts",
         "role_minimum",
         "row",
@@ -163,7 +164,7 @@ class Job:
         self.reserved: Reserved | None = None
         self.verdict: Said | None = None
         self.bind_failures = 0  # in a row
-        self.retry_at = 0.0  # steady seconds before which refused binds are not tried again
+        self.pause = NO_PAUSE  # while it lasts, the job is not placed
         self.blocked: Blocked | None = None  # why the last failure would be repeated
         self.contribution: Contribution | None = None
         self.allocated_hypernode = ""
@@ -179,6 +180,15 @@ class Job:
     def torn(self) -> bool:
         """Alias of `partially_bound`."""
         return self.partially_bound
+
+    @property
+    def retry_at(self) -> float:
+        """The end of `pause`."""
+        return self.pause.until
+
+    @retry_at.setter
+    def retry_at(self, until: float) -> None:
+        self.pause = Pause("a plugin has paused it", until)
 
     @property
     def owner(self) -> str:

@@ -33,8 +33,8 @@ def is_due(ssn: Session, job: Job) -> bool:
     """
     if job.queue is None or job.pending_phase:
         return False
-    if ssn.steady < job.retry_at:
-        ssn.wake_in(job.retry_at - ssn.steady)
+    if ssn.steady < job.pause.until:
+        ssn.wake_in(job.pause.until - ssn.steady)
         return False
     return True
 

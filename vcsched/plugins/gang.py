@@ -27,6 +27,7 @@ from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, HOLDING, PENDING, PIPELINED, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Invalid
+from vcsched.model.waiting.pause import Pause
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -129,7 +130,7 @@ class Gang(Plugin):
                 statement.evict(task, self.name)
         statement.commit()
         job.partially_bound = False
-        job.retry_at = ssn.steady + pause
+        job.pause = Pause("other jobs get their turn first", ssn.steady + pause)
         ssn.set_back(job)
         sentence = f"the gang could not be completed and has given its room back; next try in {pause:.0f} s"
         ssn.refusals.of_job(job, "bind", sentence)

@@ -61,7 +61,7 @@ class Sla(Plugin):
             return False
         self._overdue[job.key] = job
         ssn = self._ssn
-        if job.retry_at > ssn.steady or any(fit.counts and not fit.is_for_room for fit in job.fit_errors.values()):
+        if job.pause.lasts(ssn.steady) or any(fit.counts and not fit.is_for_room for fit in job.fit_errors.values()):
             return False
         return ssn.usable.could_start(job, ssn.steady)
 

@@ -70,7 +70,7 @@ def beyond(cache: SchedulerCache, resources: Resources) -> dict[str, Any]:
             for e in cache.evictor.ledger.latest
         ],
         "EvictionsRefused": {
-            r.pod: {"Times": r.times, "ForSeconds": max(0.0, r.until - steady), "Reason": r.reason}
+            r.pod: {"Times": r.pause.times, "ForSeconds": max(0.0, r.pause.until - steady), "Reason": r.pause.cause}
             for uid, r in cache.evictor.ledger.refusals.items()
             if uid in cluster_state.tasks
         },

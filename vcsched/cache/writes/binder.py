@@ -18,11 +18,12 @@ from vcsched.cache.writes.bind_intents import BindIntents
 from vcsched.cache.writes.node_locks import NodeLocks
 from vcsched.cache.writes.refusing import RefusingNodes, is_refusal
 from vcsched.cache.writes.stalled import StalledJobs
-from vcsched.cache.writes.volume_binds import TIMED_OUT, VolumeBinds
+from vcsched.cache.writes.volume_binds import PreBindFailure, VolumeBinds
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
 from vcsched.model.status import BINDING
 from vcsched.model.waiting.notes import BIND, Why
+from vcsched.model.waiting.pause import BackOff, Pause
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -37,6 +38,8 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 _V4 = logging.INFO - 4
+
+_BACK_OFF = BackOff(2.0, 60.0, at_once=1)
 
 _NAMESPACE_ENDS = "because it is being terminated"
 """Ends the API server's message about everything new in a namespace that is being deleted."""
@@ -162,7 +165,7 @@ class Binder:
         is_first = wrote.status > 0  # others of the gang are held back because of it, and have no status
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
 
-    def _lacks_volumes(self, task: Task, why: str, by_node: bool) -> None:
+    def _lacks_volumes(self, task: Task, failure: PreBindFailure | None) -> None:
         """The volumes of a pod do not come: it waits again, and its gang with it unless that is whole without it."""
         if task.status != BINDING:
             return
@@ -173,15 +176,15 @@ class Binder:
             self.intents.withdraw(task.uid, node)
         if job is not None:
             job.partially_bound = job.is_partial_gang()
-        if not why:
+        if failure is None:
             return
-        what = why.partition(":")[0].removeprefix("binding ")
+        what, why = failure.subject, f"binding {failure.subject}: {failure.error}"
         log.warning("pod %s gets no %s on node %s: %s", task.key, what, node, why)
-        if by_node:
+        if failure.is_of_node:
             self.refusing.refused(node, task.job_key, self._steady())
         text = f"execute preBind for pod {task.key} failed: {why}, resync the task"
         self._tell(task, Why(BIND, f"pod {task.key} got no {what} on node {node}: {why}", why), text, is_first=True)
-        if job is not None and what == "volumes" and why.endswith(TIMED_OUT) and self.volume_binds.are_checked:
+        if job is not None and failure.is_stall and self.volume_binds.are_checked:
             self.stalled.add(job, task, self._steady())
 
     def _tell(self, task: Task, why: Why, text: str, *, is_first: bool) -> None:
@@ -196,12 +199,12 @@ class Binder:
     def _back_off(self, job: Job) -> None:
         """Delay the next attempt after a refused bind: none after the first, then 2, 4, … seconds, at most a minute."""
         now = self._steady()
-        if now >= job.retry_at:  # the first refused bind since the last attempt
+        if not job.pause.lasts(now):  # the first refused bind since the last attempt
             job.bind_failures += 1
-            job.retry_at = now + (min(60.0, 2.0 ** (job.bind_failures - 1)) if job.bind_failures > 1 else 0.0)
+            job.pause = _BACK_OFF.pause("its binds keep failing", now, job.bind_failures)
 
     def _give_up(self, task: Task) -> None:
         """The namespace is being deleted, and with it the pod: nothing is bound there any more."""
         if task.job is not None:
-            task.job.retry_at = math.inf
+            task.job.pause = Pause("its namespace is being deleted", math.inf)
             task.job.refusal = Why("no namespace", f"namespace {task.namespace} is being deleted, and the pods with it")

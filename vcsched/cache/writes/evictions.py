@@ -12,14 +12,16 @@ from collections import OrderedDict, deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
+
 if TYPE_CHECKING:
     from vcsched.kube.objects import PodCondition
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 DELETED = "deleted"
-LONGEST_PAUSE_S = 60.0
-FIRST_TRUCE_S = 60.0
+_AFTER_REFUSAL = BackOff(2.0, 60.0, at_once=1)
+_TRUCE = BackOff(60.0)  # how long a queue that lost resources leaves alone the job that has them
 _SHOWN = 1_000
 _KNOWN = 10_000
 
@@ -47,18 +49,8 @@ class Refusal(NamedTuple):
     """A pod whose eviction the API server refuses."""
 
     pod: str
-    times: int  # in a row
-    until: float  # steady seconds before which it is not asked for again
-    reason: str
+    pause: Pause  # its cause is the API server's answer
     was_ready: PodCondition | None  # its condition before the first of these attempts
-
-
-@dataclass(slots=True)
-class Truce:
-    """How long a queue that lost room leaves alone who has it."""
-
-    until: float  # steady seconds
-    pause_s: float
 
 
 class EvictionLedger:
@@ -69,7 +61,7 @@ class EvictionLedger:
         self.refusals: dict[str, Refusal] = {}
         self._ended: list[Evicted] = []
         # origin of a job -> queues that lost its room; to find the oldest, a plain dict walks over all that have gone
-        self._won: dict[str, dict[str, Truce]] = OrderedDict()
+        self._won: dict[str, dict[str, Pause]] = OrderedDict()
 
     def end(self, entry: Evicted, outcome: str) -> None:
         """Record the answer of the API server."""
@@ -86,9 +78,8 @@ class EvictionLedger:
     def refused(self, task: Task, reason: str, now: float, was_ready: PodCondition | None = None) -> Refusal:
         """Record a refused eviction."""
         known = self.refusals.pop(task.uid, None)
-        times = known.times + 1 if known is not None else 1
-        pause_s = min(LONGEST_PAUSE_S, 2.0 ** (times - 1)) if times > 1 else 0.0
-        refusal = self.refusals[task.uid] = Refusal(task.key, times, now + pause_s, reason, was_ready)
+        pause = _AFTER_REFUSAL.after(NO_PAUSE if known is None else known.pause, reason, now)
+        refusal = self.refusals[task.uid] = Refusal(task.key, pause, was_ready)
         _forget_oldest(self.refusals)
         return refusal
 
@@ -99,7 +90,7 @@ class EvictionLedger:
     def refused_until(self, task: Task) -> float:
         """The steady time before which the pod is no victim; 0 if it may be one."""
         refusal = self.refusals.get(task.uid) if self.refusals else None
-        return refusal.until if refusal is not None else 0.0
+        return refusal.pause.until if refusal is not None else 0.0
 
     # ------------------------------------------------------------------ who won from whom
 
@@ -107,17 +98,16 @@ class EvictionLedger:
         """A job got the room of another, which is of this queue: it is in the place of all that have lost that room
         before. Where a queue takes back what it has lost, the pause until the next time is twice as long."""
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
-        again = before.get(winner.queue_name)
-        pause_s = 2 * again.pause_s if again is not None else FIRST_TRUCE_S
+        pause = _TRUCE.after(before.get(winner.queue_name, NO_PAUSE), "it has reclaimed from that queue", now)
         origin = _origin(winner)
         won = self._won.pop(origin, {})
-        for name, truce in (*before.items(), (queue, Truce(now + pause_s, pause_s))):
+        for name, truce in (*before.items(), (queue, pause)):
             if name != winner.queue_name and (name not in won or won[name].until < truce.until):
                 won[name] = truce
         self._won[origin] = won
         _forget_oldest(self._won)
 
-    def truce(self, job: Job, queue: str) -> Truce | None:
+    def truce(self, job: Job, queue: str) -> Pause | None:
         """That a job got room at the expense of this queue."""
         won = self._won.get(_origin(job)) if self._won else None
         return won.get(queue) if won else None

@@ -137,8 +137,8 @@ class Evictor:
         self.failed += 1
         self._revert(task)
         now = self._steady()
-        refusal = self.ledger.refused(task, wrote.reason, now, was_ready)
-        again = f"it is left alone for {refusal.until - now:.0f} s" if refusal.until > now else "it is tried once more"
+        pause = self.ledger.refused(task, wrote.reason, now, was_ready).pause
+        again = f"it is left alone for {pause.until - now:.0f} s" if pause.lasts(now) else "it is tried once more"
         said = f"pod {task.key} could not be evicted: {wrote.reason}; {again}"
         log.warning("%s (%s, for job %s)", said, entry.reason, entry.beneficiary)
         self._take_back(task, was_ready)

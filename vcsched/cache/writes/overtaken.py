@@ -6,9 +6,10 @@ job pauses its evictions, twice as long each time. It still starts wherever reso
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -17,16 +18,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 FIRST_PAUSE_S: Final = 60.0
-LONGEST_PAUSE_S: Final = 900.0
+_BACK_OFF: Final = BackOff(FIRST_PAUSE_S, 900.0)
 _KNOWN: Final = 10_000  # entries of each table; the oldest is dropped first
-
-
-class Pause(NamedTuple):
-    """The steady time before which a job evicts nothing, the length of that pause, and the node that it lost."""
-
-    until: float
-    length_s: float
-    node_name: str
 
 
 class OvertakenJobs:
@@ -65,7 +58,7 @@ class OvertakenJobs:
     def pause_of(self, job: Job, steady: float) -> Pause | None:
         """Return a job's pause while it lasts."""
         pause = self._pauses.get((job.key, job.uid)) if self._pauses else None
-        return pause if pause is not None and pause.until > steady else None
+        return pause if pause is not None and pause.lasts(steady) else None
 
     def _is_short(self, node: Node, foreign: Task, nominated: list[Task]) -> bool:
         """Return whether the nominated pods lack a resource on the node that the foreign pod takes."""
@@ -77,8 +70,8 @@ class OvertakenJobs:
         return False
 
     def _pause(self, job: Job, node: Node, steady: float) -> None:
-        last = self._pauses.pop((job.key, job.uid), None)
-        length_s = FIRST_PAUSE_S if last is None else min(LONGEST_PAUSE_S, 2 * last.length_s)
-        self._pauses[job.key, job.uid] = Pause(steady + length_s, length_s, node.name)
+        last = self._pauses.pop((job.key, job.uid), NO_PAUSE)
+        cause = f"a pod of another scheduler took what was freed for it on node {node.name}"
+        self._pauses[job.key, job.uid] = _BACK_OFF.after(last, cause, steady)
         if len(self._pauses) > _KNOWN:
             del self._pauses[next(iter(self._pauses))]

@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
+
 FIRST_S, MOST_S = 10.0, 300.0  # longer than the pauses of a job, which would else come back to the same nodes
 _NOT_THE_NODE = (404, 409, 429)  # the pod or node is gone, the pod is bound already, the server is busy
 
@@ -18,25 +20,16 @@ def is_refusal(status: int) -> bool:
     return 400 <= status < 500 and status not in _NOT_THE_NODE
 
 
-@dataclass(slots=True)
-class Pause:
-    """How often in a row something was refused, and until when it is not tried again."""
-
-    times: int = 0
-    until: float = 0.0
-
-    def lengthen(self, now: float) -> None:
-        """Refused once more. Refusals of one attempt count once."""
-        if now >= self.until:
-            self.times += 1
-            self.until = now + min(MOST_S, FIRST_S * 2.0 ** (self.times - 1))
+def _longer(last: Pause, now: float) -> Pause:
+    """Return the pause after one more refusal. Refusals of one attempt count once."""
+    return last if last.lasts(now) else BackOff(FIRST_S, MOST_S).after(last, "binds to it are refused", now)
 
 
 @dataclass(slots=True)
 class _Node:
     by_job: dict[str, Pause] = field(default_factory=dict)
     since_a_bind: set[str] = field(default_factory=set)  # jobs refused since the node last took a pod
-    for_all: Pause = field(default_factory=Pause)
+    for_all: Pause = NO_PAUSE
 
 
 class RefusingNodes:
@@ -51,15 +44,16 @@ class RefusingNodes:
     def refused(self, node: str, job: str, now: float) -> None:
         """A bind of a pod of this job to the node was refused."""
         entry = self._nodes.setdefault(node, _Node())
-        entry.by_job.setdefault(job, Pause()).lengthen(now)
+        entry.by_job[job] = _longer(entry.by_job.get(job, NO_PAUSE), now)
         entry.since_a_bind.add(job)
         if len(entry.since_a_bind) > 1:
-            entry.for_all.lengthen(now)
+            entry.for_all = _longer(entry.for_all, now)
 
     def stalled(self, node: str, now: float) -> None:
         """The node's kubelet admits no pods, so all jobs pass it over for a while."""
-        pause = self._nodes.setdefault(node, _Node()).for_all
-        pause.until = max(pause.until, now + FIRST_S)
+        entry = self._nodes.setdefault(node, _Node())
+        until = max(entry.for_all.until, now + FIRST_S)
+        entry.for_all = Pause("its kubelet admits no pods", until, entry.for_all.times)
 
     def took(self, node: str, job: str) -> None:
         """The node took a pod of this job."""
@@ -68,7 +62,7 @@ class RefusingNodes:
             return
         entry.by_job.pop(job, None)
         entry.since_a_bind.clear()
-        entry.for_all = Pause()
+        entry.for_all = NO_PAUSE
         if not entry.by_job:
             del self._nodes[node]
 
@@ -76,8 +70,7 @@ class RefusingNodes:
         """The nodes that this job does not try now, and until when."""
         found: dict[str, float] = {}
         for name, entry in list(self._nodes.items()):
-            own = entry.by_job.get(job)
-            until = max(entry.for_all.until, own.until if own is not None else 0.0)
+            until = max(entry.for_all.until, entry.by_job.get(job, NO_PAUSE).until)
             if until > now:
                 found[name] = until
             elif all(pause.until + MOST_S < now for pause in entry.by_job.values()):

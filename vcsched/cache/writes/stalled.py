@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.status import BINDING
+from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
@@ -28,7 +29,7 @@ class _Stall:
 
 
 class StalledJobs:
-    """Sets `Job.retry_at` after a timeout, and resets it when there is a reason to try again."""
+    """Sets `Job.pause` after a timeout, and resets it when there is a reason to try again."""
 
     def __init__(self, cluster_state: ClusterState, accounting: Accounting) -> None:
         self._cluster_state = cluster_state
@@ -38,16 +39,17 @@ class StalledJobs:
     def add(self, job: Job, task: Task, now: float) -> None:
         """Pause a job because the volumes of one of its pods have timed out."""
         self._jobs.setdefault(job, _Stall(len(job.tasks))).tasks.append(task)
-        job.retry_at = max(job.retry_at, now + PAUSE_TIMEOUTS * self._cluster_state.storage.patience_s)
+        until = now + PAUSE_TIMEOUTS * self._cluster_state.storage.patience_s
+        job.pause = Pause("its volumes did not come in time", max(job.pause.until, until))
 
     def advance(self, now: float) -> None:
         """End the pauses whose cause is gone."""
         for job, stall in list(self._jobs.items()):
-            if job.retry_at <= now or self._cluster_state.jobs.get(job.key) is not job:
+            if not job.pause.lasts(now) or self._cluster_state.jobs.get(job.key) is not job:
                 del self._jobs[job]
             elif len(job.tasks) > stall.pods or not any(self._is_unanswered(task) for task in stall.tasks):
                 del self._jobs[job]
-                job.retry_at = now
+                job.pause = NO_PAUSE
                 self._accounting.touch(job)
                 self._cluster_state.changes += 1
 

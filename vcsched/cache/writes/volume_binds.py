@@ -9,7 +9,7 @@ restart of the daemon, starts from there (spec 06 §2.15, "PreBind"; spec 02 §1
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.cache.writes.pre_bind import DONE, NOT_YET, WRITING, PreBindStep
 from vcsched.kube.link import KeepVolume, SelectNode, Wrote
@@ -45,10 +45,19 @@ class HeldBind:
         self.since = since
 
 
+class PreBindFailure(NamedTuple):
+    """Why a held bind is taken back. `subject` is what it waited for. With `is_of_node`, the same node would fail
+    again. With `is_stall`, its volumes did not come in time."""
+
+    subject: str
+    error: str
+    is_of_node: bool = False
+    is_stall: bool = False
+
+
 class VolumeBinds:
-    """`failed(task, why, by_node)` takes back a bind. `by_node` says that the same node would fail again; without a
-    `why` the pod only follows its gang. With `are_checked`, a pod that waits is nominated for its node, and its bind
-    is taken back when the node no longer takes it."""
+    """`failed(task, failure)` takes back a bind; without a failure the pod only follows its gang. With `are_checked`, a
+    pod that waits is nominated for its node, and its bind is taken back when the node no longer takes it."""
 
     def __init__(
         self,
@@ -56,7 +65,7 @@ class VolumeBinds:
         cluster_state: ClusterState,
         status_writer: StatusWriter,
         steady: Callable[[], float],
-        failed: Callable[[Task, str, bool], None],
+        failed: Callable[[Task, PreBindFailure | None], None],
         send: Callable[[Task, Node, Bind], None],
     ) -> None:
         self._send = send
@@ -146,7 +155,7 @@ class VolumeBinds:
             if held is not None:
                 self._moved.add(user.job_key)
                 if not wrote.ok:
-                    self._fail(held, f"binding volumes: {wrote.reason}", by_node=False)
+                    self._fail(held, PreBindFailure("volumes", wrote.reason))
 
     def moved(self, task: Task) -> None:
         """Something came about the storage of a pod."""
@@ -210,12 +219,13 @@ class VolumeBinds:
             elif state in (WRITING, NOT_YET):
                 waiting.append(held)
             else:
-                self._fail(held, f"binding {subject}: {state}", by_node=state.startswith(_PROVISIONING))
+                is_stall = (subject, state) == ("volumes", TIMED_OUT)
+                self._fail(held, PreBindFailure(subject, state, state.startswith(_PROVISIONING), is_stall))
         job = gang[0].task.job
         if job is not None and not _is_whole(job, ()):
             for held in (*ready, *waiting):
                 if held.task.status == BINDING:
-                    self._fail(held, "", by_node=False)
+                    self._fail(held, None)
         elif job is None or _is_whole(job, [held.task for held in waiting]):
             for held in ready:
                 self.forget(held.task)
@@ -264,11 +274,11 @@ class VolumeBinds:
                 return f'ClaimRef got reset for pv "{chosen.name}"'
         return state
 
-    def _fail(self, held: HeldBind, why: str, *, by_node: bool) -> None:
-        self.forget(held.task, has_failed=bool(why))
+    def _fail(self, held: HeldBind, failure: PreBindFailure | None) -> None:
+        self.forget(held.task, has_failed=failure is not None)
         if held.is_nominated:
             self._status_writer.clear_nomination(held.task)
-        self._failed(held.task, why, by_node)
+        self._failed(held.task, failure)
 
 
 _PROVISIONING = "provisioning failed for"

@@ -45,7 +45,7 @@ class AdmittedJobs:
             elif key not in expected or expected[key].uid != job.uid:
                 expected.pop(key, None)
                 expected[key] = _Expected(job.uid, ssn.steady + self.pods_within_s)
-            if job.retry_at > ssn.steady + _LONG_PAUSE_S:
+            if job.pause.until > ssn.steady + _LONG_PAUSE_S:
                 ssn.pass_over(job)
             if holds_minimum(ssn, job):
                 self.holding[key] = job

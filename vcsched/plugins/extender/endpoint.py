@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from vcsched.kube.http.plain import unreadable, without_login
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff
 from vcsched.plugins.extender.protocol import decode
 from vcsched.plugins.extender.workers import Call, Workers
 
@@ -30,7 +31,7 @@ Body = Callable[[], Any]
 PARALLEL = 16
 _LATE_S = 30.0  # how long an answer counts that no session waited for
 _MOST_CALLS = 4096  # under way at a time
-_FIRST_PAUSE_S, _LONGEST_PAUSE_S = 1.0, 60.0
+_BACK_OFF = BackOff(1.0, 60.0)
 
 
 class NoAnswer(NamedTuple):
@@ -54,7 +55,7 @@ class Endpoint:
         self._outage = threading.Event()
         self._is_quick = self._has_answered = blocks
         self._down: NoAnswer | None = None
-        self._pause_s = self._retry_at = self._now = 0.0
+        self._pause, self._now = NO_PAUSE, 0.0
         self._running: dict[Call, tuple[str, Hashable] | None] = {}  # with the question; None for a notice or probe
         self._late: dict[tuple[str, Hashable], Call] = {}
         self._expiry: dict[tuple[str, Hashable], float] = {}  # of those that have ended, the oldest first
@@ -67,7 +68,7 @@ class Endpoint:
 
     def collect(self, now: float) -> bool:
         """Take in the calls that have ended. Returns whether a question may now have another result."""
-        before, self._now = (self._has_answered, self._down, self._retry_at <= self._now), now
+        before, self._now = (self._has_answered, self._down, self._pause.lasts(self._now)), now
         has_news = False
         for call in [call for call in self._running if call.done.is_set()]:
             question = self._running.pop(call)
@@ -78,7 +79,7 @@ class Endpoint:
                     self._forget(question)
         for question in [question for question, until in self._expiry.items() if until <= now]:
             self._forget(question)
-        return has_news or before != (self._has_answered, self._down, self._retry_at <= now)
+        return has_news or before != (self._has_answered, self._down, self._pause.lasts(now))
 
     def ask(self, verb: str, shape: type[T], questions: Sequence[tuple[Hashable, Body]]) -> list[T | NoAnswer]:
         """Ask questions in parallel. Each has a key by which a later session finds its answer."""
@@ -118,7 +119,7 @@ class Endpoint:
     def _may_send(self) -> bool:
         if self._has_answered:
             return len(self._running) < _MOST_CALLS
-        return not self._running and self._retry_at <= self._now
+        return not self._running and not self._pause.lasts(self._now)
 
     def _send(self, workers: Workers, verb: str, body: Body, question: tuple[str, Hashable] | None) -> Call:
         call = Call(f"{self._prefix}/{verb}", msgspec.json.encode(body()), None if self._blocks else self._outage)
@@ -153,15 +154,14 @@ class Endpoint:
             is_only_reachable = self._down is not None and call.url.endswith("/")
             self._is_quick = call.took_s <= self._wait_s and not is_only_reachable
             self._has_answered, self._down = True, None
-            self._pause_s = self._pause_s if is_only_reachable else 0.0
+            self._pause = self._pause if is_only_reachable else NO_PAUSE
         elif call.error:
             if self._down is None:
                 self._down = NoAnswer(f"the extender is down: {call.error}")
                 way_out = "check extender.urlPrefix and the service; it is retried with back-off"
                 log.warning("plugin extender: %s is down: %s; %s", without_login(self._prefix), call.error, way_out)
             self._is_quick = self._has_answered = False
-            self._pause_s = min(max(2 * self._pause_s, _FIRST_PAUSE_S), _LONGEST_PAUSE_S)
-            self._retry_at, self._outage = self._now + self._pause_s, threading.Event()
+            self._pause, self._outage = _BACK_OFF.after(self._pause, call.error, self._now), threading.Event()
 
     def _result(self, verb: str, shape: Any, call: Call | NoAnswer) -> Any:
         if isinstance(call, NoAnswer) or call in self._running or (call.is_unreachable and not self._blocks):

@@ -14,6 +14,7 @@ from vcsched.framework.orders import by_queue, first_pending
 from vcsched.framework.plugin import ABSTAIN, PERMIT
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.plan import needed_by
 from vcsched.plugins.reservation.upkeep import AGAIN_S
@@ -29,19 +30,12 @@ if TYPE_CHECKING:
 
 LOOK_S: Final = 10.0
 """The interval between searches for jobs that have waited too long."""
-BACK_OFF_S: Final = 30.0
-"""The back-off after a job's first failed plan. It doubles with each further one, up to `AGAIN_S`."""
+BACK_OFF: Final = BackOff(30.0, AGAIN_S)
+"""The pauses between a job's failed plans."""
 SIZE_S: Final = 300.0
 """How long the size of a plan that exceeded the budget stands in for a new plan."""
 TRIES: Final = 8
 """The number of jobs of one queue that a search tries while their plans fail."""
-
-
-class BackOff(NamedTuple):
-    """The monotonic time before which no further plan is made, and the length of that pause."""
-
-    until: float
-    length_s: float
 
 
 class TooLarge(NamedTuple):
@@ -63,9 +57,9 @@ class Selection:
         self._starving_s = starving_s
         self.admits: set[str] = set()
         self._look_at = self._hurry_at = 0.0
-        self._back_offs: dict[str, BackOff] = {}  # by job uid
+        self._back_offs: dict[str, Pause] = {}  # by job uid
         # By queue name, after the plan of a single pod was not worth it. Those of a whole backlog would be no better.
-        self._pauses: dict[str, BackOff] = {}
+        self._pauses: dict[str, Pause] = {}
         self._unworthy: set[Hashable] = set()  # kinds of such pods, until the next reservation or search
         self._too_large: dict[str, TooLarge] = {}  # by job uid
         self._first_step = 0  # of the current search
@@ -175,14 +169,16 @@ class Selection:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
         if plan is None or budget.is_gang(ssn, job):
-            self._back_offs[job.uid] = _longer(self._back_offs.get(job.uid), ssn.steady)
+            last = self._back_offs.get(job.uid, NO_PAUSE)
+            self._back_offs[job.uid] = BACK_OFF.after(last, "its plan has failed", ssn.steady)
         else:
             self._unworthy.add(kind)
             self._pause(job)
         return True
 
     def _pause(self, job: Job) -> None:
-        self._pauses[job.queue_name] = _longer(self._pauses.get(job.queue_name), self._ssn.steady)
+        last = self._pauses.get(job.queue_name, NO_PAUSE)
+        self._pauses[job.queue_name] = BACK_OFF.after(last, "a plan was not worth its cost", self._ssn.steady)
 
     def _kind_of(self, job: Job) -> Hashable:
         """Return a key that is equal for single pods of any queue whose plans are worth the same."""
@@ -205,7 +201,8 @@ class Selection:
         ssn = self._ssn
         if job.queue is None or not (job.partially_bound or job.created <= ssn.now - self._after_s):
             return False
-        if job.key in self._table.all or _lasts(self._back_offs.get(job.uid), ssn.steady) or self._is_paused(job):
+        backs_off = self._back_offs.get(job.uid, NO_PAUSE).lasts(ssn.steady)
+        if job.key in self._table.all or backs_off or self._is_paused(job):
             return False
         if not job.pending_phase:
             return _is_stuck(job)
@@ -214,19 +211,9 @@ class Selection:
     def _is_paused(self, job: Job) -> bool:
         """Return whether a job is a single pod that is not starving, in a queue where such pods are not planned now."""
         ssn = self._ssn
-        return _lasts(self._pauses.get(job.queue_name), ssn.steady) and not (
+        return self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady) and not (
             budget.is_gang(ssn, job) or self._is_starving(job)
         )
-
-
-def _longer(last: BackOff | None, steady: float) -> BackOff:
-    """Return the back-off that follows `last`."""
-    length_s = BACK_OFF_S if last is None else min(AGAIN_S, 2 * last.length_s)
-    return BackOff(steady + length_s, length_s)
-
-
-def _lasts(back_off: BackOff | None, steady: float) -> bool:
-    return back_off is not None and back_off.until > steady
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:

@@ -13,6 +13,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.model.status import RELEASING
+from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
     from vcsched.model.job import Job
@@ -36,7 +37,7 @@ class Stalls:
         self._limit_s = limit_s
         self._jobs: dict[str, _Progress] = {}  # by job key
         self._began = 0.0  # the unix time at which the last stall began
-        self._paused_until = -inf  # steady time
+        self._pause = NO_PAUSE
 
     def gives_up(self, job: Job, awaited: int, now: float, steady: float) -> bool:
         """Record how many pods a job's new plan waits for. Returns True, and starts the pause, if its time is up."""
@@ -45,13 +46,14 @@ class Stalls:
             progress.fewest, progress.since = float(awaited), steady
         if steady - progress.since < progress.limit_s:
             return False
-        self._began, self._paused_until = now - (steady - progress.since), steady + progress.limit_s
+        self._began = now - (steady - progress.since)
+        self._pause = Pause("a reservation has stalled", steady + progress.limit_s)
         self._jobs[job.key] = _Progress(2 * progress.limit_s)
         return True
 
     def is_paused(self, steady: float) -> bool:
         """Return whether the pause after a stall lasts."""
-        return steady < self._paused_until
+        return self._pause.lasts(steady)
 
     def has_outlasted(self, task: Task, steady: float) -> bool:
         """Return whether a pod ran throughout the last stall, while the pause after that lasts."""

@@ -21,7 +21,6 @@ from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
-from vcsched.framework.reasons import why
 from vcsched.framework.scheduler import Report, Scheduler
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Deleted, Event, Evict, Outbound, PodGroupStatus, PodStatus, Upsert, Wrote
@@ -162,5 +161,4 @@ class SessionWorld(World):
 
     def why(self, name: str, namespace: str = "default") -> str:
         """Our sentence about why a gang waits."""
-        found = why(self.cache, self.scheduler.compat, self.job(name, namespace))
-        return found.sentence if found is not None else ""
+        return self.scheduler.diagnoser.diagnose(self.job(name, namespace)).sentence

@@ -22,7 +22,6 @@ from vcsched.cache.options import CacheOptions
 from vcsched.cache.verify import verify
 from vcsched.conf.configuration import Configuration
 from vcsched.conf.reader import parse
-from vcsched.framework.reasons import why
 from vcsched.framework.registry import Registry
 from vcsched.framework.reporting.phases import phase_of
 from vcsched.framework.scheduler import Scheduler
@@ -176,13 +175,13 @@ class InMemory:
             if pipelined:
                 outcome.pipelined[job.key] = sorted(pipelined)
             outcome.allocated_hyper_node[job.key] = job.allocated_hypernode
-            found = why(session.cache, session.compat, job)
+            found = session.diagnoser.diagnose(job)
             for task in job.tasks.values():
                 if task.node is not None and task.status in (ALLOCATED, PIPELINED):
                     outcome.placements[task.key] = task.node.name
                 if task.status == PENDING:
                     fit = job.fit_errors.get(task.uid)
-                    texts = [found.sentence if found else "", fit.text if fit is not None else ""]
+                    texts = [found.sentence, fit.text if fit is not None else ""]
                     outcome.why_pending[task.key] = "; ".join(text for text in texts if text) or "not reached"
 
 

@@ -37,7 +37,7 @@ def test_a_gang_that_the_selector_leaves_too_few_devices_holds_none(world):
     world.run()
 
     assert (world.bound("g"), world.taken()) == (0, 0)
-    assert "room for 2 of 3" in world.why("g")
+    assert "2 of 3 pods fit" in world.why("g")
     assert "cannot allocate all claims" in world.why("g")
 
 

@@ -25,6 +25,7 @@ from vcsched.framework.combining import Point
 from vcsched.framework.points import Points
 from vcsched.framework.registry import Registry
 from vcsched.history.answers import JobPage, Timeline, Usage
+from vcsched.model.waiting.codes import CODES
 
 ROOT = Path(__file__).parents[2]
 
@@ -121,7 +122,14 @@ def is_read(switch: CompatibilitySwitch) -> bool:
     return any(use.search(path.read_text()) for path in sources)
 
 
+def reason_codes() -> str:
+    """The codes of reasons with their advice."""
+    rows = [f"| {name} | {code.advice} | {'yes' if code.nodes_help else 'no'} |" for name, code in CODES.items()]
+    return _lines(["| code | what to do | asks for nodes |", "|---|---|---|", *rows])
+
+
 PARTS = (
+    Part("docs/tasks/troubleshoot.md", "codes", reason_codes),
     Part("README.md", "headlines", results.headlines),
     Part("README.md", "contents", contents),
     Part("docs/reference/configuration.md", "what for", what_for),

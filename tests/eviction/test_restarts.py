@@ -35,6 +35,7 @@ def test_nobody_goes_for_a_job_that_may_not_start_when_restarted_pods_are_back()
         world.play()
         pods = [world.pod(f"again-{run}-{number}", gang="steady", cpu=1)["metadata"]["name"] for number in range(2)]
 
+    world.play()
     assert world.victims() == []
     assert "steady uses 2 of 4; this pod needs 3" in world.why("large")
 

@@ -56,7 +56,7 @@ def test_a_job_that_waits_behind_admitted_ones_is_not_told_that_its_queue_has_us
 
     world.session()
 
-    assert "cpu 4 of 4 used or promised to jobs admitted before; this pod needs 1" in world.why("waits")
+    assert world.why("waits") == "idle resources are held for other jobs, which were admitted before"
 
 
 def test_the_first_pending_job_of_a_queue_is_found_from_the_cached_order():

@@ -8,7 +8,7 @@ import pytest
 
 from tests.generators.faults import no_faults
 from tests.harness import SessionWorld
-from vcsched.framework.notices import INCOMPLETE_S
+from vcsched.framework.reporting.notices import INCOMPLETE_S
 
 
 @pytest.fixture
@@ -215,7 +215,7 @@ def test_a_minimum_beyond_reason_waits_for_its_pods(world: SessionWorld) -> None
     world.now += INCOMPLETE_S
     world.session()
     assert world.bound("vast") == 0
-    assert "2 of 2147483648 pods of the gang exist" in message(world, "vast-0")
+    assert "fewer than 2147483648 pods of the gang exist" in message(world, "vast-0")
 
 
 def test_a_negative_minimum_counts_as_none_and_is_told_once(world: SessionWorld) -> None:

@@ -11,8 +11,8 @@ from vcsched.conf.arguments import Arguments
 from vcsched.conf.loader import BUILT_IN
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import Faults
-from vcsched.framework.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.reporting.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.framework.session import Session
 from vcsched.kube.link import Bind, Event, PodGroupStatus, PodStatus, Wrote
 from vcsched.kube.write.bodies import podgroup_status

@@ -11,7 +11,7 @@ import pytest
 
 from tests.stories.story import Story
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.notices import HOLDS_S, INCOMPLETE_S
+from vcsched.framework.reporting.notices import HOLDS_S, INCOMPLETE_S
 from vcsched.kube.link import Event
 from vcsched.simulator.world import World
 
@@ -87,7 +87,7 @@ OBSTACLES: dict[str, tuple[Callable[[Waiting, bool], None], str]] = {
     "queue gone": (Waiting.gone, "queue q does not exist"),
     "cluster full": (Waiting.full, "no CPU is free: hog uses 8 of 8; this gang needs 2"),
     "quota": (Waiting.quota, "quota team of namespace default full: cpu 0 of 1 used, 2 asked"),
-    "no node fits": (Waiting.unfit, "room for 0 of 2 on 2 nodes: 2 node(s) had untolerated taint"),
+    "no node fits": (Waiting.unfit, "have the taint gpu=only, which it does not tolerate"),
     "pods missing": (Waiting.missing, "1 of 2 pods of the gang exist"),
 }
 
@@ -105,14 +105,15 @@ def test_everybody_is_told_the_present_obstacle(before: str, after: str) -> None
 
 
 def all_agree(story: Story) -> str:
-    """The one sentence that explain, conditions and last events say about the gang."""
-    sentence = story.world.why("waits")
+    """The one sentence that explain, conditions and last events say about the gang. Pods have its brief form."""
+    found = story.world.scheduler.diagnoser.diagnose(story.world.job("waits"))
+    sentence = found.sentence
     conditions = story.objects["PodGroup", "default/waits"]["status"]["conditions"]
     assert [c["type"] for c in conditions if c["status"] == "True"] == ["Unschedulable"]
     said = {conditions[-1]["message"]}
     for pod in [obj for obj in story.of("Pod") if obj["metadata"]["name"].startswith("waits")]:
         (condition,) = pod["status"]["conditions"]
-        said.add(condition["message"])
+        assert condition["message"].partition(" — ")[2] == found.brief
         said.add(last_event(story, pod["metadata"]["name"]))
     said.add(last_event(story, "waits"))
     assert {text.partition(" — ")[2] for text in said} == {sentence}

@@ -49,7 +49,7 @@ def test_a_pod_that_fits_no_node_loses_its_gate_and_holds_its_quota(world):
     world.gang("next", **GATED)
     world.gang("plain", cpu=1, queue="q", min_resources=None)
     assert settle(world) == []
-    assert "reserved for 2 pods that have lost their gates" in world.why("plain")
+    assert "held for other pods, which have lost their gates" in world.why("plain")
     for obj in (stuck.group, *stuck.pods):
         world.delete(obj)
     assert settle(world) == ["next-0"]

@@ -8,7 +8,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from vcsched.conf.loader import BUILT_IN
-from vcsched.framework.notices import HOLDS_S, REPEAT_S
+from vcsched.framework.reporting.notices import HOLDS_S, REPEAT_S
 from vcsched.kube.link import Event, PodGroupStatus, PodStatus
 from vcsched.kube.write.bodies import podgroup_status
 from vcsched.model.waiting.blocked import RETRY_S

@@ -81,7 +81,8 @@ def test_the_reason_of_a_job_that_was_not_admitted_is_rewritten_within_seconds_o
 
     assert (phase, cluster.job("waits").phase) == ("Pending", "Inqueue")
     assert cluster.why("waits") not in before
-    assert reported(cluster, "waits").count(cluster.why("waits")) == 2
+    assert cluster.why("waits") in reported(cluster, "waits")
+    assert reported(cluster, "waits").endswith("the nodes that it can use lack free CPUs")
 
 
 def test_a_gang_whose_rack_has_become_too_small_is_told_how_to_start_again():

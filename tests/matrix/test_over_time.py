@@ -229,4 +229,4 @@ def test_a_hold_for_a_bind_says_that_it_waits_for_devices():
     cluster.gang("other", cpu=2)
     cluster.step()
 
-    assert "held for default/gpu, which waits for devices;" in cluster.why("other")
+    assert "held for default/gpu, which waits for devices, until" in cluster.why("other")

@@ -243,7 +243,7 @@ def test_explain_names_the_borrower_and_the_current_loss(setup):
     cluster.update(cluster.get("Pod", "old-0"))
     cluster.step()
 
-    sentence = obstacle(cluster.cache, cluster.scheduler.compat, cluster.job("new")).sentence
+    sentence = obstacle(cluster.scheduler, cluster.job("new")).sentence
 
     assert "borrowed: 8 by queue a; reclaim would lose 40.0 GPU-hours" in sentence
 
@@ -269,7 +269,7 @@ def reserved_by_a_borrower(setup, **options) -> Teams:
         cluster.started(f"j{node}", [node], hours=10)
     cluster.wants(pods=3, name="large", queue="a", **options)
     cluster.step(400, times=4)
-    assert "nodes are kept for it" in state_of(cluster, "large")
+    assert "reserved for it" in state_of(cluster, "large")
     return cluster
 
 

@@ -50,8 +50,7 @@ def test_a_gang_that_has_to_leave_room_for_those_admitted_before_is_told_so() ->
 
     world.session()
 
-    numbers = "cpu 6 of 6 used or promised to jobs admitted before; this gang needs 2"
-    assert world.why("waits") == f"{numbers}; a part is kept for before, which is admitted and waits to start"
+    assert world.why("waits") == "idle resources are held for default/before, which is admitted and waits to start"
 
 
 def test_a_refusal_is_an_event_when_it_is_new_and_every_ten_minutes() -> None:

@@ -11,6 +11,7 @@ from tests.plugins.asking import behind_its_limit
 from vcsched.kube.link import Bind
 from vcsched.simulator.minting import owner_reference
 
+HELD = "idle resources of node n-0 are held for default/large, which has a reservation"
 START = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC).timestamp()
 CONF = """
 actions: "enqueue, allocate"
@@ -101,7 +102,7 @@ def test_the_nodes_that_are_free_soonest_are_kept_and_the_gang_is_told() -> None
     world = cluster()
 
     assert world.job("large").reserved == (("n-0",), START + 600)
-    assert world.why("large") == "waited long, so nodes are kept for it: 1, expected to be free at 00:10 UTC"
+    assert world.why("large") == "1 node is reserved for it and expected to be free at 00:10 UTC"
 
 
 def test_others_run_there_if_they_are_known_to_end_before() -> None:
@@ -115,7 +116,7 @@ def test_others_run_there_if_they_are_known_to_end_before() -> None:
     world.session()
 
     assert set(world.binds()) == {"default/in-time-0", "default/deadline-0"}
-    assert world.why("unknown") == "queue default keeps room for default/large, which has waited longer"
+    assert world.why("unknown") == f"{HELD}, until about 00:10 UTC"
 
 
 def test_a_refusal_is_explained_after_the_nodes_were_planned_anew() -> None:
@@ -126,7 +127,7 @@ def test_a_refusal_is_explained_after_the_nodes_were_planned_anew() -> None:
 
     world.session()
 
-    assert world.why("brief") == "queue default keeps room for default/large, which has waited longer"
+    assert world.why("brief") == f"{HELD}, until about 00:20 UTC"
 
 
 def test_a_vcjob_says_how_long_its_pods_run() -> None:
@@ -172,8 +173,8 @@ def test_a_gang_of_another_namespace_is_not_named() -> None:
 
     world.session()
 
-    assert "keeps room for a gang of another namespace" in world.why("same-queue", "sales")
-    assert world.why("other-queue", "sales").endswith("1 node(s) kept for a gang of another namespace")
+    assert "held for a job of queue default," in world.why("same-queue", "sales")
+    assert "held for a job of queue default," in world.why("other-queue", "sales")
     assert not [event for event in world.events() if event.about.namespace == "sales" and "large" in event.message]
 
 
@@ -185,7 +186,7 @@ def test_other_queues_leave_the_nodes_alone() -> None:
 
     world.session()
 
-    assert world.why("of-another-queue").endswith("1 Insufficient cpu · 1 node(s) kept for default/large")
+    assert world.why("of-another-queue").startswith(HELD)
     for kind, name in (("Pod", "large-0"), ("PodGroup", "large")):
         world.delete(world.get(kind, name))
     world.session(2)

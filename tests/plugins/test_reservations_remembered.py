@@ -147,7 +147,7 @@ def kept_out() -> SessionWorld:
     world.queue("other", weight=100)
     world.gang("waits", cpu=1, phase="Inqueue", queue="other")
     world.session(2)
-    assert "kept for" in world.why("waits")
+    assert "held for" in world.why("waits")
     return world
 
 
@@ -227,13 +227,13 @@ def test_no_reason_names_a_gang_that_has_started() -> None:
     world.queue("other", weight=100)
     made_now(world, world.gang("waits", cpu=1, phase="Inqueue", queue="other"))
     world.session(2)
-    assert "kept for default/large" in world.why("waits")
+    assert "held for default/large" in world.why("waits")
 
     end(world, "rest")
     world.session(2)
 
     assert world.bound("large") == 1
-    assert "kept for" not in world.why("waits")
+    assert "held for" not in world.why("waits")
 
 
 def test_a_gang_starts_when_there_is_room_for_its_pods_that_may_not_have_kept_nodes() -> None:

@@ -14,7 +14,7 @@ def test_a_suspended_job_is_named_and_passed_over_without_overcommit():
     world = load(SUSPENDED)
     world.play(2)
     assert world.placed("next") == 0
-    assert world.why("next").endswith("a part is kept for ray, which is admitted and lacks pods")
+    assert "held for default/ray, which is admitted and lacks pods, until about 08:05 UTC" in world.why("next")
 
     world.now += 300
     world.play(2)
@@ -29,7 +29,7 @@ def test_under_capacity_a_gang_that_lacks_a_role_is_passed_over_too():
     group["spec"]["minTaskMember"] = {"worker": 1, "driver": 1}
     world.gang("next", cpu=4)
     world.play(2)
-    assert "kept for odd" in world.why("next")
+    assert "held for default/odd" in world.why("next")
 
     world.now += 300
     world.play(2)

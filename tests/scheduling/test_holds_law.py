@@ -28,7 +28,7 @@ CONFS = {
     "lending": SHIPPED.replace("  - name: conformance\n", RESERVING % "true"),
     "capacity": CAPACITY,
 }
-NAMES_A_HOLD = re.compile("kept for|keeps room for|promised|held for|has nominated|were admitted")
+NAMES_A_HOLD = re.compile("held for|are nominated")
 NODES, CPUS = [f"n-{number}" for number in range(4)], 4
 DAEMON_SET = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "agent", "uid": "agent"}}
 JOB = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "job", "controller": True}

@@ -203,13 +203,11 @@ def test_a_job_is_told_that_an_idle_node_is_held_for_a_gang_that_waits_on_anothe
     world.gang("small", cpu=1, min_resources=None)
     world.play()
 
-    held = "idle resources of node n-1 are held for default/pair, which waits for pods to terminate; "
+    held = "idle resources of node n-1 are held for default/pair, which waits for pods to terminate"
     assert world.why("small").startswith(held)
 
 
-@pytest.mark.parametrize(
-    ("namespace", "whom"), [("default", "default/urgent"), ("sales", "a job of another namespace")]
-)
+@pytest.mark.parametrize(("namespace", "whom"), [("default", "default/urgent"), ("sales", "a job of queue default")])
 def test_a_job_is_told_for_whom_idle_resources_are_held(namespace, whom):
     world = LiveWorld(SHIPPED, leave_after=None)
     world.priority_class("high", 1)
@@ -222,7 +220,7 @@ def test_a_job_is_told_for_whom_idle_resources_are_held(namespace, whom):
     world.gang("small", cpu=1, namespace=namespace, min_resources=None)
     world.play()
 
-    held = f"idle resources of node n are held for {whom}, which waits for pods to terminate; "
+    held = f"idle resources of node n are held for {whom}, which waits for pods to terminate"
     assert world.why("small", namespace).startswith(held)
 
 

@@ -124,7 +124,7 @@ def test_explain_says_what_the_condition_says_while_a_deleted_pod_ends():
 
     world.play(3)
 
-    assert explained(world, "b") == "room for 1 of 1 is promised; pods that still leave there: 1"
+    assert explained(world, "b") == "1 of 1 pods are nominated; waiting for 1 pod to terminate"
     assert world.get("PodGroup", "b")["status"]["conditions"][-1]["message"].endswith(explained(world, "b"))
 
 
@@ -136,7 +136,7 @@ def test_explain_has_the_reason_of_a_gang_that_waits_in_part_and_none_once_it_ru
     world.stop("old-0")
     world.gang("new", pods=2, cpu=4, min_resources=None)
     world.play(2)
-    assert explained(world, "new").startswith("room for 2 of 2 is promised")
+    assert explained(world, "new").startswith("2 of 2 pods are nominated")
 
     world.vanish("old-0")
     world.play()

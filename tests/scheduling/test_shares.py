@@ -70,14 +70,8 @@ def test_a_tainted_pool_is_divided_among_the_queues_that_tolerate_it():
     assert (world.placed("a"), world.placed("b")) == (4, 4)
 
 
-@pytest.mark.parametrize(
-    ("are_limits", "reason"),
-    [
-        ("true", "cpu 100 free, 100 of it on cordoned or tainted nodes; one more pod needs 1"),
-        ("false", "does not fit: room for 4 of 40 on 2 nodes: 1 Insufficient cpu · 1 node(s) were unschedulable"),
-    ],
-)
-def test_free_resources_go_by_weight_whatever_is_cordoned(are_limits, reason):
+@pytest.mark.parametrize("are_limits", ["true", "false"])
+def test_free_resources_go_by_weight_whatever_is_cordoned(are_limits):
     world = two_queues(f"{ALLOCATE_ONLY}\ncompatibility: {{sharesAreLimits: {are_limits}}}")
     world.nodes(1, cpu=8)
     world.node("out", cpu=100, unschedulable=True)
@@ -87,7 +81,7 @@ def test_free_resources_go_by_weight_whatever_is_cordoned(are_limits, reason):
     world.play(2)
 
     assert (world.placed("a"), world.placed("b")) == (4, 4)
-    assert world.why("b") == reason
+    assert world.why("b") == "no CPU is free on the only node that it can use; one more pod needs 1"
     assert world.marks()["default/b-39"].conditions[0].reason == "Unschedulable"
 
 

@@ -301,7 +301,7 @@ def test_a_pod_without_requests_joins_its_gang(world):
 def test_a_taint_is_reported_and_not_the_topology(world):
     train(world, 2, node_selector={"pool": "none"})
     world.session()
-    assert "didn't match" in world.why("train")
+    assert "no node matches its node selector pool=none" in world.why("train")
 
 
 def test_waiting_gangs_are_not_tried_again_until_a_rack_could_hold_one(world):

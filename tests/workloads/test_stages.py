@@ -485,8 +485,8 @@ def test_all_stages_pass_the_gate_of_their_queue_as_one(monkeypatch):
     assert placed(own) == 2
 
 
-@pytest.mark.parametrize(("tiny_nodes", "text"), [(0, "keeps room for default/set,"), (20, "kept for default/set")])
-def test_a_reservation_is_named_after_its_workload(tiny_nodes, text):
+@pytest.mark.parametrize("tiny_nodes", [0, 20])
+def test_a_reservation_is_named_after_its_workload(tiny_nodes):
     world, obj = WorkloadWorld(configuration()), in_sequence((2, 4))
     world.nodes(2, cpu=4)
     world.nodes(tiny_nodes, cpu=1, prefix="tiny")
@@ -494,4 +494,4 @@ def test_a_reservation_is_named_after_its_workload(tiny_nodes, text):
     world.create(*everything(obj))
     world.create(pod("small", template(2)))
 
-    assert text in world.reason()
+    assert "held for default/set," in world.reason()

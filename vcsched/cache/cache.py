@@ -27,8 +27,6 @@ from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, loads, pods
 from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.held.resources import HeldResources
-from vcsched.cache.holdings import ResourceUsage
-from vcsched.cache.holds import IdleResourceHolds
 from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
@@ -39,7 +37,9 @@ from vcsched.cache.sharing.sources import Sources
 from vcsched.cache.stages.placeholders import Placeholders
 from vcsched.cache.stages.rollouts import Rollouts
 from vcsched.cache.successors import Successors
+from vcsched.cache.usage import ResourceUsage
 from vcsched.cache.volumes.storage import Storage
+from vcsched.cache.withheld import Withheld
 from vcsched.cache.writes.binder import Binder
 from vcsched.cache.writes.config_maps import ConfigMaps
 from vcsched.cache.writes.evictor import Evictor
@@ -96,8 +96,8 @@ class SchedulerCache:
             self.cluster_state, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
         )
         self.shapes = Shapes(self.cluster_state)
-        self.holdings = ResourceUsage(self.cluster_state)
-        self.holds = IdleResourceHolds(self.cluster_state)
+        self.usage = ResourceUsage(self.cluster_state)
+        self.withheld = Withheld(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.cluster_state.devices = Devices(self.accounting, steady)
         self.lingering = LingeringPods(self.accounting)

@@ -23,7 +23,7 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     """Show free and used resources by GPU type and domain.
 
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned or not
-    ready, and nothing on them counts as free.
+    ready, and nothing on them counts as free. HELD resources are unused, but withheld for a job that does not run yet.
     """
     answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)
@@ -36,6 +36,8 @@ def _lines(answer: dict[str, Any], wide: bool) -> list[str]:
     if not answer["groups"]:
         return ["No nodes found."]
     columns = [(name, part) for name in answer["resources"] for part in ("free", "used", "total")[: 2 + wide]]
+    if "held" in answer["groups"][0]:  # older schedulers do not tell
+        columns.insert(2, (answer["resources"][0], "held"))
     titles = ["GPU-TYPE", answer["by"].rpartition("/")[2].upper(), "NODES", "IDLE", "DOWN"]
     titles += [f"{name.rpartition('/')[2]}-{part}".upper() for name, part in columns]
     rows = (

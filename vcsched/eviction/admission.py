@@ -16,6 +16,7 @@ from vcsched.eviction.best_case import BestCase
 from vcsched.eviction.entitlements import Demand, Entitlements
 from vcsched.eviction.obtainable import Obtainable, expects_resources, lower_jobs
 from vcsched.framework.search_budget import steps_taken
+from vcsched.model.waiting import codes
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -50,7 +51,7 @@ class EvictionProspects:
         ssn, queue, self.hints = self._ssn, job.queue, []
         if not (self._preempts or self._reclaims) or queue is None:
             return False
-        if job.refusal is not None and job.refusal.stage == "queue fault":
+        if job.refusal is not None and job.refusal.stage == codes.QUEUE_FAULT:
             return False
         if not queue.is_open(ssn.compat.stateless_queue_closed) or _never_preempts(job):
             return False

@@ -12,6 +12,8 @@ from vcsched.columns.journal import EVICT
 from vcsched.eviction.cost import loss_of
 from vcsched.framework.queues.borrowing import is_own, main_resource, total_of
 from vcsched.model.job import Deferral
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import time_text
 from vcsched.model.work import MINUTE_S, hours_lost, hours_text
 
 if TYPE_CHECKING:
@@ -38,10 +40,9 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     main = main_resource(taken, own)
     if not loss.work or loss.priority < job.priority or main is None:
         return None
-    sentence = f"reclaim would lose {hours_text(*hours_lost(victims, ssn.now)) or 'work'}, so it waits for jobs to end"
+    work = hours_text(*hours_lost(victims, ssn.now)) or "work"
     if not is_own(ssn, queue, taken, are_held=True):
-        sentence += f": it needs more than queue {queue.name} owns when all queues are busy"
-        return Deferral(ssn.now, until, sentence)
+        return Deferral(ssn.now, until, messages.BEYOND_OWN_SHARE(work=work, queue=queue.name))
     cells = ssn.queue_table.cells
     further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
     wait_s = MINUTE_S * loss.work * float(ssn.total[main]) / (taken[main] + max(0.0, further))
@@ -49,7 +50,8 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
         return None
     since = _waiting_since(ssn, queue, tasks[0])
     until = min(until, since + wait_s, since + patience_s)
-    return Deferral(ssn.now, until, sentence, since + patience_s) if until > ssn.now else None
+    note = messages.PATIENT(work=work, time=time_text(since + patience_s, ssn.now))
+    return Deferral(ssn.now, until, note) if until > ssn.now else None
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:

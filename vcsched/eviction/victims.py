@@ -24,6 +24,8 @@ from vcsched.model.hypernode import ROOT
 from vcsched.model.job import Deferral, Job
 from vcsched.model.job_names import called
 from vcsched.model.status import EVICTABLE
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import time_text
 from vcsched.model.work import min_runtime_s, saved_minute
 from vcsched.search.summary import EPSILON
 
@@ -67,7 +69,7 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
         return False
     known = evictor.deferral if evictor is not None else None
     if evictor is not None and (known is None or known.at != ssn.now or known.until > until):
-        evictor.deferral = Deferral(ssn.now, until, "a pod that it could evict has a minimum run time", until)
+        evictor.deferral = Deferral(ssn.now, until, messages.TOO_YOUNG(time=time_text(until, ssn.now)))
     return True
 
 

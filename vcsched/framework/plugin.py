@@ -47,6 +47,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Pod
     from vcsched.kube.objects.base import Object
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.rules.sharing.config import Settings
     from vcsched.model.task import Task
@@ -111,6 +112,11 @@ class Plugin:
     def explain(self, task: Task) -> str:
         """Return a sentence with names and numbers that `vcsched explain` adds about a pod that fits no node, or "". It
         is called between sessions, and only when a user asks."""
+        return ""
+
+    def protection(self, job: Job, victim: Task, now: float) -> str:
+        """Return why this plugin keeps a job from evicting a pod at the unix time `now`, or "". `vcsched explain` calls
+        it between sessions. The text must not name objects of another namespace."""
         return ""
 
 

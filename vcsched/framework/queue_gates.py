@@ -22,6 +22,8 @@ from vcsched.model import readiness
 from vcsched.model.amounts.algebra import add_into
 from vcsched.model.status import PENDING
 from vcsched.model.task import Request
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -151,15 +153,9 @@ class QueueGates(Plugin):
         reserved = self._reservations.amounts.get(queue)
         return not reserved or self.is_reserved(task) or self._is_within_limit(queue, [task])
 
-    def why_not(self, queue: Queue, task: Task) -> str:
-        tasks = self._reservations.tasks.values()
-        count = sum(1 for each in tasks if each.status == PENDING and each.job is not None and each.job.queue is queue)
-        pods = (
-            "1 pod that has lost its gate and waits"
-            if count == 1
-            else f"{count} pods that have lost their gates and wait"
-        )
-        return f"the rest of queue {queue.name} is reserved for {pods} for a node; add nodes, or raise its capability"
+    def why_not(self, queue: Queue, task: Task) -> Why:
+        purpose = "which have lost their gates and wait for nodes"
+        return messages.QUEUE_HELD(queue=queue.name, holder="other pods", purpose=purpose, until="")
 
     def _is_within_limit(self, queue: Queue, tasks: list[Task]) -> bool:
         within_limit = self._ssn.within_capability or self._ssn.within_limit
@@ -254,4 +250,4 @@ class QueueGates(Plugin):
         """Record the reason, unless the job has it already or has pods without gates, which have reasons of their
         own."""
         if waits_at_gate(job) and (job.refusal is None or job.refusal.sentence != sentence):
-            self._ssn.refusals.of_job(job, "gated", sentence)
+            self._ssn.refusals.of_job(job, codes.GATED, sentence)

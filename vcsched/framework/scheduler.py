@@ -18,7 +18,6 @@ from vcsched.conf.eviction_policy import EvictionPolicy
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
-from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
@@ -26,6 +25,9 @@ from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
 from vcsched.framework.reporting.node_requests import NodeRequests
+from vcsched.framework.reporting.notices import Reminders
+from vcsched.framework.reporting.reasons import Diagnoser
+from vcsched.framework.reporting.review import Review
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session import Session
 from vcsched.framework.shard_rules import ShardRules
@@ -121,6 +123,7 @@ class Scheduler:
         self._eviction_policy = EvictionPolicy.of(configuration.compatibility)
         self._usable = Usable(self.cache.cluster_state, configuration)
         self._admitted_jobs, self._node_requests = AdmittedJobs(), NodeRequests()
+        self.diagnoser, self._review = Diagnoser(self.cache, configuration, self._usable), Review()
         self.plugins = plugins
         self.faults = Faults((opening.plugin, plugin) for opening, plugin in plugins)
         self.actions: list[Any] = [self.registry.build_action(name) for name in configuration.actions]
@@ -191,6 +194,8 @@ class Scheduler:
             self._usable,
             self._admitted_jobs,
             self._node_requests,
+            self.diagnoser,
+            self._review,
             self.search_budget,
         )
         ssn.open()

@@ -10,6 +10,7 @@ import logging
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping
+from math import inf
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -18,13 +19,15 @@ from mypy_extensions import mypyc_attr
 from vcsched.cache.writes.status_writer import reference_of
 from vcsched.columns.journal import Op
 from vcsched.columns.node_set import ALL_NODES, NodeSet
-from vcsched.framework import orders, statuses
+from vcsched.framework import orders
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults, Guard
-from vcsched.framework.notices import Reminders
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.reporting import statuses
 from vcsched.framework.reporting.conditions import Conditions
+from vcsched.framework.reporting.notices import Reminders
 from vcsched.framework.reporting.refusals import Refusals
+from vcsched.framework.reporting.session_holds import report_holds
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
@@ -47,6 +50,8 @@ if TYPE_CHECKING:
     from vcsched.framework.queues.statuses import QueueStatuses
     from vcsched.framework.queues.usable import Usable
     from vcsched.framework.reporting.node_requests import NodeRequests
+    from vcsched.framework.reporting.reasons import Diagnoser
+    from vcsched.framework.reporting.review import Review
     from vcsched.metrics.metrics import Metrics
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -80,6 +85,8 @@ class Session(SessionAliases):
         usable: Usable,
         admitted_jobs: AdmittedJobs,
         node_requests: NodeRequests,
+        diagnoser: Diagnoser,
+        review: Review,
         search_budget: SearchBudget | None = None,
     ) -> None:
         compat: Compatibility = configuration.compatibility
@@ -128,6 +135,8 @@ class Session(SessionAliases):
         self.usable = usable
         self.admitted_jobs = admitted_jobs
         self.node_requests = node_requests
+        self.diagnoser = diagnoser
+        self.review = review
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
@@ -155,6 +164,7 @@ class Session(SessionAliases):
         """Open the plugins in tier order. A plugin that fails is left out of this session, with a message."""
         start = time.perf_counter()
         self.cache.begin_session()
+        self.cache.withheld.begin()
         self.total = self.cluster_state.total("alloc")
         news, left_out, self.faults.left_out = self.touched, self.faults.left_out, set()
         for opening, plugin in self._plugins:
@@ -184,8 +194,7 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        unbound = cache.binder.volume_binds.tasks() + cache.placeholders.held()
-        cache.holds.record(self.journal, cache.successors.expected, unbound)
+        report_holds(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -224,6 +233,8 @@ class Session(SessionAliases):
         """Admit a job: tell the plugins, which reserve its minimum, and set its phase to Inqueue."""
         self.job_enqueued(job)
         job.refusal = None
+        if job.verdict is not None:
+            job.verdict.at = -inf  # its PodGroup is written anyway, and gets current numbers
         self.blocked_jobs.lift(job)
         self.accounting.set_phase(job, "Inqueue")
 

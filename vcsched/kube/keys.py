@@ -159,6 +159,7 @@ REGION = "topology.kubernetes.io/region"
 OLD_ZONE = "failure-domain.beta.kubernetes.io/zone"
 OLD_REGION = "failure-domain.beta.kubernetes.io/region"
 TAINT_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+TAINTS_OF_DOWN_NODES = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 TAINTS_OF_NODE_STATE = "node.kubernetes.io/"  # prefix: not-ready, unreachable, unschedulable, disk-pressure …
 TAINT_UNSCHEDULABLE = "node.kubernetes.io/unschedulable"
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, PENDING, PIPELINED, STATUSES
+from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.pause import NO_PAUSE, Pause
 
 if TYPE_CHECKING:
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Counts, Task
     from vcsched.model.waiting.blocked import Blocked
     from vcsched.model.waiting.fit_errors import FitRecord
-    from vcsched.model.waiting.notes import Invalid, Said, Why
+    from vcsched.model.waiting.notes import Invalid, Said
 
 Contribution = tuple[tuple[int, int, float], ...]
 """What a job adds to its queue's reserved sums (`cache.contributions`): (which sum, column, amount); above 0."""
@@ -31,13 +32,15 @@ Contribution = tuple[tuple[int, int, float], ...]
 
 @dataclass(frozen=True, slots=True)
 class Deferral:
-    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`. The sentence goes on
-    with the time `latest`, if there is one."""
+    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`."""
 
     at: float
     until: float
-    sentence: str
-    latest: float | None = None
+    note: Why
+
+    @property
+    def sentence(self) -> str:
+        return self.note.sentence
 
     def holds(self, now: float) -> bool:
         """Return whether it is current. The search confirms it twice a minute for as long as it is."""

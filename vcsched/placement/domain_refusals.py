@@ -10,15 +10,16 @@ import numpy as np
 from vcsched.kube.keys import PODS
 from vcsched.model.amounts.resources import human, rank
 from vcsched.model.status import RELEASING
+from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryCondition, RetryHint
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
-from vcsched.model.waiting.notes import NO_ROOM, TOPOLOGY, Why
+from vcsched.model.waiting.notes import DomainNeed, Why
 from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.framework.topology.layout import Constraint, GangPart
+    from vcsched.framework.topology.layout import GangPart
     from vcsched.model.task import Request, Task
     from vcsched.model.topology.tree import Domain
     from vcsched.placement.demand import EqualPods
@@ -59,37 +60,27 @@ def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
 
 
 def _reason(ssn: Session, miss: Miss) -> Why:
-    """Return why a part found no domain. Autoscalers are told only if the whole cluster has too few free slots,
-    because they cannot choose the domain of a new node."""
-    constraint, demand = miss.part.constraint, miss.demand
+    """Return why a part found no domain."""
+    constraint, demand, title = miss.part.constraint, miss.demand, miss.part.title
     assert constraint is not None
-    tree = constraint.tree
-    sentence = f"{miss.part.title} {_sentence(ssn, miss, constraint)}".strip()
-    if kept_by := next((pods.kept_by for pods in demand.shapes if pods.kept_by), ""):
-        sentence += f"; not counted: {kept_by}"
-    if tree.flaws:
-        sentence += f"; {tree.flaws[0]}"
-    lacks_nodes = demand.fitting()[0] < miss.wanted and miss.home is None and bool(constraint.allowed.any())
-    return Why(NO_ROOM if lacks_nodes else TOPOLOGY, sentence, TOPOLOGY)
-
-
-def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
-    tree, level, demand = constraint.tree, constraint.level, miss.demand
+    tree, kept_by = constraint.tree, next((pods.kept_by for pods in demand.shapes if pods.kept_by), "")
+    facts = {"part": f"{title} " if title else "", "level": constraint.level}
+    facts["uncounted"] = f"; not counted: {kept_by}" if kept_by else ""
+    facts["flaw"] = f"; {tree.flaws[0]}" if tree.flaws else ""
     span = slice(miss.inside.index, miss.inside.end)
     allowed = (constraint.allowed & (tree.sizes > 0))[span].nonzero()[0] + miss.inside.index
     best = constraint.widest(miss.home) if miss.home is not None else None
     if miss.home is not None and best is None:
-        return f"has pods that are not all in one {level}; delete them to start again"
+        return messages.SPLIT_DOMAINS(**facts)
     if best is None and not len(allowed):
-        if constraint.label:
-            missing = f"no node has the label {constraint.label}"
-            return f"cannot start: {missing}" if miss.part.title else missing
-        return f"needs one {level}, and none has a node"
+        if not constraint.label:
+            return messages.EMPTY_DOMAINS(**facts)
+        return messages.NO_DOMAIN_LABEL(**facts | {"part": title and f"{title} cannot start: "}, label=constraint.label)
     if miss.tried is not None:
-        cause = f": {miss.fit.summary[1]}" if miss.fit is not None and miss.fit.counts else ""
+        facts["nodes"] = f": {miss.fit.summary}" if miss.fit is not None and miss.fit.counts else ""
         if best is not None:
-            return f"does not fit in {constraint.name_of(best)}, where its other pods run{cause}"
-        return f"does not fit in one {level}; the best is {miss.tried.label}{cause}"
+            return messages.OWN_DOMAIN_REFUSES(**facts, domain=constraint.name_of(best))
+        return messages.DOMAINS_REFUSE(**facts, domain=miss.tried.label)
     fitting = demand.fitting()
     best = best or tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -fitting[allowed]))[0]])]
     pods = max(demand.shapes, key=partial(_shortfall, best))
@@ -100,11 +91,11 @@ def _sentence(ssn: Session, miss: Miss, constraint: Constraint) -> str:
     else:
         needs, verb = _needs(ssn, pods.ask.request, count, best)
     if miss.home is not None:
-        sentence = f"needs {needs} in {constraint.name_of(best)}, where its other pods run; it {verb} {has:,}"
-        if _could_hold(ssn, miss, pods, best):
-            return sentence
-        return f"{sentence} and is too small even when empty: add nodes to it, or delete the job's pods to start again"
-    return f"needs {needs} in one {level}; the best, {best.label}, {verb} {has:,}"
+        message = messages.OWN_DOMAIN_FULL if _could_hold(ssn, miss, pods, best) else messages.OWN_DOMAIN_TOO_SMALL
+        return message(**facts, needs=needs, domain=constraint.name_of(best), verb=verb, fitting=has)
+    why = messages.NO_DOMAIN(**facts, needs=needs, domain=best.label, verb=verb, fitting=has)
+    why.domain = None if title else DomainNeed(constraint.key, constraint.limit, bool(constraint.label))
+    return why
 
 
 def _could_hold(ssn: Session, miss: Miss, pods: EqualPods, domain: Domain) -> bool:

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.model.waiting.notes import TOPOLOGY, Why
+from vcsched.model.waiting.codes import TOPOLOGY
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -46,7 +47,7 @@ def _has_usable_topology(ssn: Session, job: Job) -> bool:
         return True
     if layout.flaw:
         if job.refusal is None or job.refusal.sentence != layout.flaw:
-            ssn.refusals.by_topology(job, Why(TOPOLOGY, layout.flaw, TOPOLOGY))
+            ssn.refusals.by_topology(job, Why(TOPOLOGY, layout.flaw))
         return False
     if job.obj is not None and not ssn.compat.whole_texts:
         conditions = (*job.obj.status.conditions, *job.conditions_sent, *ssn.conditions.of(job))

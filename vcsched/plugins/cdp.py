@@ -13,9 +13,11 @@ from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import COOLDOWN_TIME, POD_SCHEDULED
 from vcsched.model.gotext import parse_duration
+from vcsched.model.waiting.words import time_text
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 
@@ -42,6 +44,10 @@ class Cooldown(Plugin):
             else:
                 self._ssn.wake_at(until)
         return free, PERMIT
+
+    def protection(self, job: Job, victim: Task, now: float) -> str:
+        until = protected_until(victim)
+        return "" if until is None or until <= now else f"its cooldown lasts until {time_text(until, now)}"
 
 
 def protected_until(task: Task) -> float | None:

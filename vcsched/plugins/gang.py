@@ -25,7 +25,7 @@ from vcsched.kube.keys import (
 )
 from vcsched.model import readiness
 from vcsched.model.status import BINDING, BOUND, HOLDING, PENDING, PIPELINED, RUNNING, SUCCEEDED
-from vcsched.model.waiting import texts
+from vcsched.model.waiting import messages, texts
 from vcsched.model.waiting.notes import Invalid
 from vcsched.model.waiting.pause import Pause
 
@@ -132,8 +132,7 @@ class Gang(Plugin):
         job.partially_bound = False
         job.pause = Pause("other jobs get their turn first", ssn.steady + pause)
         ssn.set_back(job)
-        sentence = f"the gang could not be completed and has given its room back; next try in {pause:.0f} s"
-        ssn.refusals.of_job(job, "bind", sentence)
+        ssn.refusals.record(job, messages.GANG_RELEASED())
 
     def _record(self, ssn: Session, job: Job) -> None:
         self._unready.pop(job.key, None)

@@ -16,10 +16,11 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
-from vcsched.framework.reporting.shortages import dearest, needs_of, promised_away
-from vcsched.model.amounts.limits import Excess, excesses, listed
+from vcsched.framework.reporting.limits import (
+    held_for_admitted,
+)
+from vcsched.model.amounts.limits import excesses, listed
 from vcsched.model.waiting.blocked import RetryHint
-from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -66,7 +67,7 @@ class Overcommit(Plugin):
         found = excesses(job.min_resources, partial(self._promised_before, job.priority), self._idle_of)
         if not found:
             return PERMIT
-        self._ssn.refusals.of_amounts(job, partial(self._why, job, found), listed(_TEXT, "overused", found))
+        self._ssn.refusals.of_amounts(job, held_for_admitted, listed(_TEXT, "overused", found))
         lacking = found[0]
         free = partial(self._free_of, job.priority, lacking.name)
         hint = RetryHint(free, lacking.asked, ("overcommit", job.priority, lacking.name))
@@ -103,10 +104,3 @@ class Overcommit(Plugin):
     def _free_of(self, priority: int, name: str) -> float:
         """How much of a resource may still be admitted for jobs of a priority."""
         return self._idle_of(name) - self._promised_before(priority, name)
-
-    def _why(self, job: Job, found: list[Excess]) -> Why:
-        """There is room, but admitted jobs that do not run yet are to have it."""
-        excess = dearest(found)
-        name, column = excess.name, self._column[excess.name]
-        taken, total = excess.taken + self._used[column], self._ssn.total[column]
-        return promised_away(Excess(name, taken, float(total), excess.asked), needs_of(job))

@@ -19,6 +19,7 @@ from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
+    from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 FORGOTTEN_S = 120.0
@@ -57,12 +58,13 @@ class Budgets(Ledger):
     def __init__(self) -> None:
         self._rules: dict[str, tuple[Any, LabelRule]] = {}  # key -> (selector, its rule)
         self._spent: dict[str, Spent] = {}
+        self._by_namespace: dict[str, list[Budget]] | None = {}
 
     def begin(self, ssn: Session) -> None:
         """Called when a session opens; budgets are read when they are first needed."""
         self._all = ssn.cluster.budgets
         self._now = ssn.steady
-        self._by_namespace: dict[str, list[Budget]] | None = None
+        self._by_namespace = None
 
     def of(self, task: Task) -> list[Budget]:
         """The budgets that an eviction of the task would use."""
@@ -132,6 +134,17 @@ class Pdb(Plugin):
 
     def vote(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         return self.within_budgets(candidates), PERMIT
+
+    def protection(self, job: Job, victim: Task, now: float) -> str:
+        """Name a budget that allows fewer evictions than the pod's job has pods under it."""
+        pods = [victim] if victim.job is None else list(victim.job.tasks.values())
+        for budget in self._budgets.of(victim):
+            left = max(0, self._budgets.left(budget))
+            if left < sum([budget.covers(task) for task in pods]):
+                is_own = victim.namespace == job.namespace
+                name = f"PodDisruptionBudget {budget.obj.metadata.name}" if is_own else "a PodDisruptionBudget"
+                return f"{name} allows {f'only {left:,}' if left else 'no'} further eviction{'s' if left > 1 else ''}"
+        return ""
 
     def within_budgets(self, tasks: Sequence[Task]) -> list[Task]:
         """The tasks, in their order, that may be evicted one after the other.

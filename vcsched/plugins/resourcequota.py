@@ -18,16 +18,17 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.queues.admitted import holds_minimum, lacks_pods
-from vcsched.framework.reporting.shortages import named
+from vcsched.framework.reporting.needs import Needs
 from vcsched.kube.keys import CPU, MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.rules import quota as rules
 from vcsched.model.rules.quota import NONE, Amounts, Traits, read
 from vcsched.model.status import RELEASING, TERMINATED
-from vcsched.model.waiting.notes import QUOTA, Why
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.words import named
 
 if TYPE_CHECKING:
-    from vcsched.framework.reporting.shortages import Needs
     from vcsched.framework.session import Session
     from vcsched.kube.objects import Quantity, ResourceQuota
     from vcsched.model.job import Job
@@ -84,8 +85,9 @@ class QuotaAdmission(Plugin):
             for e in excesses
         )
         holder = next((e.holder for e in excesses if e.holder is not None), None)
-        kept = f"; a part is kept for the missing pods of {named(holder, job)}" if holder is not None else ""
-        return Why(QUOTA, f"quota {name} of namespace {job.namespace} full: {numbers}{kept}")
+        kept = f"; a part is held for the missing pods of {named(holder, job.namespace)}" if holder else ""
+        full = ", ".join([e.name for e in excesses])
+        return messages.QUOTA_FULL(quota=name, namespace=job.namespace, usage=numbers, resources=full, holder=kept)
 
     def admit(self, job: Job) -> None:
         """From now on what the job has yet to be charged counts as used."""

@@ -6,6 +6,7 @@ cannot resolve (spec 03 §7.6).
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import groupby
 from typing import TYPE_CHECKING
@@ -14,7 +15,7 @@ import numpy as np
 
 from vcsched.columns.table import BoolArray, IntArray
 from vcsched.model.status import UNRESOLVABLE, UNSCHEDULABLE
-from vcsched.model.waiting.fit_errors import INSUFFICIENT, FitRecord
+from vcsched.model.waiting.fit_errors import INSUFFICIENT, Excluded, FitRecord
 from vcsched.search.kept_columns import FilterColumn
 from vcsched.search.summary import EPSILON
 
@@ -64,44 +65,64 @@ def openable(cluster_state: ClusterState, state: ShapeState) -> Openable:
 def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: IntArray | None) -> FitRecord:
     """Count the reasons why all nodes, or `rows`, refuse the shape. `room` includes insufficient resources."""
     nodes, n = cluster_state.nodes, state.n
-    waiting = nodes.alive[:n].copy()
-    if rows is not None:
-        waiting = only(waiting, rows)
-    examined = waiting.copy()
+    examined = nodes.alive[:n] if rows is None else only(nodes.alive[:n], rows)
+    short = examined & ~state.future_ok if room else np.zeros(n, dtype=np.bool_)
+    passing, unresolvable, items = examined & ~short, np.zeros(n, dtype=np.bool_), state.shape.request.items
+    refusing = _refusing(state.filters, passing, unresolvable)
+    counts = _lacking(cluster_state, items, short.copy()) | refusing
+    found = FitRecord(int(np.count_nonzero(examined & ~passing)), counts, unresolvable)
+    excluding: dict[str, int] = {}
+    if state.node.refuses:
+        usable = examined.copy()
+        excluding = _refusing(state.node.filters, usable)
+        refusing = _refusing(state.filters, usable & ~short) if refusing else {}
+        short &= usable
+        position = cluster_state.node_log.position
+        found.excluded = Excluded(state.node.refused, position, cluster_state.epoch, list(excluding))
+    if refusing and state.live.of_job:
+        refused = examined & ~short & ~passing
+        _refusing([column for column in state.filters if column.filter.reads != "job"], refused)
+        found.closed_to_job = frozenset(np.flatnonzero(refused).tolist())
+    found.decisive = _most_first(refusing) | _lacking(cluster_state, items[::-1], short) | _most_first(excluding)
+    return found
+
+
+def _refusing(filters: list[FilterColumn], waiting: BoolArray, unresolvable: BoolArray | None = None) -> dict[str, int]:
+    """Count the rows in `waiting` by the reasons of these filters. Refused rows are cleared there, and set in
+    `unresolvable` if eviction cannot help."""
     counts: dict[str, int] = {}
-    unresolvable = np.zeros(n, dtype=np.bool_)
-    if room:
-        counts = _lacking(cluster_state, state, waiting & ~state.future_ok)
-        waiting &= state.future_ok
-    for columns in _by_plugin(state.filters):
-        failed = np.zeros(n, dtype=np.bool_)
-        stopped = np.zeros(n, dtype=np.bool_)
+    for columns in _by_plugin(filters):
+        undecided = waiting.copy()
         for column in columns:
-            hit = waiting & ~stopped & (column.codes != 0)
+            hit = undecided & (column.codes != 0)
             if not np.count_nonzero(hit):
                 continue
             for number, text in enumerate(column.texts, start=1):
                 if count := int(np.count_nonzero(hit & (column.reasons == number))):
                     counts[text] = counts.get(text, 0) + count
-            failed |= hit
-            stopped |= hit & (column.codes != UNSCHEDULABLE)
-            unresolvable |= hit & (column.codes == UNRESOLVABLE)
-        waiting &= ~failed
-    return FitRecord(int(np.count_nonzero(examined & ~waiting)), counts, unresolvable)
+            waiting &= ~hit
+            undecided &= ~hit | (column.codes == UNSCHEDULABLE)
+            if unresolvable is not None:
+                unresolvable |= hit & (column.codes == UNRESOLVABLE)
+    return counts
 
 
-def _lacking(cluster_state: ClusterState, state: ShapeState, short: BoolArray) -> dict[str, int]:
-    """Count the rows in `short` by the first resource that each has too little of. Modifies `short`."""
+def _lacking(cluster_state: ClusterState, items: Iterable[tuple[int, float]], short: BoolArray) -> dict[str, int]:
+    """Count the rows in `short` by the first of these amounts that each lacks. Modifies `short`."""
     counts: dict[str, int] = {}
     left = int(np.count_nonzero(short))
-    for resource, amount in state.shape.request.items:
+    for resource, amount in items:
         if not left:
             break
-        short &= cluster_state.nodes.future[resource, : state.n] > amount - EPSILON
+        short &= cluster_state.nodes.future[resource, : len(short)] > amount - EPSILON
         if count := left - int(np.count_nonzero(short)):
             counts[f"{INSUFFICIENT}{cluster_state.space.names[resource]}"] = count
             left -= count
     return counts
+
+
+def _most_first(counts: dict[str, int]) -> dict[str, int]:
+    return dict(sorted(counts.items(), key=lambda item: (-item[1], item[0]))) if len(counts) > 1 else counts
 
 
 def passes(state: ShapeState, row: int) -> bool:

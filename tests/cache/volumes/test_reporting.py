@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from tests.cache.volumes.test_waiting import StorageWorld
-from vcsched.framework.reasons import waits_for_volumes
 from vcsched.kube import keys
 
 
@@ -66,7 +65,7 @@ def test_who_has_a_node_says_which_volume_is_being_waited_for() -> None:
     world.session()
     world.now += 20
 
-    why = waits_for_volumes(world.cache, world.job("web"))
+    why = world.scheduler.diagnoser.diagnose(world.job("web"))
 
     assert why is not None
     assert "1 wait for volumes: claim data for node b-0 since 20 s" in why.sentence

@@ -25,7 +25,7 @@ def test_a_pod_is_explained_by_its_gang_and_what_stands_against_it(world: Sessio
 
     told = [ask(world, "pod", f"default/wide-{number}") for number in range(3)]
 
-    assert {each["why"]["stage"] for each in told} == {"no room"}
+    assert {each["why"]["stage"] for each in told} == {"does not fit"}
     assert [each["fitsOn"] is not None for each in told] == [True, True, False]
     assert told[2]["nodes"] == {
         "examined": 2,
@@ -194,12 +194,12 @@ def test_who_waits_since_the_last_session_is_listed_and_who_is_gone_is_not(world
     assert [each["podGroup"] for each in ask(world, "waiting")["first"]] == ["default/pair"]
 
 
-def test_pods_beyond_the_minimum_are_counted_against_all_pods(world: SessionWorld) -> None:
+def test_pods_beyond_the_minimum_are_told_what_one_more_needs(world: SessionWorld) -> None:
     world.nodes(2, cpu=3)
     world.replica_set("web", 3, cpu=2)
     world.session(2)
 
-    assert "room for 2 of 3" in ask(world, "job", "default/web")["why"]["sentence"]
+    assert "at most 1 on one node; one more pod needs 2" in ask(world, "job", "default/web")["why"]["sentence"]
 
 
 def test_a_gang_whose_pods_are_bound_but_do_not_start_is_sent_to_the_kubelet(world: SessionWorld) -> None:

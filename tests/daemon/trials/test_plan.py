@@ -96,7 +96,7 @@ def test_a_pod_without_requests_waits_where_no_node_takes_it(world: SessionWorld
     (pod,) = ask(world, manifest=NO_REQUESTS)
 
     assert not pod["starts"]
-    assert "room for 0 of 1 on 2 nodes" in pod["why"]["sentence"]
+    assert "have the taint dedicated=infer" in pod["why"]["sentence"]
 
 
 def test_what_there_is_no_time_for_is_told_as_far_as_it_got(

@@ -13,7 +13,6 @@ from tests.device_plugins.kubelet import WrongCards
 from tests.device_plugins.plugins import AllocateFailed, Share, notes
 from tests.plugins.deviceshare.test_other_kinds import NPU, NPU_MEMORY, RING
 from tests.plugins.deviceshare.worlds import CardWorld, vgpu
-from vcsched.framework.reasons import waits_for_volumes
 from vcsched.kube import keys
 from vcsched.kube.link import LockNode, Wrote
 
@@ -204,7 +203,7 @@ def test_a_waiting_bind_has_a_reason_and_later_gangs_avoid_a_kubelet_that_admits
     for lock in world.of_type(LockNode):
         world.cache.link.put(Wrote(lock.no, True, 200))
     world.session()
-    assert "wait until earlier pods there" in waits_for_volumes(world.cache, world.job("first")).sentence
+    assert "wait until earlier pods there" in world.why("first")
 
     world.now += 60
     world.vgpus(world.node("other"))

@@ -3,7 +3,7 @@
 import re
 
 from tests.week.clock import HOUR, MINUTE
-from tests.week.faults.marks import known_fault, require
+from tests.week.faults.marks import require
 
 
 def without_free_h100s(cluster_of, a100=0):
@@ -20,14 +20,12 @@ def reason_of_new_job(cluster, **options):
     return cluster.why(job)
 
 
-@known_fault("free GPUs are counted on all nodes")
 def test_gpus_of_another_type_are_not_counted_as_free(cluster_of):
     cluster = without_free_h100s(cluster_of, a100=1)
 
     assert "8 of 24 GPUs free" not in reason_of_new_job(cluster, size=2, model="h100")
 
 
-@known_fault("free GPUs are counted on all nodes")
 def test_gpus_of_a_dead_node_are_not_counted_as_free(cluster_of):
     cluster = without_free_h100s(cluster_of, a100=1)
     cluster.nodes.fail("a0")
@@ -35,24 +33,20 @@ def test_gpus_of_a_dead_node_are_not_counted_as_free(cluster_of):
     assert "8 of 24 GPUs free" not in reason_of_new_job(cluster, size=2)
 
 
-@known_fault("only the first resource that a node lacks is named")
 def test_missing_gpus_are_named_although_cpus_are_missing_too(cluster_of):
     cluster = without_free_h100s(cluster_of, a100=1)
 
     assert "gpu" in reason_of_new_job(cluster, cpu=64, model="h100").lower()
 
 
-@known_fault("resources are checked before selectors")
 def test_a_misspelled_selector_is_named_on_a_full_cluster(cluster_of):
     assert re.search("selector|H100", reason_of_new_job(without_free_h100s(cluster_of), model="H100"))
 
 
-@known_fault("resources are checked before taints")
 def test_a_missing_toleration_is_named_on_a_full_cluster(cluster_of):
     assert "taint" in reason_of_new_job(without_free_h100s(cluster_of), tolerates=False)
 
 
-@known_fault("the advice to raise a capability ignores the nodes")
 def test_a_job_above_its_capability_is_also_told_that_no_gpu_is_free(cluster_of):
     cluster = without_free_h100s(cluster_of)
     cluster.set_capability("a", 4)
@@ -72,7 +66,6 @@ def test_a_job_whose_retry_waits_is_not_called_completed(cluster_of):
     assert "Completed" not in (cluster.explain(job).state, cluster.pod_group(job)["status"]["phase"])
 
 
-@known_fault("a pod's numbers are never renewed, and the PodGroup of a derived gang has no reason")
 def test_the_pods_or_the_podgroup_show_a_changed_capability(cluster_of):
     cluster = cluster_of("shipped", h100=2)
     cluster.set_capability("a", 8)

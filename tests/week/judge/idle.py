@@ -36,11 +36,11 @@ class IdleGpus:
 
     def _add(self, view, job, holders):
         detail = self._cluster.why(job)
-        if "keeps room" in detail:
+        if "may use is held" in detail:
             kind = "capability reserved for another job"
         elif holders:
             kind = f"nodes reserved for a job that {_HOLDERS.get(view.causes(holders[0])[0], 'lacks resources')}"
             detail = f"reserved for {holders[0]}: {detail}"
         else:
-            kind = "held for replacement or nominated pods" if "held for" in detail else "other"
+            kind = "held for replacement or nominated pods" if "which waits for" in detail else "other"
         self._findings.add("idle", kind, job.pending_gpus * SAMPLE_H, job, detail)

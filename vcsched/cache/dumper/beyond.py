@@ -97,11 +97,11 @@ def _queue(cluster_state: ClusterState, queue: Queue, resources: Resources) -> d
 
 def _waiting(job: Job, steady: float) -> dict[str, Any]:
     """Why a job is not ready: what refused it, and up to when it need not be tried again."""
-    blocked = job.blocked
+    blocked, said = job.blocked, job.verdict
     return {
         "Phase": job.phase,
         "Counts": {name: count for name, count in zip(NAMES, job.counts, strict=False) if count},
-        "Refusal": {"Stage": job.refusal.stage, "Reason": job.refusal.sentence} if job.refusal else None,
+        "Refusal": {"Stage": said.code, "Reason": said.sentence} if said is not None and said.code else None,
         "Invalid": job.invalid.message if job.invalid is not None else "",
         "Blocked": {
             "Action": blocked.action,

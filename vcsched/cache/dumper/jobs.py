@@ -35,7 +35,7 @@ def job_document(cluster_state: ClusterState, job: Job, resources: Resources) ->
         "Priority": job.priority,
         "MinAvailable": job.min_available,
         "WaitingTime": None if job.waiting_time is None else int(job.waiting_time * NANOSECONDS),
-        "JobFitErrors": job.refusal.sentence if job.refusal else "",
+        "JobFitErrors": job.verdict.sentence if job.verdict and job.is_waiting() else "",
         "NodesFitErrors": {uid: fit.text for uid, fit in job.fit_errors.items()},
         "AllocatedHyperNode": job.allocated_hypernode,
         "NetworkTopology": wire(job.topology) if job.topology is not None else None,

@@ -22,11 +22,8 @@ EPSILON = 0.1
 
 
 def about_claims(cluster_state: ClusterState, task: Task) -> str:
-    """`claim data-0 is bound in zone a, where 12 nodes have no room for cpu 8`; "" if claims are not the matter."""
-    told = [text for claim in task.volume_claims if (text := _about(cluster_state, claim))]
-    if not told:
-        return ""
-    return "; ".join(told[:SHOWN]) + _room(cluster_state, task)
+    """Return a text such as `claim data-0 is bound in zone a`; "" if claims are not the matter."""
+    return "; ".join([text for claim in task.volume_claims if (text := _about(cluster_state, claim))][:SHOWN])
 
 
 def _about(cluster_state: ClusterState, claim: Claim) -> str:
@@ -77,8 +74,8 @@ def _place(reach: Reach) -> str:
     return "in " + " and ".join(f"{key.rpartition('/')[2]} {', '.join(values)}" for key, values in said) if said else ""
 
 
-def _room(cluster_state: ClusterState, task: Task) -> str:
-    """What the nodes lack that reach all volumes of the pod."""
+def about_their_nodes(cluster_state: ClusterState, task: Task) -> str:
+    """Return a clause that follows `about_claims`: what the nodes lack that reach all volumes of the pod."""
     storage, nodes = cluster_state.storage, cluster_state.nodes
     reached = nodes.alive[: nodes.n].copy()
     bound = [storage.volumes.get(claim.volume_name) for claim in task.volume_claims if claim.is_bound]

@@ -22,7 +22,8 @@ from vcsched.cache.writes.volume_binds import PreBindFailure, VolumeBinds
 from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
 from vcsched.model.status import BINDING
-from vcsched.model.waiting.notes import BIND, Why
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Told, Why
 from vcsched.model.waiting.pause import BackOff, Pause
 
 if TYPE_CHECKING:
@@ -131,8 +132,8 @@ class Binder:
             self._revert(task)
             if wrote.status != 409:
                 self.failed += 1
-                text = f"the bind of pod {task.key} could not be announced on its node: {wrote.reason}"
-                self._tell(task, Why(BIND, text, wrote.reason), text, is_first=True)
+                why = messages.NOT_ANNOUNCED(pod=task.key, error=wrote.reason)
+                self._tell(task, why, why.sentence, is_first=True)
         self._cluster_state.changes += 1
         self._outbox.abandon(message.no)
 
@@ -161,7 +162,7 @@ class Binder:
             self.refusing.refused(node, task.job_key, self._steady())
         if job is not None:
             job.partially_bound = True
-        why = Why(BIND, f"pod {task.key} could not be bound to node {node}: {wrote.reason}", wrote.reason)
+        why = messages.BIND_FAILED(pod=task.key, node=node, error=wrote.reason)
         is_first = wrote.status > 0  # others of the gang are held back because of it, and have no status
         self._tell(task, why, f"failed to bind to node {node}: {wrote.reason}", is_first=is_first)
 
@@ -183,7 +184,9 @@ class Binder:
         if failure.is_of_node:
             self.refusing.refused(node, task.job_key, self._steady())
         text = f"execute preBind for pod {task.key} failed: {why}, resync the task"
-        self._tell(task, Why(BIND, f"pod {task.key} got no {what} on node {node}: {why}", why), text, is_first=True)
+        self._tell(
+            task, messages.PRE_BIND_FAILED(pod=task.key, subject=what, node=node, error=why), text, is_first=True
+        )
         if job is not None and failure.is_stall and self.volume_binds.are_checked:
             self.stalled.add(job, task, self._steady())
 
@@ -194,7 +197,7 @@ class Binder:
             self._back_off(job)
             if job.refusal is None or is_first:
                 job.refusal = why
-        self._status_writer.mark(task, REASON_SCHEDULER_ERROR, text, obstacle=why.obstacle)
+        self._status_writer.mark(task, REASON_SCHEDULER_ERROR, text, told=Told(why.obstacle))
 
     def _back_off(self, job: Job) -> None:
         """Delay the next attempt after a refused bind: none after the first, then 2, 4, … seconds, at most a minute."""
@@ -207,4 +210,4 @@ class Binder:
         """The namespace is being deleted, and with it the pod: nothing is bound there any more."""
         if task.job is not None:
             task.job.pause = Pause("its namespace is being deleted", math.inf)
-            task.job.refusal = Why("no namespace", f"namespace {task.namespace} is being deleted, and the pods with it")
+            task.job.refusal = messages.NAMESPACE_ENDS(namespace=task.namespace)

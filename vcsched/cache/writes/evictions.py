@@ -98,7 +98,9 @@ class EvictionLedger:
         """A job got the room of another, which is of this queue: it is in the place of all that have lost that room
         before. Where a queue takes back what it has lost, the pause until the next time is twice as long."""
         before = self._won.get(_origin(loser), {}) if loser is not None else {}
-        pause = _TRUCE.after(before.get(winner.queue_name, NO_PAUSE), "it has reclaimed from that queue", now)
+        pause = _TRUCE.after(
+            before.get(winner.queue_name, NO_PAUSE), "that job has reclaimed its resources from this queue", now
+        )
         origin = _origin(winner)
         won = self._won.pop(origin, {})
         for name, truce in (*before.items(), (queue, pause)):

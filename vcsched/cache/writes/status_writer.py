@@ -32,7 +32,7 @@ from vcsched.kube.printable import printable
 from vcsched.kube.workloads.groups import scheduled_condition
 from vcsched.model import podflags
 from vcsched.model.waiting import texts
-from vcsched.model.waiting.notes import Mark
+from vcsched.model.waiting.notes import Mark, Told
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
@@ -49,6 +49,13 @@ if TYPE_CHECKING:
 
 DASH = " — "
 """Stands between Volcano's text and our sentence."""
+
+_NOTHING = Told()
+
+
+def joined(text: str, sentence: str) -> str:
+    """Return Volcano's text followed by our sentence."""
+    return printable(f"{text}{DASH}{sentence}" if sentence else text)
 
 
 def _said_by(task: Task) -> Mark:
@@ -69,21 +76,19 @@ class StatusWriter:
         self._accounting = accounting
         self._clearing: set[str] = set()  # uids of pods whose nomination is being cleared
 
-    def mark(
-        self, task: Task, reason: str, text: str, nominated: str = "", sentence: str = "", obstacle: str = ""
-    ) -> bool:
+    def mark(self, task: Task, reason: str, text: str, nominated: str = "", told: Told = _NOTHING) -> bool:
         """Write on the pod why it waits: condition PodScheduled=False and an event, if either is new.
 
-        `text` is Volcano's, `sentence` ours behind it. Both are full of numbers that change all the time, so they
-        are written only with a new reason or obstacle; without an obstacle, with a new message. An empty nominated node
-        does not clear one that was set.
+        `text` is Volcano's, and ours follows it. They are written only with a new reason or obstacle; without an
+        obstacle, with a new message. An empty nominated node does not clear one that was set.
         """
-        said = task.marked or _said_by(task)
+        said, obstacle = task.marked or _said_by(task), told.obstacle
         stands = said.reason == reason and (not nominated or nominated == said.nominated)
         if stands and obstacle and said.obstacle == obstacle:
             return False
-        message = printable(f"{text}{DASH}{sentence}" if sentence else text)
-        if stands and (not obstacle or said.obstacle is None) and not texts.is_news(said.text, message):
+        message = joined(text, told.brief)
+        is_by_text = stands and (not obstacle or said.obstacle is None)
+        if is_by_text and said.text.endswith(printable(told.brief)) and not texts.is_news(said.text, message):
             return False
         task.marked = Mark(reason, message, obstacle, nominated or said.nominated)
         if task.is_placeholder:
@@ -100,6 +105,7 @@ class StatusWriter:
             )  # fmt: skip
         )
         about = Reference("Pod", task.namespace, task.name, task.uid)
+        message = joined(text, told.sentence)
         self._outbox.send(Event(about=about, type="Warning", reason=REASON_FAILED_SCHEDULING, message=message))
         return True
 

@@ -102,6 +102,11 @@ class VolumeBinds:
         """Return the pods whose binds are held."""
         return [each.task for held in self._held.values() for each in held.values()]
 
+    def deadline(self, job: str) -> float | None:
+        """Return the steady time at which the first held bind of a job times out, or None if it has none."""
+        held = self._held.get(job)
+        return next(iter(held.values())).since + self._storage.patience_s if held else None
+
     def told(self, job: str) -> str:
         """What a job waits for that has its nodes; "" if it does not."""
         held = list(self._held.get(job, {}).values())

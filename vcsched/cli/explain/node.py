@@ -12,7 +12,7 @@ def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
     against = ["cordoned"] if answer["cordoned"] else []
     against += [f"taint {taint}" for taint in answer["taints"]]
     against += ["the API server refuses binds to it"] if answer["refusesBinds"] else []
-    against += [f"kept for {key}" for key in answer["keptFor"]]
+    against += [f"held for {key}" for key in answer["keptFor"]]
     shown = [
         answer["node"],
         words.row("takes", f"not every pod: {' · '.join(against)}" if against else "any pod that fits"),

@@ -16,8 +16,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, unreadable
-from vcsched.framework import reasons
+from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called, kind_and_name
@@ -135,15 +134,14 @@ def _stage(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> str:
     """What holds the job back, as it was last told: to find out again costs a sentence."""
     if not job.pending and (trouble := trouble_of(cache, job)) is not None:
         return trouble.stage
-    if job.verdict is not None and job.attached:
-        return job.verdict.obstacle.partition(":")[0]
-    found = reasons.why(cache, scheduler.compat, job)
-    return found.stage if found is not None else "its turn"
+    if job.verdict is not None and job.verdict.code and job.attached:
+        return job.verdict.code
+    return scheduler.diagnoser.diagnose(job, is_brief=True).code or "its turn"
 
 
 def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stage: str) -> dict[str, Any]:
     pod = next(iter(job.tasks.values()), None)
-    why = obstacle(cache, scheduler.compat, job) if stage else trouble_of(cache, job)
+    why = reason(obstacle(scheduler, job)) if stage else trouble_of(cache, job)
     return {
         "key": job.key,
         "name": called(job).partition("/")[2],

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.schema import Capacity, NodeGroup
-from vcsched.kube.keys import GPU_PRODUCT, POD_READY, ZONE
+from vcsched.kube.keys import GPU_PRODUCT, POD_READY, TAINTS_OF_DOWN_NODES, ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
 from vcsched.model.rules.selectors import compile_label_selector
@@ -27,22 +27,26 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
             groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
-    alloc, idle, index = state.nodes.alloc, state.nodes.idle, state.space.index
+    alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index
+    unused, free = cache.withheld.unused(), cache.withheld.available()
 
     def summed(table: Any, rows: list[int]) -> dict[str, str]:
         return {name: resources.human(name, float(table[index[name], rows].clip(min=0).sum())) for name in shown}
 
-    used, main = alloc - idle, index[shown[0]]
+    used, held, main = alloc - unused, unused - free, index[shown[0]]
     found = []
     for (gpu_type, domain), nodes in sorted(groups.items()):
         rows = [node.row for node in nodes]
-        usable = [node.row for node in nodes if _takes_pods(node)]
-        unused = int(((used[main, usable] <= 0) & (alloc[main, usable] > 0)).sum())
-        amounts = summed(alloc, rows), summed(used, rows), summed(idle, usable)
-        found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), unused, *amounts))
+        usable = [node.row for node in nodes if not outage_of(node)]
+        idle = int(((free[main, usable] >= alloc[main, usable]) & (alloc[main, usable] > 0)).sum())
+        amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
+        found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), idle, *amounts))
     return Capacity(by, shown, found)
 
 
-def _takes_pods(node: Node) -> bool:
+def outage_of(node: Node) -> str:
+    """Return "not ready" or "cordoned" for a node that is out of service, otherwise ""."""
     is_down = any(each.type == POD_READY and each.status != "True" for each in node.obj.status.conditions)
-    return not node.obj.spec.unschedulable and not is_down
+    if is_down or any(taint.key in TAINTS_OF_DOWN_NODES for taint in node.obj.spec.taints):
+        return "not ready"
+    return "cordoned" if node.obj.spec.unschedulable else ""

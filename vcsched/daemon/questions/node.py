@@ -29,10 +29,9 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
     total, free = table.amounts_of("alloc", found.row), table.amounts_of("idle", found.row)
     jobs = Counter(called(task.job) if task.job is not None else task.key for task in found.tasks.values())
     hidden = args.get("hidden", ())
+    holders = [hold.job for hold in cache.withheld.table().holds if found.row in hold.rows]
     kept = [
-        shown(called(job), hidden)
-        for job in cache.cluster_state.attached.values()
-        if job.reserved and found.name in job.reserved.nodes
+        "a pod of another scheduler" if job is None else shown(called(job), hidden) for job in dict.fromkeys(holders)
     ]
     return AboutNode(
         node=found.name,

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import UNITS, resources_shown
+from vcsched.daemon.questions.capacity import outage_of
 from vcsched.daemon.questions.domains import name_of, network_of
 from vcsched.daemon.questions.names import shown
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, GPU_PRODUCT, IMPLICIT_DEVICE_PREFIX, ZONE
@@ -41,6 +42,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     found = sorted(domains, key=lambda node: (not domains[node], domains[node], node.name))
     rows, table = [node.row for node in found], state.nodes
     column, cpu, unit = state.space.index[resource], state.space.index[resources.CPU], UNITS.get(resource, 1000.0)
+    outages, free = [outage_of(node) for node in found], cache.withheld.available()[column, rows]
     return {
         "resource": resource,
         "resources": offered,
@@ -51,11 +53,13 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         "zone": [node.labels.get(ZONE, "") for node in found],
         "kind": [node.labels.get(GPU_PRODUCT, "") for node in found],
         "has": [round(float(value) / unit, 2) for value in table.alloc[column, rows]],
-        "free": [round(max(0.0, float(value)) / unit, 2) for value in table.idle[column, rows]],
+        "free": [round(float(value) / unit, 2) for value in free],
+        "held": [round(float(value) / unit, 2) for value in cache.withheld.unused()[column, rows] - free],
         "cpus": [round(float(value) / 1000, 1) for value in table.alloc[cpu, rows]],
         "cpusFree": [round(float(value) / 1000, 1) for value in table.idle[cpu, rows]],
         "pods": [len(node.tasks) for node in found],
-        "closed": [bool(node.obj.spec.unschedulable) for node in found],
+        "closed": [bool(outage) for outage in outages],
+        "outage": outages,
     }
 
 

@@ -8,13 +8,15 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless_job
+from vcsched.daemon.questions.protections import protections
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
-from vcsched.daemon.questions.states import is_stopped, progress_of, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, obstacle, reason, with_turn
+from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
+from vcsched.daemon.questions.waiting import age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import NAMES, STATUSES
+from vcsched.model.waiting import messages
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -32,7 +34,10 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         job = podless_job(cache, args)
     if job is None:
         return None
-    lacks_nothing = job.has_started() and is_stopped(cache, job)  # not even the PodGroup that went at its end
+    why = obstacle(scheduler, job)
+    why.notes += protections(scheduler, job, why.code)
+    if job.key in scheduler.search_budget.waiting:
+        why.notes.append(messages.SEARCH_WAITS())
     return AboutPodGroup(
         pod_group=job.key,
         kind=kind_and_name(job)[0],
@@ -46,7 +51,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         phase=job.phase or "Pending",
         age_seconds=age(cache, job.created),
         gang=_gang(job),
-        why=None if lacks_nothing else reason(with_turn(scheduler, job, obstacle(cache, scheduler.compat, job))),
+        why=reason(why),
         nodes=_nodes(scheduler, job),
         reservation=_reservation(job, cache.clock()),
         queue_usage=usage(cache, scheduler, job.queue, args.get("hidden", ()), job.namespace)
@@ -96,9 +101,8 @@ def _nodes(scheduler: Scheduler, job: Job) -> Examined | None:
 
 def examined(scheduler: Scheduler, task: Task, fit: FitRecord) -> Examined:
     """How many nodes were examined, for how many of them which reason stood against the pod, and what plugins say."""
-    reasons = sorted(fit.counts.items(), key=lambda item: (-item[1], item[0]))
     remarks = [text for _, plugin in scheduler.plugins if (text := plugin.explain(task))]
-    return Examined(fit.n, [Against(reason, count) for reason, count in reasons], remarks)
+    return Examined(fit.n, [Against(reason, count) for reason, count in fit.decisive.items()], remarks)
 
 
 def _reservation(job: Job, now: float) -> Reservation | None:

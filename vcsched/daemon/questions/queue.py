@@ -38,7 +38,7 @@ def queue(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         is_open=found is not None and found.is_open(scheduler.compat.stateless_queue_closed),
         state=found.obj.status.state if found is not None else "",
         jobs=count_live(cache, jobs.values()),
-        waiting=listed(cache, scheduler.compat, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
+        waiting=listed(cache, scheduler, waiting_of(cache, jobs.values()), SHOWN, args.get("hidden", ())),
         queue_usage=usage(cache, scheduler, found, args.get("hidden", ())) if found is not None else None,
     )
 

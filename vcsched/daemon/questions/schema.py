@@ -395,7 +395,7 @@ class JobList(Versioned):
 
 class NodeGroup(Answer):
     """The nodes of one GPU type in one domain. `down`: cordoned or not ready; nothing on them is free. `idle`: none of
-    the first resource is used."""
+    the first resource is used or held. `held` is withheld for jobs that do not run yet, and not free."""
 
     gpu_type: str
     domain: str
@@ -405,6 +405,7 @@ class NodeGroup(Answer):
     total: dict[str, str]
     used: dict[str, str]
     free: dict[str, str]
+    held: dict[str, str] = {}
 
 
 class Capacity(Versioned):

@@ -28,6 +28,7 @@ from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED
 from vcsched.model import readiness, status
 from vcsched.model.job_names import kind_and_name
+from vcsched.model.waiting.codes import NO_PODS, POD_FAILED
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -83,11 +84,11 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
         if state == FAILED:
             cause = summary.message or summary.reason
             return Trouble("failed", "it has failed" + (f": {cause}" if cause else ""), last)
-        return Trouble("pod failed", f"{_pods(failed)} failed, and {_after_failure(name, failed)}", last)
+        return Trouble(POD_FAILED, f"{_pods(failed)} failed, and {_after_failure(name, failed)}", last)
     if state == PENDING:
         if summary.scheduler and job.key not in cache.cluster_state.jobs:
             advice = f"if the API server refuses them, `kubectl describe {name} -n {job.namespace}` shows why"
-            return Trouble("no pods", f"its controller has created no pods; {advice}")
+            return Trouble(NO_PODS, f"its controller has created no pods; {advice}")
         return None
     if bound := [task for task in unstarted_pods(job) if task.status == status.BOUND]:
         return Trouble("not started", f"scheduled, but {_pods(bound)} not started by the kubelet yet", bound[0].name)

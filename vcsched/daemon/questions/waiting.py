@@ -10,16 +10,14 @@ from typing import TYPE_CHECKING, Any
 from vcsched.cache.job_states import counts_as_waiting
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
-from vcsched.daemon.questions.states import PENDING, trouble_of
-from vcsched.framework import reasons
-from vcsched.framework.reporting.shortages import lack_of_nodes, needs_of
+from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of
 from vcsched.model import readiness
 from vcsched.model.job_names import called
-from vcsched.model.waiting.notes import NO_ROOM, Why
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.conf.compat import Compatibility
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
 
@@ -34,7 +32,7 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     `hidden` are counted only."""
     namespace, hidden = args.get("key", ""), args.get("hidden", ())
     waits = [job for job in all_waiting(cache) if job.namespace == namespace] if namespace else all_waiting(cache)
-    answer = listed(cache, scheduler.compat, waits, hidden=hidden)
+    answer = listed(cache, scheduler, waits, hidden=hidden)
     flaws = unreadable(cache, namespace)
     unread = [Waiting(key, Reason("invalid", flaw)) for key, flaw in flaws if key.partition("/")[0] not in hidden]
     return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first])
@@ -80,14 +78,14 @@ def waiting_of(cache: SchedulerCache, jobs: Iterable[Job]) -> list[Job]:
 
 def listed(
     cache: SchedulerCache,
-    compat: Compatibility,
+    scheduler: Scheduler,
     waits: Collection[Job],
     most: int = MOST,
     hidden: Container[str] = (),
 ) -> AllWaiting:
     """How many jobs wait, and the first of them by age that are not in `hidden` namespaces."""
     seen = [job for job in waits if job.namespace not in hidden] if hidden else waits
-    return AllWaiting(len(waits), [_line(cache, compat, job) for job in _oldest(seen, most)])
+    return AllWaiting(len(waits), [_line(cache, scheduler, job) for job in _oldest(seen, most)])
 
 
 def _oldest(jobs: Collection[Job], most: int) -> list[Job]:
@@ -100,10 +98,10 @@ def _oldest(jobs: Collection[Job], most: int) -> list[Job]:
     return sorted(by_age, key=lambda job: (job.created, job.key))[:most]
 
 
-def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
+def _line(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Waiting:
     return Waiting(
         pod_group=job.key,
-        why=reason(obstacle(cache, compat, job)),
+        why=reason(obstacle(scheduler, job)),
         queue=job.queue_name,
         age_seconds=age(cache, job.created),
         placed=readiness.ready(job.counts),
@@ -114,37 +112,19 @@ def _line(cache: SchedulerCache, compat: Compatibility, job: Job) -> Waiting:
     )
 
 
-def obstacle(cache: SchedulerCache, compat: Compatibility, job: Job) -> Why | None:
-    """The first obstacle of a job. It is refused once and not again while nothing has helped it, so who has the room is
-    looked up again."""
-    if not job.has_started() and (trouble := trouble_of(cache, job)) is not None:
-        return Why(trouble.stage, trouble.sentence)
-    why = (
-        reasons.why(cache, compat, job)
-        or reasons.waits_for_volumes(cache, job)
-        or reasons.waits_for_later_pods(cache, job)
-    )
-    if why is None and job.denial and readiness.holding(job.counts):  # it runs, but could not replace a pod
-        return Why("queue denied", job.denial)
-    if why is not None and why.stage == NO_ROOM and job.refusal is not None and job.refusal.stage == NO_ROOM:
-        if (fresh := lack_of_nodes(cache.holdings, job, needs_of(job))) is None:
-            return why
-        fresh = Why(fresh.stage, fresh.sentence + job.refusal.remark, fresh.cause, fresh.text)
-        why = reasons.in_shard(cache, reasons.with_hold(cache, job, fresh))
-        return reasons.with_later_pods(cache, job, reasons.with_deferral(cache, job, why))
-    return why
+def obstacle(scheduler: Scheduler, job: Job) -> Diagnosis:
+    """Return why a job waits. What its workload or kubelet says comes before the scheduler's diagnosis."""
+    if job.has_started():
+        if is_stopped(scheduler.cache, job):  # it lacks nothing, not even the PodGroup that went at its end
+            return Diagnosis([])
+    elif (trouble := trouble_of(scheduler.cache, job)) is not None:
+        return Diagnosis([Why(trouble.stage, trouble.sentence)])
+    return scheduler.diagnoser.diagnose(job)
 
 
-def with_turn(scheduler: Scheduler, job: Job, why: Why | None) -> Why | None:
-    """Add to a reason that the search budget has put off the job's search. That is too brief for a status."""
-    if why is None or job.key not in scheduler.search_budget.waiting:
-        return why
-    return Why(why.stage, f"{why.sentence}; its search for victims waits behind those of other jobs", why.cause)
-
-
-def reason(why: Why | None) -> Reason | None:
-    """The first obstacle as plain values."""
-    return None if why is None else Reason(why.stage, why.sentence)
+def reason(found: Diagnosis) -> Reason | None:
+    """Return a diagnosis as a part of an answer."""
+    return Reason(found.code, found.sentence) if found.causes else None
 
 
 def age(cache: SchedulerCache, created: float) -> int | None:

@@ -13,8 +13,8 @@ from vcsched.daemon.questions.schema import Ahead
 from vcsched.daemon.questions.states import PENDING, state_of
 from vcsched.daemon.trials.life import Life
 from vcsched.framework import orders
-from vcsched.framework.reporting.shortages import named
 from vcsched.model import readiness
+from vcsched.model.waiting.words import named
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -47,10 +47,10 @@ def ahead_of(life: Life, job: Job) -> Ahead | None:
     passed = [other for other in home.jobs.values() if _has_passed(other, job)]
     return Ahead(
         waiting=len(before),
-        first=named(before[0], job) if before else "",
+        first=named(before[0], job.namespace) if before else "",
         queues=[(queue.name, len(waiting[queue])) for queue in iter(queues.pop, home)],
         passed=len(passed),
-        last=named(max(passed, key=lambda other: other.created), job) if passed else "",
+        last=named(max(passed, key=lambda other: other.created), job.namespace) if passed else "",
     )
 
 

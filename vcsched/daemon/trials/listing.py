@@ -131,7 +131,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         requests=resources.human(main, sum(task.request.get(main) for task in tasks)),
         age_seconds=age(cache, job.created),
         position=position,
-        why=reason(obstacle(cache, scheduler.compat, job)) if job.is_waiting() or awaits_pods else None,
+        why=reason(obstacle(scheduler, job)) if job.is_waiting() or awaits_pods or job.denial else None,
         trouble=trouble_of(cache, job),
         progress=progress_of(cache, job),
     )

@@ -1,6 +1,5 @@
 """Why a job could not start even if all other jobs had ended. `submit` refuses such a job.
 
-The reason of a waiting job does not say that: in a full cluster it is "no room", also for a misspelt node label.
 Taints, cordons and affinities are not considered, so a job without such an obstacle may still wait for ever.
 """
 
@@ -9,7 +8,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING
 
-from vcsched.framework.notices import closed
+from vcsched.framework.reporting.limits import (
+    closed,
+)
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
 from vcsched.model.amounts.resources import human
 
@@ -27,7 +28,7 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
     if job.denial or job.queue is None:
         return job.denial or f"queue {job.queue_name} does not exist"
     if not job.queue.is_open(scheduler.compat.stateless_queue_closed):
-        return closed(job.queue)
+        return closed(job.queue).sentence
     task = next(iter(job.pending.values()), None)
     if task is None or len(job.pending) < len(job.tasks):
         return ""

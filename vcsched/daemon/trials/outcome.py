@@ -19,11 +19,10 @@ from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
-from vcsched.framework import reasons
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
-from vcsched.model.waiting.notes import WAITS
+from vcsched.model.waiting.codes import LATER_STAGE, VOLUMES, WAITS
 from vcsched.model.work import hours_lost
 
 if TYPE_CHECKING:
@@ -57,7 +56,7 @@ def outcome(life: Life, key: str) -> Prediction:
         pods=len(job.tasks),
         nodes=_places(job) if starts else [],
         evicts=sorted(life.evicted.items()),
-        why=None if starts else reason(reasons.why(life.cache, life.scheduler.compat, job)),
+        why=None if starts else reason(life.scheduler.diagnoser.diagnose(job)),
         domain=domain_of(life.scheduler, job) if starts and asks_for_topology(job) else "",
         gpu_hours_lost=round(gpu_hours, 2),
         cpu_hours_lost=round(cpu_hours, 2),
@@ -85,7 +84,7 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     life, state = Life(cache, scheduler, args.get("hidden", ())), cache.cluster_state
     if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
         return Helps([], 0)
-    if (why := reasons.why(cache, scheduler.compat, job)) is None or why.stage == WAITS or job.queue is None:
+    if scheduler.diagnoser.diagnose(job).code in ("", WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
         return Helps([], 0)
     life.happen(_terminated(state))
     tries = _Tries(life, key)

@@ -23,7 +23,6 @@ from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
-from vcsched.framework import reasons
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
@@ -100,7 +99,7 @@ def _outcome(life: Life, key: str) -> Prediction:
     found = outcome(life, key)
     if found.starts and found.nodes:
         return replace(found, why=Reason("exists", "its pods have their nodes already")) if runs else found
-    why = found.why or reason(reasons.why(life.cache, life.scheduler.compat, job))
+    why = found.why or reason(life.scheduler.diagnoser.diagnose(job))
     if not job.tasks:
         why = Reason("no pods", "it has no pods" + (f": {why.sentence}" if why else ""))
     return replace(found, starts=False, why=why)

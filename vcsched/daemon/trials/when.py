@@ -26,7 +26,6 @@ from vcsched.daemon.trials.ahead import ahead_of
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
-from vcsched.framework import reasons
 from vcsched.kube.objects import Pod
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
@@ -142,7 +141,7 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], h
         if why is not None or passed > horizon_s:
             break
         report(round(passed))
-    return _UNKNOWN | future.basis() | {"why": why or reason(reasons.why(life.cache, life.scheduler.compat, job))}
+    return _UNKNOWN | future.basis() | {"why": why or reason(life.scheduler.diagnoser.diagnose(job))}
 
 
 class Future:

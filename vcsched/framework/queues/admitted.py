@@ -6,9 +6,11 @@ plugin that counts admitted minima, so it does not depend on which of them are c
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.model import readiness
+from vcsched.model.waiting.hold import Hold
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -61,14 +63,16 @@ class AdmittedJobs:
                 ssn.pass_over(ssn.jobs[key])
                 if not holds_minimum(ssn, ssn.jobs[key]):
                     self.holding.pop(key, None)
+        ssn.cache.withheld.report(partial(self._holds, ssn.now - ssn.steady))
 
-    def first_by_queue(self) -> dict[str, Job]:
-        """Return by queue name the job that has held its minimum for longest, and under "" the first of all."""
-        first: dict[str, Job] = {}
-        for job in self.holding.values():
-            first.setdefault(job.queue_name, job)
-            first.setdefault("", job)
-        return first
+    def _holds(self, clock_offset_s: float) -> list[Hold]:
+        """Return the minima that are kept from others, the oldest first."""
+        return [
+            Hold(job, "which is admitted and lacks pods", self._expected[key].until + clock_offset_s)
+            if key in self._expected
+            else Hold(job, "which is admitted and waits to start")
+            for key, job in self.holding.items()
+        ]
 
 
 def holds_minimum(ssn: Session, job: Job) -> bool:

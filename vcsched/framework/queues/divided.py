@@ -8,7 +8,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.resources import human
-from vcsched.model.waiting.notes import LIMIT, Why
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -29,9 +30,12 @@ def excess_by_divided_charges(
         if amount > 0 and most < ssn.total[column]:
             rest = _paid_by_others(ssn, task, name, is_inside)
             if rest and held[column][row] + rest + amount > most:
-                uses = f"queue {owner} may use {name} {human(name, most)} and uses {human(name, held[column][row])}"
-                shares = f"{human(name, rest)} more are held for devices that it shares with other queues"
-                return Why(LIMIT, f"{uses}; {shares}", name)
+                facts = {
+                    "limit": human(name, most),
+                    "used": human(name, held[column][row]),
+                    "shared": human(name, rest),
+                }
+                return messages.OVER_WITH_SHARED(queue=owner, resource=name, **facts)
     return None
 
 

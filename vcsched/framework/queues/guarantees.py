@@ -16,7 +16,11 @@ from vcsched.columns.space import PODS
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.framework.queues.others import left_by_others
 from vcsched.framework.queues.reserved_idle import ReservedIdle
-from vcsched.framework.reporting.shortages import dearest, guaranteed_away, needs_of
+from vcsched.framework.reporting.limits import (
+    dearest,
+    guaranteed_away,
+)
+from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.limits import Excess
 from vcsched.model.waiting.blocked import RetryHint

@@ -49,12 +49,13 @@ def filters_of(configuration: Configuration) -> Filters:
 
 
 class FormReach(NamedTuple):
-    """Where pods of one form could run. `slots` of them fit those nodes when empty. `pools` are the tainted pools
-    among the nodes. `is_confined` is set if affinity or node groups exclude an untainted node."""
+    """Where pods of one form could run. `slots` of them fit the `allowed` nodes when empty. `pools` are the tainted
+    pools among those. `is_confined` is set if affinity or node groups exclude an untainted node."""
 
     slots: int
     pools: tuple[int, ...]
     is_confined: bool
+    allowed: BoolArray
 
 
 class NodePools:
@@ -62,6 +63,7 @@ class NodePools:
 
     `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
     cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload.
+    `in_service` marks the rows of all other nodes.
     """
 
     def __init__(self, cluster_state: ClusterState, filters: Filters) -> None:
@@ -77,6 +79,7 @@ class NodePools:
         self.tainted: IntArray = np.flatnonzero(self._alive & is_tainted)
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
+        self.in_service: BoolArray = self._alive & ~self.out_of_service[self._ids]
         self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule, Groups | None], BoolArray] = {}
         # An entry goes with the last pod of its form.
         self._reach: WeakKeyDictionary[Form, dict[Groups | None, FormReach]] = WeakKeyDictionary()
@@ -92,8 +95,9 @@ class NodePools:
                 self._allowed.clear()
             slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n])
             pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
-            is_confined = bool((self._untainted & ~self._allowed_for(form, groups)).any())
-            found = by_groups[groups] = FormReach(int(slots.sum()), tuple(pools), is_confined)
+            allowed = self._allowed_for(form, groups)
+            is_confined = bool((self._untainted & ~allowed).any())
+            found = by_groups[groups] = FormReach(int(slots.sum()), tuple(pools), is_confined, allowed)
         return found
 
     def slots(self, form: Form, groups: Groups | None, capacity: FloatArray) -> FloatArray:
@@ -101,18 +105,31 @@ class NodePools:
         slots = slots_in(capacity, [item for item in form.request.items if item[0] != PODS])
         return np.where(self._allowed_for(form, groups), np.minimum(slots, _MANY), 0.0)
 
+    def selected(self, form: Form, groups: Groups | None) -> BoolArray:
+        """Return the nodes that a form's node affinity and some node groups select, whatever their taints are."""
+        rule, selected = rule_of(form), self._alive.copy()
+        if groups is not None:
+            selected &= self._cluster_state.label(NODE_GROUP).select(slice(self._n)).where(groups.__contains__)
+        if self._filters.affinity and rule.restricts:
+            selected = evaluate(rule, selected, self._with_label, self._with_name)
+        return selected
+
+    def main_taint(self, form: Form, groups: Groups | None) -> Taint | None:
+        """Return the taint that costs pods of a form the most slots, or None. That of the control plane comes last."""
+        rows = np.flatnonzero(self.selected(form, groups) & ~self._allowed_for(form, groups))
+        slots = np.minimum(slots_in(self._cluster_state.nodes.alloc[:, rows], form.request.items), _MANY)
+        lost: dict[Taint, float] = {}
+        for pool, count in enumerate(np.bincount(self._ids[rows], weights=slots).tolist()):
+            if count and (taint := untolerated(self._taints[pool], form.spec.tolerations)) is not None:
+                lost[taint] = lost.get(taint, 0.0) + count
+        return max(lost, key=lambda taint: (taint.key != TAINT_CONTROL_PLANE, lost[taint])) if lost else None
+
     def _allowed_for(self, form: Form, groups: Groups | None) -> BoolArray:
         tolerations, rule = form.spec.tolerations, rule_of(form)
         allowed = self._allowed.get((tolerations, rule, groups))
         if allowed is None:
             tolerated = np.array([untolerated(taints, tolerations) is None for taints in self._taints])
-            allowed = self._alive & tolerated[self._ids]
-            if groups is not None:
-                allowed &= self._cluster_state.label(NODE_GROUP).select(slice(self._n)).where(groups.__contains__)
-            if self._filters.affinity and rule.restricts:
-                allowed = evaluate(rule, allowed, self._with_label, self._with_name)
-            assert allowed is not None
-            self._allowed[tolerations, rule, groups] = allowed
+            allowed = self._allowed[tolerations, rule, groups] = self.selected(form, groups) & tolerated[self._ids]
         return allowed
 
     def _with_label(self, part: Requirement) -> BoolArray:

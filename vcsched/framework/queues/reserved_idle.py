@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from vcsched.framework.reporting.shortages import needs_of
+from vcsched.framework.reporting.needs import needs_of
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session

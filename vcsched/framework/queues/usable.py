@@ -90,7 +90,7 @@ class Usable:
         if not self._is_on:
             self.in_service = state.total("alloc")
             return
-        pools = self._current_pools()
+        pools = self.pools()
         version = (*self._nodes_version, state.global_version, state.queue_table.n)
         if is_next and version == self._version:
             for key in state.departed:
@@ -156,7 +156,7 @@ class Usable:
 
     def could_start(self, job: Job, now_s: float) -> bool:
         """Return whether the nodes could take a job's minimum if only the pods of DaemonSets ran on them."""
-        pools, state = self._current_pools(), self._cluster_state
+        pools, state = self.pools(), self._cluster_state
         if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
             self._beside_daemons = now_s + _DAEMONS_S, _beside_daemons(state)
         capacity, free = self._beside_daemons[1], _by_form(job)[0]
@@ -165,7 +165,12 @@ class Usable:
 
     # ------------------------------------------------------------------ demand
 
-    def _current_pools(self) -> NodePools:
+    def groups_of(self, job: Job) -> Groups | None:
+        """Return the node groups that a job may use; None if there is no such limit."""
+        return None if job.queue is None else self._groups.get(job.queue.row)
+
+    def pools(self) -> NodePools:
+        """Return the current nodes, grouped by their taints."""
         state = self._cluster_state
         version = (state.epoch, state.node_log.position, state.space.width)
         if self._pools is None or version != self._nodes_version:

@@ -6,7 +6,7 @@ import logging
 from typing import TYPE_CHECKING
 
 from vcsched.cache.job_states import counts_as_waiting
-from vcsched.framework import reasons
+from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -20,10 +20,15 @@ def note(ssn: Session, job: Job) -> None:
     """Record whether a changed job waits. A gang that has run counts as waiting from the loss of its pods, and a job
     behind scheduling gates does not count."""
     said, waiting = job.verdict, ssn.metrics.waiting
-    stage = said.obstacle.partition(":")[0] if said is not None else ""
-    if job.is_ready() or job.phase == "Completed" or stage in ("", "gated") or not counts_as_waiting(ssn.cache, job):
+    stage = said.code if said is not None else ""
+    if (
+        job.is_ready()
+        or job.phase == "Completed"
+        or stage in ("", codes.GATED)
+        or not counts_as_waiting(ssn.cache, job)
+    ):
         waiting.over(job.key)
         return
     waiting.waits(job.key, job.queue_name, stage, ssn.now if job.whole_with else job.created)
-    if log.isEnabledFor(_V5) and (why := reasons.why(ssn.cache, ssn.compat, job)) is not None:
-        log.log(_V5, "job %s waits: %s", job.key, why.sentence)
+    if log.isEnabledFor(_V5):
+        log.log(_V5, "job %s waits: %s", job.key, ssn.diagnoser.diagnose(job).sentence)

@@ -4,47 +4,54 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import numpy as np
-
 from vcsched.framework.queues.borrowing import reclaims
 from vcsched.model.amounts.algebra import tolerance
-from vcsched.model.amounts.resources import human, rank
-from vcsched.model.waiting.notes import Why
+from vcsched.model.amounts.resources import human
+from vcsched.model.waiting import messages
 
 if TYPE_CHECKING:
-    from vcsched.framework.reporting.shortages import Needs
     from vcsched.framework.session import Session
-    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+    from vcsched.model.waiting.notes import Why
 
 NAMED: Final = 2
 
 
-def with_borrowers(ssn: Session, job: Job, needs: Needs, why: Why, names: dict[int, str]) -> Why:
-    """Add the queues that exceed their shares most to a reason about a full cluster, if the job would not borrow.
-    `names` caches the names of queues by row, for one session."""
-    queue, holdings = job.queue, ssn.cache.holdings
-    short = [name for name, asked in needs.amounts.items() if asked > holdings.free(name) and name in ssn.space.index]
-    if queue is None or ssn.shares is None or not short:
-        return why
-    name = max(short, key=rank)
-    column, least = ssn.space.index[name], tolerance(name)
-    shares, held = ssn.shares()[column], ssn.queue_table.charged[column]
-    if held[queue.row] + needs.amounts[name] - shares[queue.row] >= least:
-        return why
-    borrowed = held[: len(shares)] - shares
-    rows = np.flatnonzero(borrowed >= least)
-    if not len(rows):
-        return why
-    if not names:
-        names.update({other.row: _title(other) for other in ssn.queues.values()})
-    most = rows[np.argsort(-borrowed[rows], kind="stable")[:NAMED]].tolist()
-    named = [f"{human(name, float(borrowed[row]))} by queue {names[row]}" for row in most]
-    more = f", more by {len(rows) - NAMED:,} other(s)" if len(rows) > NAMED else ""
-    text = f"queue {queue.name} is below its share, which others have borrowed: {', '.join(named)}{more}"
-    if not reclaims(ssn):
-        text += "; reclaim is off, so it waits for their pods to end"
-    return Why(why.stage, f"{why.sentence}; {text}", why.cause, why.text, remark=f"; {text}")
+class Borrowers:
+    """The queues that exceed the shares of one session. It can be asked until a queue or the set of resources changes.
+    The borrowers of each resource are cached."""
+
+    def __init__(self, ssn: Session) -> None:
+        self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.shares, reclaims(ssn)
+        self._version = ssn.cluster_state.global_version, ssn.space.width
+        self._by_column: dict[int, dict[Queue, float]] = {}
+
+    def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
+        """Return what other queues have borrowed of a resource, the most first; nothing if this queue would itself
+        borrow with that amount."""
+        state = self._state
+        if self._shares is None or self._version != (state.global_version, state.space.width):
+            return {}
+        column, least = state.space.index[name], tolerance(name)
+        shares, held = self._shares()[column], state.queue_table.charged[column]
+        if held[queue.row] + amount - shares[queue.row] >= least:
+            return {}
+        if column not in self._by_column:
+            beyond: list[float] = (held[: len(shares)] - shares).tolist()
+            found = [other for other in state.queues.values() if beyond[other.row] >= least]
+            found.sort(key=lambda other: -beyond[other.row])
+            self._by_column[column] = {other: beyond[other.row] for other in found}
+        return self._by_column[column]
+
+    def notes(self, queue: Queue, name: str, amount: float) -> list[Why]:
+        """Return the notes for a job that lacks this amount."""
+        owing = self.owing(queue, name, amount)
+        if not owing:
+            return []
+        named = [f"{human(name, owing[other])} by queue {_title(other)}" for other in list(owing)[:NAMED]]
+        more = f", more by {len(owing) - NAMED:,} other(s)" if len(owing) > NAMED else ""
+        borrowed = messages.BORROWED(queue=queue.name, borrowers=", ".join(named) + more)
+        return [borrowed] if self._reclaims else [borrowed, messages.RECLAIM_OFF()]
 
 
 def _title(queue: Queue) -> str:

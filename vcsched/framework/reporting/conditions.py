@@ -10,7 +10,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
-from vcsched.framework.notices import joined
+from vcsched.cache.writes.status_writer import joined
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.kube.link import Condition
 from vcsched.kube.objects import PodGroupCondition, PodGroupStatus
@@ -21,7 +21,7 @@ from vcsched.model.waiting import texts
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.model.waiting.notes import Why
+    from vcsched.model.waiting.diagnosis import Diagnosis
 
 _LAST_S = datetime(9999, 1, 1, tzinfo=UTC).timestamp()  # the clock of a trial may be set to any time
 _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_SCHEDULED}
@@ -58,7 +58,7 @@ class Conditions:
         return self._of.get(job, ())
 
 
-def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *, told: bool) -> bool:
+def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Diagnosis, *, told: bool) -> bool:
     """Write a PodGroup's status if it differs from the last one seen or sent, and return whether it did.
 
     `found` are the conditions that plugins set in this session. The `Unschedulable` condition, with `why`, is included
@@ -83,7 +83,7 @@ def write_status(ssn: Session, job: Job, phase: str, found: Listed, why: Why, *,
     return True
 
 
-def write_group_conditions(ssn: Session, job: Job, why: Why, *, told: bool) -> None:
+def write_group_conditions(ssn: Session, job: Job, why: Diagnosis, *, told: bool) -> None:
     """Write on a job's PodGroups of `scheduling.k8s.io` that its minimum is bound, or why it is not (spec 10 §5)."""
     assert job.derived is not None
     writer, counts = ssn.cache.status_writer, job.counts
@@ -108,7 +108,7 @@ def says_scheduled(job: Job) -> bool:
     return said is not None and said.status == "True"
 
 
-def _unschedulable(ssn: Session, job: Job, found: Listed, why: Why) -> PodGroupCondition:
+def _unschedulable(ssn: Session, job: Job, found: Listed, why: Diagnosis) -> PodGroupCondition:
     """Build the `Unschedulable` condition: Volcano's message, followed by the sentence of `why`. The gang plugin sets
     none for a group without pods or queue, so the message may be built here."""
     said = next((each for each in found if each.type == REASON_UNSCHEDULABLE), None)

@@ -11,17 +11,16 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.space import MEMORY, PODS
 from vcsched.columns.table import FloatArray
+from vcsched.framework.queues.capabilities import Capability
 from vcsched.model import readiness
 from vcsched.model.amounts.resources import human
-from vcsched.model.queue import ROOT
-from vcsched.model.waiting.notes import ANY, LIMIT, Why
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 
@@ -29,12 +28,12 @@ class Cap:
     """The capability of one queue. `rows` are the table rows of the queue and its descendants. `granted` has what the
     `Unschedulable` pods of each job request, and `asked` is the sum. `denied` are the jobs with pods beyond that."""
 
-    def __init__(self, name: str, most: FloatArray) -> None:
-        self.name = name
-        self.most = most
-        self.rows: list[int] = []
+    def __init__(self, capability: Capability) -> None:
+        self.name = capability.queue
+        self.most: FloatArray = np.array(capability.most)
+        self.rows = list(capability.members.values())
         self.granted: dict[str, FloatArray] = {}
-        self.asked: FloatArray = np.zeros(len(most))
+        self.asked: FloatArray = np.zeros(len(self.most))
         self.denied: dict[str, None] = {}
 
     def left(self, ssn: Session) -> FloatArray:
@@ -55,17 +54,15 @@ class NodeRequests:
     computed again when a capability or the tree of queues changes."""
 
     def __init__(self) -> None:
-        self._version: tuple[int, int] = (-1, 0)
-        self._layout: object = None
+        self._capabilities: dict[str, list[Capability]] | None = None
         self._caps: dict[str, list[Cap]] = {}  # by queue name: its own and those of its ancestors
         self._of_job: dict[str, list[Cap]] = {}  # by job key: where it is granted or denied
 
     def begin(self, ssn: Session) -> None:
         """Drop the requests of jobs that changed or left; those that still wait ask again. Call it before `ask`."""
         state = ssn.cluster_state
-        if self._version != (state.global_version, state.space.width):
-            self._version = (state.global_version, state.space.width)
-            self._find_caps(ssn)
+        if (capabilities := ssn.diagnoser.capabilities.by_queue()) is not self._capabilities:
+            self._start_again(ssn, capabilities)
         if self._of_job:
             for key in (*state.departed, *ssn.touched):
                 self._release(key)
@@ -98,8 +95,7 @@ class NodeRequests:
         full = caps[int(np.argmin([each[short] for each in lefts]))]
         full.denied[job.key] = None
         name = ssn.space.names[short]
-        text = f"queue {full.name} may use {name} {human(name, float(full.most[short]))}"
-        why = Why(LIMIT, f"{text}, which running pods and pods that wait for nodes take up: raise its capability", ANY)
+        why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
         return Denied({task.uid for task in tasks[count:]}, why)
 
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
@@ -116,31 +112,14 @@ class NodeRequests:
             if (amounts := cap.granted.pop(key, None)) is not None:
                 cap.asked = cap.asked - amounts
 
-    def _find_caps(self, ssn: Session) -> None:
-        """Read the capabilities, if a plugin enforces them. If they differ from before, waiting jobs are touched."""
-        is_enforced = any(entry.name in ("proportion", "capacity") for entry in ssn.configuration.entries())
-        own: dict[str, Cap] = {}
-        for queue in ssn.queues.values():
-            if is_enforced and queue.obj.spec.capability:
-                most = ssn.queue_table.capability[:, queue.row].copy()
-                always = most[: MEMORY + 1]
-                always[always <= 0] = np.inf
-                most[PODS] = np.inf
-                own[queue.name] = Cap(queue.name, most)
-        caps: dict[str, list[Cap]] = {}
-        is_tree = ssn.configuration.is_hierarchical("capacity")
-        for queue in list(ssn.queues.values()) if own else []:
-            names = _way_up(ssn, queue) if is_tree else [queue.name]
-            caps[queue.name] = [own[name] for name in names if name in own]
-            for cap in caps[queue.name]:
-                cap.rows.append(queue.row)
-        layout = [(cap.name, cap.rows, cap.most.tolist()) for cap in own.values()]
-        if layout != self._layout:
-            waiting = [] if self._layout is None else list(ssn.cluster_state.pending_jobs().values())
-            for job in waiting:
-                if job.queue is not None and (job.key in self._of_job or caps.get(job.queue_name)):
-                    ssn.touched.setdefault(job.key, job)
-            self._layout, self._caps, self._of_job = layout, caps, {}
+    def _start_again(self, ssn: Session, capabilities: dict[str, list[Capability]]) -> None:
+        """Drop all requests, and touch the waiting jobs that the old or the new capabilities concern."""
+        for job in [] if self._capabilities is None else list(ssn.cluster_state.pending_jobs().values()):
+            if job.queue is not None and (job.key in self._of_job or job.queue_name in capabilities):
+                ssn.touched.setdefault(job.key, job)
+        own = {name: Cap(path[0]) for name, path in capabilities.items() if path[0].queue == name}
+        self._caps = {name: [own[each.queue] for each in path] for name, path in capabilities.items()}
+        self._capabilities, self._of_job = capabilities, {}
 
 
 def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
@@ -149,13 +128,3 @@ def _short_of(task: Task, asked: list[float], left: list[float]) -> int:
         if amount > 0 and asked[column] + amount > left[column]:
             return column
     return -1
-
-
-def _way_up(ssn: Session, queue: Queue) -> list[str]:
-    """Return the names of a queue and its ancestors. A loop or a missing parent ends the list."""
-    names: list[str] = []
-    at: Queue | None = queue
-    while at is not None and at.name not in names:
-        names.append(at.name)
-        at = ssn.queues.get(at.obj.spec.parent or ROOT)
-    return names

@@ -1,8 +1,7 @@
 """Records why a job or task was refused in this session, for events, conditions and `vcsched explain`.
 
-A refusal concerns one pod or one sum, and names whichever limit was checked first. So when the session closes, the main
-obstacle of each refused job is determined again for the whole gang: first a limit that free resources would not lift,
-then a lack of nodes, then the reason given at the refusal. `framework.reasons` has the order of all obstacles.
+Plugins can explain a refusal only while the session is open, so they are asked when it closes. `reasons` decides what
+the job is told.
 """
 
 from __future__ import annotations
@@ -11,19 +10,17 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.queues.admitted import lacks_pods
-from vcsched.framework.reporting.borrowers import with_borrowers
-from vcsched.framework.reporting.shortages import lack_of_nodes, named, needs_of, only_unusable
+from vcsched.framework.reporting.needs import needs_of
+from vcsched.framework.reporting.reasons import OF_RESOURCES
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
-from vcsched.model.waiting.notes import LIMIT, NO_ROOM, QUOTA, SHARE, TOPOLOGY, Why
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.fit_errors import FitRecord
-
-_OF_AMOUNTS = (LIMIT, SHARE, QUOTA, NO_ROOM, TOPOLOGY)
 
 
 class Refusals:
@@ -33,14 +30,16 @@ class Refusals:
         self._ssn = ssn
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
         self._refused: dict[str, Job] = {}
-        self._holders: dict[str, Job] = {}  # as of `conclude`; see `AdmittedJobs.first_by_queue`
-        self._queue_names: dict[int, str] = {}
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
 
     def of_job(self, job: Job, stage: str, sentence: str, text: str = "") -> None:
         """Record that a job was refused before any node was examined. `text` is Volcano's message for this case, if it
         has one."""
-        job.refusal = Why(str(stage), str(sentence), text=text)
+        self.record(job, Why(str(stage), str(sentence), text=text))
+
+    def record(self, job: Job, why: Why) -> None:
+        """Record the obstacle of a job."""
+        job.refusal = why
         self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def of_task(self, task: Task, fit: FitRecord) -> None:
@@ -51,16 +50,17 @@ class Refusals:
             self._ssn.touched[job.key] = self._refused[job.key] = job
 
     def of_amounts(self, job: Job, why: Callable[[], Why | str | None] | None, text: str = "") -> None:
-        """Record that a job asks for more than it may have. `why` is called when the session closes, unless a queue
-        limit or a lack of nodes explains the refusal."""
-        self.of_job(job, SHARE, f"queue {job.queue_name} has used its share", text)
+        """Record that a job asks for more than it may have. `why` is called when the session closes."""
+        refusal = messages.SHARE_USED(queue=job.queue_name)
+        refusal.text = text
+        self.record(job, refusal)
         if why is not None:
             self._whys[job.key] = why
 
     def by_queue_gate(self, task: Task) -> None:
         """Record that a task fits its queue but carries the queue allocation gate."""
         if task.job is not None:
-            self.of_job(task.job, "gated", f"pod {task.key} carries the gate {QUEUE_ALLOCATION_GATE}")
+            self.of_job(task.job, codes.GATED, f"pod {task.key} carries the gate {QUEUE_ALLOCATION_GATE}")
 
     def by_share(self, job: Job, task: Task) -> None:
         """Record that the queue's share does not cover a task, unless the job has a refusal already."""
@@ -69,9 +69,8 @@ class Refusals:
             self.of_amounts(job, ssn.allocatable.speaker(job.queue, task) or ssn.overused.speaker(job.queue))
 
     def by_topology(self, job: Job, why: Why) -> None:
-        """Record that no domain takes a job. Only a limit of its queue is reported in place of this."""
-        self.of_job(job, why.stage, why.sentence)
-        job.refusal = why
+        """Record that no domain takes a job."""
+        self.record(job, why)
 
     def by_overuse(self, job: Job) -> None:
         """Record that a job was not tried because its queue is overused."""
@@ -82,7 +81,7 @@ class Refusals:
         """Record that a plugin raised an error about a job. This replaces the job's other reasons."""
         job.fit_errors = {}
         sentence = self._ssn.faults.caught(error, f"job {job.key} waits")
-        self.of_job(job, "plugin", f"{sentence}; mend it or take it out of the configuration")
+        self.of_job(job, codes.PLUGIN, f"{sentence}; fix it or take it out of the configuration")
 
     def withdraw(self, job: Job) -> None:
         """Drop the refusals of a job that has succeeded in another way."""
@@ -93,49 +92,22 @@ class Refusals:
         self._whys.pop(job.key, None)
 
     def conclude(self) -> None:
-        """Determine the main obstacle of each refused job, and store it in `Job.refusal`."""
-        if self._whys:
-            self._holders = self._ssn.admitted_jobs.first_by_queue()
+        """Ask the plugins to explain each refusal, and store their answer in `Job.refusal`."""
         for job in self._refused.values():
             try:
                 self._conclude(job)
             except FAULTS as error:
                 self.by_fault(job, error)
 
-    def _with_holder(self, job: Job, why: Why) -> Why:
-        """Add to the reason for a refused admission an admitted job whose minimum is kept from this one."""
-        holder = self._holders.get(job.queue_name) or (self._holders.get("") if why.stage == NO_ROOM else None)
-        if holder is None:
-            return why
-        state = "lacks pods" if lacks_pods(holder) else "waits to start"
-        kept = f"a part is kept for {named(holder, job)}, which is admitted and {state}"
-        return Why(why.stage, f"{why.sentence}; {kept}", why.cause or why.obstacle, why.text)
-
-    def _unusable(self) -> dict[str, float]:
-        """Return the idle amounts on tainted nodes that no pending pod can use, by resource."""
-        return dict(zip(self._ssn.space.names, self._ssn.usable.unusable.tolist(), strict=False))
-
     def _conclude(self, job: Job) -> None:
         refusal = job.refusal
         if job.queue is None or (not job.pending and not job.pending_phase):
             return
-        if refusal is not None and refusal.stage not in _OF_AMOUNTS:
+        if refusal is not None and refusal.stage not in OF_RESOURCES:
             return
-        needs = needs_of(job)
-        found = self._ssn.limited(job, needs)
-        if found is None and refusal is not None and refusal.cause == TOPOLOGY:
-            return
-        if found is None and (refusal is None or refusal.stage in (SHARE, NO_ROOM)):
-            found = lack_of_nodes(self._ssn.cache.holdings, job, needs)
-            if found is not None and found.stage == NO_ROOM:
-                found = with_borrowers(self._ssn, job, needs, found, self._queue_names)
-        if found is None and refusal is not None and refusal.stage == SHARE and not job.pending_phase:
-            found = only_unusable(self._ssn.cache.holdings, needs, self._unusable())
-        if found is None and (why := self._whys.get(job.key)) is not None:
+        said: Why | str | None = self._ssn.limited(job, needs_of(job)) if self._ssn.limited else None
+        if said is None and refusal is not None and (why := self._whys.get(job.key)) is not None:
             said = why()
-            found = said if isinstance(said, Why) else Why(LIMIT, str(said)) if said else None
-            if found is not None and job.pending_phase:
-                found = self._with_holder(job, found)
-        if found is not None:
-            text = refusal.text if refusal is not None else ""
-            job.refusal = Why(found.stage, found.sentence, found.cause, text, remark=found.remark)
+        if said:
+            job.refusal = said if isinstance(said, Why) else Why(codes.LIMIT, str(said))
+            job.refusal.text = refusal.text if refusal is not None else ""

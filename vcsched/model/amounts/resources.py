@@ -84,6 +84,16 @@ def in_order(names: Iterable[str]) -> list[str]:
     return sorted(names, key=rank)
 
 
+def dearest_first(asked: Mapping[str, float]) -> list[str]:
+    """The requested resources without `pods`: GPUs, other devices, and then memory and cpu."""
+    return [name for name in _dearest_first(tuple(asked)) if asked[name] > 0]
+
+
+@lru_cache(maxsize=256)
+def _dearest_first(names: tuple[str, ...]) -> list[str]:
+    return sorted({*names} - {PODS}, key=lambda name: (name.endswith("/gpu"), "/" in name, rank(name)), reverse=True)
+
+
 def amounts(quantities: Mapping[str, Quantity]) -> Amounts:
     """A resource list as amounts, in the order of `rank`. Raises `QuantityError` naming the resource."""
     return dict(_amounts(tuple(quantities.items())))
@@ -117,9 +127,11 @@ def units(names: Iterable[str]) -> list[tuple[str, Unit]]:
 
 @lru_cache(maxsize=1024)  # all who wait are told the same few amounts
 def human(name: str, amount: float) -> str:
-    """One amount as people write it: `4`, `500m`, `2Gi`."""
+    """One amount as people write it: `4`, `500m` of cpu, `5.5` devices, `2Gi`."""
     if f".{DEVICE_CLASS_PREFIX}" in name and amount and not amount % (1000 << 20):  # a device capacity in bytes
         return quantity_text.human(amount / 1000, Unit.BYTES)
+    if "/" in name and abs(amount) < 10_000 and _unit(name) is Unit.MILLI:
+        return f"{round(amount) / 1000:.3g}"
     return quantity_text.human(amount, Unit.BYTES if column(name) is Kind.BYTES else _unit(name))
 
 

@@ -6,7 +6,7 @@ The texts of a record are built on first use.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from vcsched.columns.table import BoolArray
 
@@ -19,11 +19,27 @@ def histogram(counts: dict[str, int]) -> str:
     return ", ".join(sorted(f"{count} {reason}" for reason, count in counts.items()))
 
 
-class FitRecord:
-    """The reasons of `n` examined nodes, with the number of nodes for each. `unresolvable[row]` marks nodes where
-    eviction cannot help."""
+class Excluded(NamedTuple):
+    """The rows that filters of the node object refused, at this position of the node log and in this epoch."""
 
-    __slots__ = ("_summary", "_text", "base", "counts", "hypernode", "is_for_room", "n", "unresolvable")
+    mask: BoolArray
+    position: int
+    epoch: int
+    reasons: list[str]
+
+
+class FitRecord:
+    """The reasons of `n` examined nodes. `counts` has the number of nodes for each, in Volcano's order of checks.
+    `unresolvable[row]` marks nodes where eviction cannot help.
+
+    In `decisive`, a node that is `excluded` counts under that reason even if it is also full, and the reasons of the
+    other nodes come first. `closed_to_job` are the rows that only a job filter refused, such as a reservation.
+    """
+
+    __slots__ = (
+        "_summary", "_text", "base", "closed_to_job", "counts", "decisive", "excluded", "hypernode", "is_for_room", "n",
+        "unresolvable",
+    )  # fmt: skip
 
     def __init__(
         self,
@@ -41,17 +57,23 @@ class FitRecord:
         self.hypernode = hypernode
         # whether some node would take the task if it had more free
         self.is_for_room = any(reason.startswith(INSUFFICIENT) for reason in self.counts)
-        self._summary: tuple[str, str] | None = None
+        self.decisive = self.counts
+        self.excluded: Excluded | None = None
+        self.closed_to_job: frozenset[int] = frozenset()
+        self._summary: str | None = None
         self._text: str | None = None
 
     @property
-    def summary(self) -> tuple[str, str]:
-        """The most common reason, and all reasons as `5 nodes: 3 Insufficient cpu · 2 …`. Requires at least one
-        reason."""
+    def usable_are_full(self) -> bool:
+        """Whether some node that is not excluded lacks free resources."""
+        return any(reason.startswith(INSUFFICIENT) for reason in self.decisive)
+
+    @property
+    def summary(self) -> str:
+        """The decisive reasons as `5 nodes: 3 Insufficient cpu · 2 …`."""
         if self._summary is None:
-            parts = sorted([(-count, reason) for reason, count in self.counts.items()])
-            listed = " · ".join([f"{-count:,} {reason}" for count, reason in parts])
-            self._summary = parts[0][1], f"{self.n:,} nodes: {listed}"
+            listed = " · ".join([f"{count:,} {reason}" for reason, count in self.decisive.items()])
+            self._summary = f"{self.n:,} node{'' if self.n == 1 else 's'}: {listed}"
         return self._summary
 
     @property
@@ -71,11 +93,16 @@ class FitRecord:
 
     def and_also(self, reason: str, count: int) -> FitRecord:
         """Return a copy with one more reason, for `count` nodes that were not examined."""
-        return FitRecord(self.n + count, {**self.counts, reason: count}, self.unresolvable, base=self.base)
+        return self._copy(self.n + count, {reason: count}, "")
 
     def within(self, hypernode: str) -> FitRecord:
         """Return a copy whose text names the HyperNode that was searched."""
-        return FitRecord(self.n, self.counts, self.unresolvable, base=self.base, hypernode=hypernode)
+        return self._copy(self.n, {}, hypernode)
+
+    def _copy(self, n: int, more: dict[str, int], hypernode: str) -> FitRecord:
+        copy = FitRecord(n, self.counts | more, self.unresolvable, base=self.base, hypernode=hypernode)
+        copy.decisive, copy.excluded, copy.closed_to_job = more | self.decisive, self.excluded, self.closed_to_job
+        return copy
 
 
 def everywhere(reason: str, n: int, unresolvable: Any = None) -> FitRecord:

@@ -3,29 +3,15 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import NamedTuple
 
-from vcsched.kube.keys import REASON_SCHEDULER_ERROR
+from vcsched.model.waiting import codes
+
+LIMIT, QUOTA, SHARE = codes.LIMIT, codes.QUOTA, codes.SHARE  # where plugins of 0.3.0 find them
 
 _NUMBERS = re.compile(r"\d[\d.,]*")
-
-# Stages that several modules use. The others are spelled where they are detected.
-LIMIT = "queue limit"  # the queue may not use so much, however much is free
-SHARE = "queue share"  # the rest of the cluster is for other queues
-QUOTA = "quota"
-INCOMPLETE = "gang incomplete"
-BIND = "bind"  # the API server refuses it
-UNFIT = "does not fit"  # no node would take the pod even if the node were empty
-UNMET = "unmet need"  # a precondition such as a missing claim, checked before any node
-NO_ROOM = "no room"
-TOPOLOGY = "topology"  # the free resources are not in one domain
-WAITS = "waits"  # pipelined: waits for pods to terminate
-RESERVED = "reserved"
-
-ANY = "any"
-"""The cause of an obstacle that stays the same whatever its sentence says."""
 
 
 @lru_cache(maxsize=1024)  # many pending jobs have the same sentence
@@ -33,42 +19,65 @@ def _without_numbers(sentence: str) -> str:
     return _NUMBERS.sub("#", sentence)
 
 
+class Message:
+    """The wording of one obstacle; see `messages`. A note has no code, and pods get none whose `brief` is empty. With
+    `is_of_queue`, more nodes do not help whatever the code says."""
+
+    def __init__(self, code: str, sentence: str, brief: str | None = None, *, is_of_queue: bool = False) -> None:
+        self.code = code
+        self.sentence = sentence
+        self.brief = sentence if brief is None else brief
+        self.is_of_queue = is_of_queue
+
+    def __call__(self, **facts: object) -> Why:
+        return Why(self.code, self.sentence.format_map(facts), self.brief.format_map(facts), message=self, facts=facts)
+
+
+class DomainNeed(NamedTuple):
+    """The domains of which a gang needs one, as the key of a tree and the arguments of `DomainTree.within`."""
+
+    tree: tuple[str, ...]
+    tier: int
+    is_exact: bool
+
+
 @dataclass(slots=True)
 class Why:
-    """The main obstacle of a job: a short stage name and a sentence for users, both empty if there is none.
+    """One obstacle of a job: its code in `stage`, and a sentence for users.
 
-    `cause` identifies the obstacle within its stage where the sentence is too variable for that. `text` is Volcano's
-    message for this case, if it has one. `context` tells apart equal obstacles whose sentences would be stale in
-    each other's place, as before and after admission. `remark` is the end of the sentence that only a session knows.
+    `cause` identifies the obstacle within its code; by default the sentence does, without its numbers. `text` is
+    Volcano's message for this case, if it has one. A built-in obstacle has the `message` and `facts` that it is made
+    of, and the message's brief form as its cause.
     """
 
     stage: str = ""
     sentence: str = ""
     cause: str = ""
     text: str = ""
-    context: str = ""
-    remark: str = ""
+    message: Message | None = None
+    facts: dict[str, object] = field(default_factory=dict)
+    domain: DomainNeed | None = None  # what a gang found none of
+    holder: str = ""  # the key of the job whose hold this is
+
+    @property
+    def brief(self) -> str:
+        """The sentence without the facts that go stale."""
+        return self.sentence if self.message is None else self.cause
 
     @property
     def obstacle(self) -> str:
-        """A key that identifies the obstacle and ignores the numbers in its sentence. Reports are repeated when it
-        changes."""
-        return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}{self.context}"
+        """A key that identifies the obstacle. Reports are repeated when it changes."""
+        return f"{self.stage}: {self.cause or _without_numbers(self.sentence)}"
 
     @property
     def is_lack_of_nodes(self) -> bool:
         """Whether adding a node could help, which autoscalers need to know."""
-        return self.stage in (UNFIT, NO_ROOM, WAITS, RESERVED, "")
+        return codes.nodes_help(self.stage) and not (self.message is not None and self.message.is_of_queue)
 
     @property
     def reason(self) -> str:
-        """The stage as a Kubernetes reason, such as `QueueLimit`."""
-        if self.stage == BIND:
-            return REASON_SCHEDULER_ERROR
-        return "".join(word[0].upper() + word[1:] for word in self.stage.split())
-
-
-NOTHING = Why()
+        """The code as a Kubernetes reason, such as `QueueLimit`."""
+        return codes.as_reason(self.stage)
 
 
 class Invalid(NamedTuple):
@@ -79,20 +88,30 @@ class Invalid(NamedTuple):
 
 
 class Said:
-    """The obstacle last reported for a job (empty before the first report), and when.
+    """The key, code and sentence last reported for a job (empty before the first report), and when.
 
     `other` is a different obstacle that has held `since` then and is not reported yet. `doubts` maps the uid of a pod
     that was reported as schedulable to the time when it stopped fitting.
     """
 
-    __slots__ = ("at", "doubts", "obstacle", "other", "since")
+    __slots__ = ("at", "code", "doubts", "obstacle", "other", "sentence", "since")
 
-    def __init__(self, obstacle: str, at: float) -> None:
+    def __init__(self, obstacle: str, at: float, code: str = "", sentence: str = "") -> None:
         self.obstacle = obstacle
         self.at = at
+        self.code = code
+        self.sentence = sentence
         self.other = ""
         self.since = 0.0
         self.doubts: dict[str, float] = {}
+
+
+class Told(NamedTuple):
+    """A diagnosis as pods get it: its key, the `brief` text for their conditions, and the `sentence` for events."""
+
+    obstacle: str = ""
+    brief: str = ""
+    sentence: str = ""
 
 
 @dataclass(slots=True)

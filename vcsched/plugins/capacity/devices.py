@@ -16,7 +16,8 @@ from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.devices import amounts
 from vcsched.model.status import RELEASING
-from vcsched.model.waiting.notes import LIMIT, Why
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -77,12 +78,11 @@ class DeviceQuota:
             quota, owner = self._quotas.get(row, {}), books.tree.name_of[row]
             for name in [name for name in written if self._is_limited(quota, name)]:
                 if name not in quota:
-                    text = f"queue {owner} limits class {amounts.class_of(name)} and has no {name}"
-                    return Why(LIMIT, f"{text}: add it to its capability", name)
+                    return messages.CLASS_NOT_ALLOWED(queue=owner, deviceClass=amounts.class_of(name), resource=name)
                 is_in_no_request = ssn.compat.charges_requests and not ssn.total[ssn.space.index[name]]
                 if is_in_no_request and (claimed := _claimed(ssn, books.tree, row, task, name)) > quota[name]:
                     limit, total = amounts.text(quota[name]), amounts.text(claimed)
-                    return Why(LIMIT, f"queue {owner} may use {name} {limit}, and would use {total}", name)
+                    return messages.OVER_DEVICE_LIMIT(queue=owner, resource=name, limit=limit, total=total)
         return None
 
     def _is_limited(self, quota: dict[str, int], name: str) -> bool:

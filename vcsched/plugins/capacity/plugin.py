@@ -15,19 +15,24 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others
-from vcsched.framework.reporting.shortages import Needs, dearest, needs_of, promised_away
+from vcsched.framework.reporting.limits import (
+    closed,
+    dearest,
+    held_for_admitted,
+)
+from vcsched.framework.reporting.needs import Needs, needs_of
 from vcsched.framework.rule_points import Limit, Spares, TakesBack, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, listed
 from vcsched.model.queue import ROOT
 from vcsched.model.task import Request
+from vcsched.model.waiting import codes
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.devices import DeviceQuota
@@ -138,7 +143,6 @@ class Capacity(Plugin):
         ssn.unified_evictable.add(self, reclaim.gang_victims, of_gangs)
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
-        ssn.limited.add(self, self._whys.limited)
 
     # ------------------------------------------------------------------ tree and limits
 
@@ -251,9 +255,9 @@ class Capacity(Plugin):
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if fault := self._fault(queue):
-            return Why("queue fault", fault)
+            return Why(codes.QUEUE_FAULT, fault)
         if not self._is_open(queue):
-            return Why("queue closed", closed(queue))
+            return closed(queue)
         if task.job is None:
             return ""
         needs = needs_of(task.job)
@@ -324,11 +328,11 @@ class Capacity(Plugin):
         assert queue is not None, "only attached jobs are asked about"
         fault = self._fault(queue)
         if fault:
-            self._ssn.refusals.of_job(job, "queue fault", fault)
+            self._ssn.refusals.of_job(job, codes.QUEUE_FAULT, fault)
             self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT
         if not self._is_open(queue):
-            self._ssn.refusals.of_job(job, "queue closed", closed(queue))
+            self._ssn.refusals.record(job, closed(queue))
             self._ssn.retry_on_hint(job, self._hints.of_queue())
             return REJECT
         if job.min_resources is None:
@@ -346,7 +350,7 @@ class Capacity(Plugin):
         """Explain a refused admission: by a capability, by others' guarantees, or by the size of the cluster."""
         why, excess = self._whys.no_more(queue, row, found, needs), dearest(found)
         if why is None and excess.name in self._column and excess.limit >= self._ssn.total[self._column[excess.name]]:
-            return promised_away(excess, needs)
+            return held_for_admitted()
         return why
 
     def admitted(self, job: Job) -> None:

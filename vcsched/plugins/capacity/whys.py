@@ -6,12 +6,16 @@ from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING
 
-from vcsched.framework.reporting.shortages import Needs, dearest, guaranteed_away, over_limit
+from vcsched.framework.reporting.limits import (
+    dearest,
+    guaranteed_away,
+    over_limit,
+)
+from vcsched.framework.reporting.needs import Needs
 from vcsched.model.amounts.limits import Excess, excesses
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
-    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.waiting.notes import Why
     from vcsched.plugins.capacity.books import Books
@@ -46,16 +50,6 @@ class Whys:
                 return row, found
         return queue.row, []
 
-    def limited(self, job: Job, needs: Needs) -> Why | None:
-        """The capability of the queue, or of one above it, if the gang needs more."""
-        queue = job.queue
-        assert queue is not None, "only attached jobs are asked about"
-        if self._is_within(queue, needs.amounts):
-            return None
-        row, found = self.first_excess(queue, needs.amounts)
-        capped = self._capped(row, found)
-        return over_limit(self._called(queue, row), capped, needs) if capped else None
-
     def no_more(self, queue: Queue, row: int, found: list[Excess], needs: Needs) -> Why | None:
         """Its capability, or what others below the same parent are guaranteed."""
         if capped := self._capped(row, found):
@@ -64,18 +58,6 @@ class Whys:
         guarantee = self._books.guarantee[self._column[excess.name]]
         others = {name: guarantee[other] for name, other in self._books.tree.siblings(row).items()}
         return guaranteed_away(self._called(queue, row), excess, needs, others)
-
-    def _is_within(self, queue: Queue, asked: dict[str, float]) -> bool:
-        """Whether no limit is near, as for most who wait."""
-        books = self._books
-        way = books.ways.get(queue.name, ())
-        for name, amount in asked.items():
-            if (column := self._column.get(name)) is not None:
-                held, most = books.held[column], books.most[column]
-                for row in way:
-                    if held[row] + amount > most[row]:
-                        return False
-        return True
 
     def _capped(self, row: int, found: list[Excess]) -> list[Excess]:
         return [e for e in found if e.limit == self._capability[self._column[e.name], row]]

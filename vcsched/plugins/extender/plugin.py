@@ -16,6 +16,7 @@ from vcsched.framework.plugin import ABSTAIN, EVICT, PERMIT, REJECT, Ask, Fit, L
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.printable import printable
 from vcsched.model import podflags, readiness
+from vcsched.model.waiting import codes
 from vcsched.model.waiting.blocked import RETRY_S
 from vcsched.model.waiting.notes import Why
 from vcsched.plugins.extender.conversation import Conversation
@@ -195,7 +196,7 @@ class Extender(Plugin):
         )
         if is_ready:
             self._unready.discard(job)
-            if job.refusal is not None and job.refusal.stage == "plugin":
+            if job.refusal is not None and job.refusal.stage == codes.PLUGIN:
                 job.refusal = None
         elif job.is_ready():
             self._unready.add(job)
@@ -218,14 +219,14 @@ class Extender(Plugin):
         return True
 
     def why_overused(self, queue: Queue) -> Why:
-        return Why("plugin", self._overuse[queue])
+        return Why(codes.PLUGIN, self._overuse[queue])
 
     def _job(self, job: Job) -> Any:
         return {"job": self._talk.documents.job(job)}
 
     def _refuse(self, job: Job, answer: object, otherwise: str) -> None:
         self._talk.was_refused = True
-        self._talk.ssn.refusals.of_job(job, "plugin", answer.text if isinstance(answer, NoAnswer) else otherwise)
+        self._talk.ssn.refusals.of_job(job, codes.PLUGIN, answer.text if isinstance(answer, NoAnswer) else otherwise)
         self._talk.ssn.retry_on(job, None)
 
 
@@ -244,7 +245,7 @@ class _Events(Ledger):
         if refusal and op.kind != EVICT:
             self._talk.was_refused = True
             sentence = f"the extender refuses pod {op.task.key} on node {op.node.name}: {printable(refusal[:200])}"
-            self._talk.ssn.refusals.of_job(op.task.job, "plugin", sentence)
+            self._talk.ssn.refusals.of_job(op.task.job, codes.PLUGIN, sentence)
             self._talk.ssn.retry_on(op.task.job, None)
             raise Refused(sentence)
 

@@ -13,6 +13,7 @@ from vcsched.framework.plugin import ABSTAIN, REJECT, ConfigMaps, Fit, PastUse, 
 from vcsched.kube.keys import FAIRSHARE_WEIGHT
 from vcsched.metrics.namespaces import NamespaceUse
 from vcsched.model.amounts import resources
+from vcsched.model.waiting import messages
 from vcsched.plugins.fairshare.between_queues import QueueHistory
 from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger
 from vcsched.plugins.fairshare.settings import Settings
@@ -166,12 +167,8 @@ class FairShare(Plugin):
         )
         if share is None or not asks or (held := self._tenants.of[queue.name][job.namespace].held[name]) < share:
             return ABSTAIN
-        amounts = f"holds {name} {resources.human(name, held)} in queue {queue.name}"
-        ssn.refusals.of_job(
-            job,
-            "plugin",
-            f"namespace {job.namespace} {amounts}, and its fair share is {resources.human(name, round(share))}",
-        )
+        facts = {"resource": name, "used": resources.human(name, held), "share": resources.human(name, round(share))}
+        ssn.refusals.record(job, messages.OVER_FAIR_SHARE(namespace=job.namespace, queue=queue.name, **facts))
         ssn.retry_on(job, None)
         return REJECT
 

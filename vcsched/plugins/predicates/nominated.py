@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
+from vcsched.model.waiting.hold import Hold
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
 
 REASON = "node(s) kept for a pod that another scheduler has nominated"
+_PURPOSE = "which another scheduler has nominated"
 
 HELD_S = 600.0
 """How long a nomination is honoured. Its scheduler may have stopped."""
@@ -31,12 +33,16 @@ class NominatedFilter:
     def register(self, plugin: Plugin, ssn: Session) -> None:
         self._cluster = ssn.cluster
         self._held: dict[int, list[tuple[int, dict[int, float]]]] = {}  # by row: priority and request
+        holds: list[Hold] = []
         for nomination in ssn.cluster.foreign_nominations.values():
             node, left_s = ssn.nodes.get(nomination.node_name), nomination.since + HELD_S - ssn.steady
             if node is not None and left_s > 0:
                 self._held.setdefault(node.row, []).append((nomination.priority, dict(nomination.request.items)))
                 ssn.wake_in(left_s)
+                amounts = np.array([[nomination.request.get(name) for name in ssn.space.names]])
+                holds.append(Hold(None, _PURPOSE, ssn.now + left_s, (node.row,), amounts, float(nomination.priority)))
         if self._held:
+            ssn.cache.withheld.report(holds.copy)
             ssn.predicate.add(plugin, vector=self.refuse, reads="job", version=self.version)
 
     def version(self, ask: Ask) -> Hashable:

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.columns.space import MEMORY, PODS
-from vcsched.framework.notices import closed
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.divided import excess_by_divided_charges
@@ -23,15 +22,15 @@ from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
 from vcsched.framework.queues.surplus import Surplus
-from vcsched.framework.reporting.shortages import (
-    Needs,
+from vcsched.framework.reporting.limits import (
+    closed,
     dearest,
     guaranteed_away,
-    needs_of,
+    held_for_admitted,
     over_limit,
     over_share,
-    promised_away,
 )
+from vcsched.framework.reporting.needs import Needs, needs_of
 from vcsched.framework.rule_points import Limit, Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
@@ -121,7 +120,6 @@ class Proportion(Plugin):
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)
-        ssn.limited.add(self, self.limited)
 
     def _register_limits(self, ssn: Session) -> None:
         """Set what queues may hold: their limits, or under `sharesAreLimits` their allowances."""
@@ -369,7 +367,7 @@ class Proportion(Plugin):
 
     def why_not_allocatable(self, queue: Queue, task: Task) -> Why | str:
         if not self._is_open(queue):
-            return Why("queue closed", closed(queue))
+            return closed(queue)
         if task.job is None:
             return ""
         needs, held = needs_of(task.job), partial(self._held, queue.row)
@@ -382,12 +380,20 @@ class Proportion(Plugin):
             return why
         return over_share(queue, dearest(found), needs) if found else self._divided_excess(queue, task) or ""
 
-    def limited(self, job: Job, needs: Needs) -> Why | None:
-        """The queue's capability, if the gang needs more."""
+    def protection(self, job: Job, victim: Task, now: float) -> str:
+        """Say so if the job may not evict only because pods of other queues, deleted just now, may come back."""
         queue = job.queue
-        assert queue is not None, "only attached jobs are asked about"
-        found = excesses(needs.amounts, partial(self._held, queue.row), partial(self._most, queue.row))
-        return over_limit(queue.name, capped, needs) if (capped := self._capped(queue, found)) else None
+        if queue is None or self._ahead is None or queue.row >= self._due.shape[1] or victim.job is None:
+            return ""
+        is_own = victim.job.queue is queue
+        present, lasting = (self._bounds[0], self._lasting_bound) if is_own else (self._deserved, self._lasting[0])
+        for name, amount in needs_of(job).amounts.items():
+            column = self._column.get(name, len(present))
+            if column < len(present):
+                then, wanted = lasting[column][queue.row], self._charged[column][queue.row] + amount
+                if then < min(wanted, present[column][queue.row]):
+                    return "pods of another queue were just deleted, and count for its share for up to 2 minutes"
+        return ""
 
     def _why_no_more(self, queue: Queue, found: list[Excess], needs: Needs) -> Why | None:
         """Of the most that a queue may use: its capability, or what others are guaranteed."""
@@ -409,7 +415,7 @@ class Proportion(Plugin):
         queue = job.queue
         assert queue is not None, "only attached jobs are asked about"
         if not self._is_open(queue):
-            self._ssn.refusals.of_job(job, "queue closed", closed(queue))
+            self._ssn.refusals.record(job, closed(queue))
             self._ssn.retry_on_hint(job, STANDS)
             return REJECT
         if job.min_resources is None:
@@ -426,7 +432,7 @@ class Proportion(Plugin):
 
     def _why_not_admitted(self, queue: Queue, found: list[Excess], needs: Needs) -> Why:
         """Explain a refused admission. Without a capability or others' guarantees, the limit is the whole cluster."""
-        return self._why_no_more(queue, found, needs) or promised_away(dearest(found), needs)
+        return self._why_no_more(queue, found, needs) or held_for_admitted()
 
     def admitted(self, job: Job) -> None:
         """From now on the job's minimum is reserved in its queue."""

@@ -11,9 +11,12 @@ from collections.abc import Callable
 from math import inf
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
 from vcsched.model.task import Request
+from vcsched.model.waiting.hold import Hold
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
 from vcsched.plugins.reservation.trial import total_request
@@ -27,6 +30,8 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
     from vcsched.plugins.reservation.plan import Plan
 
+
+PURPOSE = "which has a reservation"
 
 KnownEnd = Callable[["Task", float], "float | None"]
 """Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
@@ -96,6 +101,11 @@ class ActiveReservation:
             self.is_suspect = True
         self._basis = basis
         return True
+
+    def hold(self) -> Hold:
+        """Return the reservation as an entry of the list of holds."""
+        amounts = np.maximum(-np.array(self.spare), 0.0) if self.rows else None
+        return Hold(self.job, PURPOSE, self.plan.at, tuple(self.rows), amounts, float(self.priority))
 
     def category(self) -> Category:
         return self.priority, self.is_gang, self.is_borrower

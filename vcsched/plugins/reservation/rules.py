@@ -9,12 +9,16 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 
 from vcsched.model.status import PENDING
+from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
+from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.words import as_holder
 from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation import owners
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
+from vcsched.plugins.reservation.kept import PURPOSE
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
-from vcsched.plugins.reservation.together import ReservationQuery, named
+from vcsched.plugins.reservation.together import ReservationQuery
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -247,8 +251,10 @@ class Rules:
 
         return RetryHint(room, inf, (NAME, gang, queue.row, standing, task.form if self._learns else task.request))
 
-    def why_not(self, queue: Queue, task: Task) -> str:
+    def why_not(self, queue: Queue, task: Task) -> Why:
         """Return the reason for a refusal by `leaves_share`. It names the gang of that time, whose reservation may
         have ended since."""
-        gang = named(self._share_for[queue.name], task.namespace)
-        return f"queue {queue.name} keeps room for {gang}, which has waited longer"
+        gang = as_holder(self._share_for[queue.name], task.namespace)
+        why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="")
+        why.holder = self._share_for[queue.name].key
+        return why

@@ -169,8 +169,8 @@ class Selection:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
         if plan is None or budget.is_gang(ssn, job):
-            last = self._back_offs.get(job.uid, NO_PAUSE)
-            self._back_offs[job.uid] = BACK_OFF.after(last, "its plan has failed", ssn.steady)
+            pause = self._back_offs.get(job.uid, NO_PAUSE)
+            self._back_offs[job.uid] = BACK_OFF.after(pause, "its plan has failed", ssn.steady)
         else:
             self._unworthy.add(kind)
             self._pause(job)

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
+    from vcsched.model.waiting.hold import Hold
     from vcsched.plugins.reservation.kept import ActiveReservation, Category
     from vcsched.search.openings import Openings
 
@@ -220,6 +221,10 @@ class ReservationTable:
         return self._beside[key]
 
     # ------------------------------------------------------------------ nodes
+
+    def holds(self) -> list[Hold]:
+        """Return the reservations that have nodes, for the list of holds."""
+        return [kept.hold() for kept in self.all.values() if kept.rows]
 
     def has_sensitive(self) -> bool:
         """Return whether the pods of some reservation may conflict with any other pod."""

@@ -33,7 +33,8 @@ def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool
     ended. Pods that never end stay charged."""
     total, capability = total_request(tasks), ssn.queue_table.cells.capability
     probe, request = tasks[0], Request(tuple(total.items()), {}, False, 0.0, 0.0)
-    if ssn.limited and any(amount > capability[column][queue.row] for column, amount in total.items()):
+    is_over = any(amount > capability[column][queue.row] for column, amount in total.items())
+    if is_over and (ssn.diagnoser.capabilities.are_enforced or ssn.limited):
         # Over the capability, draining cannot help. Whether it is enforced is for the plugins to say.
         return _allows(ssn, queue, probe, request)
     trial = Trial(ssn)

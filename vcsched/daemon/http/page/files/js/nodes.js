@@ -52,7 +52,7 @@ export async function nodes({ path, query }) {
           <span><i class="glass free"></i>free</span>
           <span><i class="glass"></i>in use</span>
           <span><i class="glass none"></i>has no ${all.resource === "memory" ? "memory" : title(all.resource)}</span>
-          <span><i class="glass closed"></i>cordoned</span>
+          <span><i class="glass closed"></i>cordoned or not ready</span>
           ${isNamed ? "" : html`<span>Choose a domain or search to see names.</span>`}
         </p>
         ${[...domains].map(
@@ -83,7 +83,7 @@ export async function nodes({ path, query }) {
             </tr>`;
           })}
         </table>
-        ${open.length < rows.length ? html`<p class="soft">${count(rows.length - open.length, "node")} cordoned.</p>` : ""}
+        ${open.length < rows.length ? html`<p class="soft">${count(rows.length - open.length, "node")} cordoned or not ready.</p>` : ""}
       </aside>
     </div>
   `;
@@ -104,7 +104,8 @@ function grouped(all, rows) {
 function cell(all, row, isChosen, isNamed, query) {
   const [name, has, free] = [all.name[row], all.has[row], all.free[row]];
   const state = all.closed[row] ? "closed" : has ? "" : "none";
-  const said = { closed: "cordoned", none: "none" }[state] ?? `${number(free)} of ${number(has)} free`;
+  const held = all.held[row] ? `, ${number(all.held[row])} held` : "";
+  const said = { closed: all.outage[row], none: "none" }[state] ?? `${number(free)} of ${number(has)} free${held}`;
   return html`<a href="#/nodes/${name}${tail(query)}" aria-current=${isChosen} title="${name}: ${said}" aria-label=${isNamed ? nothing : `${name}: ${said}`}>
     <i class="glass ${state}" .style=${`--free:${has ? Math.round((100 * free) / has) : 0}%`}></i>
     ${isNamed ? html`<span>${name}</span> <small>${said}</small>` : ""}
@@ -113,9 +114,9 @@ function cell(all, row, isChosen, isNamed, query) {
 
 const about = (all, row, { resources, pods }) => html`
   <h2>${all.name[row]}</h2>
-  <p class="soft">${[all.domain[row], all.kind[row], all.closed[row] && "cordoned"].filter(Boolean).join(" · ")}</p>
+  <p class="soft">${[all.domain[row], all.kind[row], all.outage[row]].filter(Boolean).join(" · ")}</p>
   <table>
-    ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} free</td></tr>`)}
+    ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} ${all.closed[row] || all.held[row] ? "unused" : "free"}</td></tr>`)}
   </table>
   <h2>${count(pods.length, "pod")}</h2>
   <ul class="pods">

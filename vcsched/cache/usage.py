@@ -10,21 +10,13 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.space import PODS
-
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.columns.table import BoolArray
     from vcsched.model.job import Job
-    from vcsched.model.task import Request
 
 
-REQUESTS = 1_000
-"""Of so many it is kept whether a node is large enough."""
-
-
-class ResourceHolders(NamedTuple):
-    """Who holds a resource: `jobs` of ours, of which `largest` holds `most`. Of what is `used` pods of other schedulers
+class ResourceUsers(NamedTuple):
+    """Who uses a resource: `jobs` of ours, of which `largest` uses `most`. Of what is `used` pods of other schedulers
     may have a part."""
 
     used: float
@@ -41,8 +33,7 @@ class ResourceUsage:
         self._largest: dict[int, Job] = {}  # by column, as last found
         self._totals: dict[str, float] = {}
         self._used: dict[str, float] = {}
-        self._held_by: dict[str, ResourceHolders] = {}
-        self._offered: dict[Request, bool] = {}
+        self._users: dict[str, ResourceUsers] = {}
         self._at = self._nodes_at = -1  # where the logs of changed room and nodes were when these were found
 
     def total(self, name: str) -> float:
@@ -54,28 +45,16 @@ class ResourceUsage:
         """What all nodes offer beyond what pods on them ask; less than 0 where they are overfilled."""
         return self.total(name) - self._in_use(name)
 
-    def held(self, name: str) -> ResourceHolders:
+    def users(self, name: str) -> ResourceUsers:
         """Who has what is not free."""
         self._refresh()
-        if name not in self._held_by:
-            self._held_by[name] = self._held(name)
-        return self._held_by[name]
+        if name not in self._users:
+            self._users[name] = self._find_users(name)
+        return self._users[name]
 
     def terminating(self, name: str) -> float:
         """What terminating pods are about to free."""
         return float(self._cluster_state.total("releasing")[self._cluster_state.space.index[name]])
-
-    def largest_node(self, name: str) -> float:
-        """The most that one node offers."""
-        nodes, column = self._cluster_state.nodes, self._cluster_state.space.index.get(name)
-        return 0.0 if column is None else float(nodes.alloc[column, : nodes.n].max(initial=0.0))
-
-    def is_offered(self, request: Request) -> bool:
-        """Whether a node, were it empty, would have room for such a pod."""
-        self._refresh()
-        if request not in self._offered:
-            self._offered[request] = self._is_offered(request)
-        return self._offered[request]
 
     # ------------------------------------------------------------------ read off the tables
 
@@ -85,11 +64,10 @@ class ResourceUsage:
             return
         self._at = cluster_state.room_log.position
         self._used.clear()
-        self._held_by.clear()
-        if self._nodes_at != cluster_state.node_log.position or len(self._offered) > REQUESTS:
+        self._users.clear()
+        if self._nodes_at != cluster_state.node_log.position:
             self._nodes_at = cluster_state.node_log.position
             self._totals = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=True))
-            self._offered.clear()
 
     def _in_use(self, name: str) -> float:
         if name not in self._used:
@@ -97,22 +75,14 @@ class ResourceUsage:
             self._used[name] = 0.0 if column is None else float(np.add.reduce(nodes.used[column, : nodes.n]))
         return self._used[name]
 
-    def _held(self, name: str) -> ResourceHolders:
+    def _find_users(self, name: str) -> ResourceUsers:
         cluster_state, column = self._cluster_state, self._cluster_state.space.index[name]
         amounts = cluster_state.job_table.alloc[column, : cluster_state.job_table.n].copy()  # its cells lie far apart
         used, jobs = self._in_use(name), int(np.count_nonzero(amounts))
         if not jobs:
-            return ResourceHolders(used, 0, None, 0.0)
+            return ResourceUsers(used, 0, None, 0.0)
         row = int(amounts.argmax())
-        return ResourceHolders(used, jobs, self._job_at(row, column), float(amounts[row]))
-
-    def _is_offered(self, request: Request) -> bool:
-        nodes = self._cluster_state.nodes
-        fits: BoolArray = nodes.alive[: nodes.n].copy()
-        for column, amount in request.items:
-            if column != PODS:
-                fits &= nodes.alloc[column, : nodes.n] >= amount
-        return bool(fits.any())
+        return ResourceUsers(used, jobs, self._job_at(row, column), float(amounts[row]))
 
     def _job_at(self, row: int, column: int) -> Job | None:
         """The job of this row of the job table. It is mostly the same as last time."""

@@ -8,16 +8,18 @@ from __future__ import annotations
 from itertools import islice
 from typing import TYPE_CHECKING
 
-from vcsched.framework import reasons
+from vcsched.cache.writes.status_writer import joined
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.notices import is_doubtful, is_due, joined
 from vcsched.framework.queues.waits import note
+from vcsched.framework.reporting.borrowers import Borrowers
 from vcsched.framework.reporting.conditions import Listed, says_scheduled, write_group_conditions, write_status
+from vcsched.framework.reporting.notices import is_doubtful, is_due
 from vcsched.framework.reporting.phases import phase_of
 from vcsched.kube.keys import REASON_SCHEDULABLE, REASON_SCHEDULED, REASON_UNSCHEDULABLE
 from vcsched.model.status import ALLOCATED, BINDING, PENDING, PIPELINED
-from vcsched.model.waiting import texts
-from vcsched.model.waiting.notes import INCOMPLETE, NOTHING, WAITS, Why
+from vcsched.model.waiting import codes, texts
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Told, Why
 
 if TYPE_CHECKING:
     from vcsched.framework.reporting.node_requests import Cap
@@ -25,6 +27,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
 
 WAITING = ("Unknown", "Pending", "Inqueue")
+_NOTHING = Diagnosis([])
 _MOST_RETRIED = 1_000  # jobs of one queue whose pods start to ask for nodes in one session
 
 
@@ -34,6 +37,7 @@ def write_statuses(ssn: Session) -> None:
         _keep(ssn)
         return
     ssn.refusals.conclude()
+    ssn.diagnoser.borrowers = Borrowers(ssn)
     ssn.node_requests.begin(ssn)
     for job in list(ssn.touched.values()):
         if not job.attached and job.key not in ssn.cluster_state.jobs:
@@ -45,6 +49,8 @@ def write_statuses(ssn: Session) -> None:
             ssn.faults.caught(error, f"the status of job {job.key} is not written")
     for cap in ssn.node_requests.caps_that_changed(ssn):
         _rebalance(ssn, cap)
+    if ssn.cache.options.is_live:
+        ssn.review.advance(ssn)
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
@@ -61,7 +67,7 @@ def _rebalance(ssn: Session, cap: Cap) -> None:
 
 def _mark_again(ssn: Session, key: str) -> None:
     job = ssn.jobs[key]
-    _mark_pods(ssn, job, reasons.why(ssn.cache, ssn.compat, job) or NOTHING)
+    _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
 
 
 def _keep(ssn: Session) -> None:
@@ -86,16 +92,16 @@ def _write_job(ssn: Session, job: Job) -> None:
     if job.queue is not None:
         ssn.valid(job)
         phase = _settle_phase(ssn, job, found)
-    if job.refusal is not None and job.refusal.stage == WAITS:
+    if job.refusal is not None and job.refusal.stage == codes.WAITS:
         job.refusal = None  # of an earlier session
-    why = reasons.why(ssn.cache, ssn.compat, job) or NOTHING
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
     waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]
-    if why.stage == WAITS and job.blocked is None:
-        job.refusal = why  # for `explain`: the statements that this follows from end with the session
+    why = ssn.diagnoser.diagnose(job) if unready or waiting else _NOTHING
+    if why.code == codes.WAITS and job.blocked is None:
+        job.refusal = why.causes[0]  # for `explain`: the statements that this follows from end with the session
     is_setback = unready and not job.releasing_placed and says_scheduled(job)
-    told = bool(unready or waiting) and (why is not NOTHING or whole) and is_due(ssn, job, why, is_setback=is_setback)
+    told = bool(unready or waiting) and bool(why.causes or whole) and is_due(ssn, job, why, is_setback=is_setback)
     written = False
     has_object = job.obj is not None and job.derived is None
     if job.derived is not None and job.derived.groups:
@@ -124,12 +130,12 @@ def _settle_phase(ssn: Session, job: Job, found: Listed) -> str:
     return phase
 
 
-def _tell(ssn: Session, job: Job, why: Why) -> None:
+def _tell(ssn: Session, job: Job, why: Diagnosis) -> None:
     """Record an event that says why a PodGroup waits. Under `wholeTexts`, also record Volcano's second event."""
     whole = ssn.compat.whole_texts
     text = texts.gang_message(job.counts[PENDING], job, whole=whole)
-    if whole and why.text:
-        ssn.event(job, "Normal", REASON_UNSCHEDULABLE, joined(why.text, why.sentence))
+    if whole and job.refusal is not None and job.refusal.text:
+        ssn.event(job, "Normal", REASON_UNSCHEDULABLE, joined(job.refusal.text, why.sentence))
     ssn.event(job, "Warning", REASON_UNSCHEDULABLE, joined(text, why.sentence))
 
 
@@ -140,7 +146,7 @@ def _is_stuck(conditions: Listed) -> bool:
     return False
 
 
-def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
+def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
     """Write the reason on each pending pod. Gated pods keep the API server's own condition. Until a new obstacle has
     lasted long enough to be reported, only pods without any reason get it.
 
@@ -148,9 +154,9 @@ def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
     those that would fit, and no more pods than their queue could hold.
     """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
-    obstacle = why.obstacle
-    settled = job.verdict is not None and job.verdict.obstacle == obstacle
-    denied = ssn.node_requests.ask(ssn, job) if why.is_lack_of_nodes and not whole else None
+    told, nodes_help = Told(why.key, why.brief, why.sentence), why.nodes_help
+    settled = job.verdict is not None and job.verdict.obstacle == told.obstacle
+    denied = ssn.node_requests.ask(ssn, job) if nodes_help and not whole else None
     job_text = ""  # most pods have a text of their own
     for status in (ALLOCATED, PENDING, PIPELINED):
         if not job.counts[status]:
@@ -161,18 +167,22 @@ def _mark_pods(ssn: Session, job: Job, why: Why) -> None:
                 continue
             said = texts.task_reason(task, job, whole=whole)
             reason, message, nominated = said.reason, said.message, said.nominated
-            if not (whole or nominated or why.is_lack_of_nodes):
+            if not (whole or nominated or nodes_help):
                 reason, message = why.reason, ""  # whatever the nodes say: another one would not help
             elif reason == REASON_SCHEDULABLE and not whole:
                 reason, message = REASON_UNSCHEDULABLE, ""
-            is_due = settled or (task.marked is None and why.stage != INCOMPLETE)
+            is_due = settled or (task.marked is None and why.code != codes.INCOMPLETE)
             if not nominated and (not is_due or is_doubtful(ssn, task, reason)):
                 continue
             if denied is not None and task.uid in denied.pods and not nominated:
-                job_text, limit = job_text or texts.job_message(job, whole=False), denied.why
-                writer.mark(task, limit.reason, job_text, "", limit.sentence, limit.obstacle)
-                continue
-            sentence = "" if whole and message else why.sentence
-            if not message:
-                message = job_text = job_text or texts.job_message(job, whole=whole)
-            writer.mark(task, reason, message, nominated, sentence, obstacle)
+                job_text = job_text or texts.job_message(job, whole=False)
+                writer.mark(task, denied.why.reason, job_text, "", _with_note(told, denied.why))
+            elif message:
+                writer.mark(task, reason, message, nominated, Told(told.obstacle) if whole else told)
+            else:
+                job_text = job_text or texts.job_message(job, whole=whole)
+                writer.mark(task, reason, job_text, nominated, told)
+
+
+def _with_note(told: Told, note: Why) -> Told:
+    return Told(*[f"{text}; {note.sentence}" if text else note.sentence for text in told])

@@ -1,7 +1,7 @@
 """When the reason of a pending job is reported, so that neither the API server nor the reader is flooded.
 
 A job's first obstacle is reported at once, and a different one after it has lasted some seconds. The numbers in a
-reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Why.obstacle` decides
+reason change all the time, so new numbers alone are reported rarely, and on the PodGroup only. `Diagnosis.key` decides
 what counts as the same obstacle.
 """
 
@@ -11,15 +11,14 @@ from heapq import heappop, heappush
 from itertools import count
 from typing import TYPE_CHECKING
 
-from vcsched.cache.writes.status_writer import DASH
 from vcsched.kube.keys import REASON_SCHEDULABLE
-from vcsched.kube.printable import printable
-from vcsched.model.waiting.notes import INCOMPLETE, Mark, Said, Why
+from vcsched.model.waiting import codes
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Mark, Said
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
-    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 REPEAT_S = 600.0
@@ -30,18 +29,6 @@ HOLDS_S = 5.0
 
 INCOMPLETE_S = 60.0
 """How long a gang may lack pods before that is reported. Controllers create pods one by one, some after admission."""
-
-
-def joined(text: str, sentence: str) -> str:
-    """Return Volcano's text followed by our sentence."""
-    return f"{text}{DASH}{printable(sentence)}" if sentence else text
-
-
-def closed(queue: Queue) -> str:
-    """Return the sentence about a queue that is not open."""
-    if queue.fault:
-        return f"queue {queue.name} is not ready: {queue.fault}"
-    return f"queue {queue.name} is {queue.obj.status.state or 'without a state'}; open it"
 
 
 class Reminders:
@@ -65,29 +52,34 @@ class Reminders:
                 ssn.cluster_state.untried[job] = None
 
 
-def is_due(ssn: Session, job: Job, why: Why, *, is_setback: bool = False) -> bool:
+def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
     PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
-    said, now, obstacle = job.verdict, ssn.steady, why.obstacle
+    said, now, obstacle = job.verdict, ssn.steady, found.key
     if said is None:
         said = job.verdict = Said("", now)
     if said.obstacle == obstacle and not is_setback:
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
-    else:
-        holds_s = INCOMPLETE_S if why.stage == INCOMPLETE else HOLDS_S if said.obstacle else 0.0
-        if is_setback:
-            holds_s = min(holds_s, HOLDS_S)
-        if said.other != obstacle:
-            said.other, said.since = obstacle, now
-            if holds_s:
-                ssn.reminders.add(now + holds_s, job, said)
-        if now - said.since < holds_s:
-            return False
-    job.verdict = Said(obstacle, now)
+    elif not has_lasted(ssn, job, said, found, is_setback=is_setback):
+        return False
+    job.verdict = Said(obstacle, now, found.code, found.sentence)
     ssn.reminders.add(now + REPEAT_S, job, job.verdict)
     return True
+
+
+def has_lasted(ssn: Session, job: Job, said: Said, found: Diagnosis, *, is_setback: bool = False) -> bool:
+    """Return whether a reason that differs from the reported one has lasted long enough. If it is new, set a reminder
+    for that time."""
+    holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if said.obstacle else 0.0
+    if is_setback:
+        holds_s = min(holds_s, HOLDS_S)
+    if said.other != (key := found.key):
+        said.other, said.since = key, ssn.steady
+        if holds_s:
+            ssn.reminders.add(ssn.steady + holds_s, job, said)
+    return ssn.steady - said.since >= holds_s
 
 
 def is_doubtful(ssn: Session, task: Task, reason: str) -> bool:

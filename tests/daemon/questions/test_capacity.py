@@ -1,0 +1,39 @@
+"""Neither held resources nor those of a dead node are shown as free."""
+
+import pytest
+
+from tests.plugins.test_reservation import cluster, end
+from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.questions.node_map import nodes
+
+
+def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():
+    world = cluster()
+    end(world, "short")
+    world.session()
+
+    (group,) = capacity(world.cache, world.scheduler, {}).groups
+    page = nodes(world.cache, world.scheduler, {})
+    assert group.free["cpu"] == "0"
+    assert int(group.held["cpu"]) == int(group.total["cpu"]) - int(group.used["cpu"]) == sum(page["held"]) > 0
+    assert not any(page["free"])
+
+    end(world, "rest")
+    world.session(2)
+    assert world.bound("large") == 1
+    assert capacity(world.cache, world.scheduler, {}).groups[0].held["cpu"] == "0"
+
+
+@pytest.mark.parametrize(
+    ("options", "outage"),
+    [({"taints": ["node.kubernetes.io/unreachable:NoSchedule"]}, "not ready"), ({"unschedulable": True}, "cordoned")],
+)
+def test_a_node_that_is_out_of_service_is_marked(world, options, outage):
+    world.node("down", cpu=8, **options)
+    world.node("up", cpu=2)
+    world.session()
+
+    page, (group,) = nodes(world.cache, world.scheduler, {}), capacity(world.cache, world.scheduler, {}).groups
+
+    assert (page["closed"], page["outage"]) == ([True, False], [outage, ""])
+    assert (group.down, group.free["cpu"]) == (1, "2")

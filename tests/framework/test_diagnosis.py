@@ -1,0 +1,192 @@
+"""A reason names the cause whose removal starts the job, counts only the nodes that it can use, and stays true."""
+
+import re
+from pathlib import Path
+from string import Formatter
+
+import pytest
+
+import vcsched
+from tests.actions.playing import LiveWorld
+from tests.actions.situations import SHIPPED
+from vcsched.framework.reporting.notices import HOLDS_S
+from vcsched.framework.reporting.review import BATCH
+from vcsched.kube.keys import NVIDIA_GPU as GPU
+from vcsched.kube.keys import TOPOLOGY_REQUIRED
+from vcsched.model.amounts.resources import human
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.notes import Message
+
+H100 = {"model": "h100"}
+
+
+def cluster(*used):
+    """H100 nodes of 8 GPUs and 16 CPUs in one rack each, with these GPUs and CPUs in use, and an idle A100 node."""
+    world = LiveWorld(SHIPPED)
+    world.node("a100", cpu=16, resources={GPU: 8})
+    for number, (gpus, cpu) in enumerate(used):
+        world.node(f"h{number}", cpu=16, resources={GPU: 8}, labels=H100 | {"rack": f"r{number}"})
+        world.running(f"old{number}", on=f"h{number}", cpu=cpu, requests={GPU: gpus})
+    return world
+
+
+def submit(world, name="job", gpus=4, **options):
+    world.gang(name, cpu=4, requests={GPU: gpus}, node_selector=H100, **options)
+    world.play(2)
+
+
+def on_pod(world, name="job-0"):
+    (condition,) = world.marks()[f"default/{name}"].conditions
+    return condition.reason, condition.message.partition(" — ")[2]
+
+
+def wait(world, steps=3):
+    for _ in range(steps):
+        world.now += HOLDS_S
+        world.play()
+
+
+WHERE = "free on the 2 nodes that it can use"
+
+
+@pytest.mark.parametrize(
+    ("used", "pods", "sentence"),
+    [
+        ([(8, 16), (8, 16)], 1, f"no GPU is {WHERE}; this pod needs 4"),
+        ([(8, 1), (5, 1)], 2, f"3 of 16 GPUs {WHERE}; this gang needs 8"),
+        ([(5, 16), (6, 16)], 1, f"5 of 16 GPUs {WHERE}, but at most 3 on one node; this pod needs 4"),
+        ([(5, 1), (2, 1)], 2, f"9 of 16 GPUs {WHERE}, but only 1 of 2 pods fit: each needs 4 on one node"),
+        ([(0, 15), (8, 1)], 1, "the nodes with free GPUs lack free CPUs; this pod needs cpu 4"),
+        ([(0, 15), (0, 15)], 1, f"2 of 32 CPUs {WHERE}; this pod needs 4"),
+    ],
+)
+def test_the_decisive_resource_is_counted_on_the_nodes_that_the_job_can_use(used, pods, sentence):
+    world = cluster(*used)
+
+    submit(world, pods=pods)
+
+    assert world.why("job") == sentence
+    assert on_pod(world)[0] == "Unschedulable"
+    assert not re.search(r"\d", on_pod(world)[1])
+    world.finish("old0-0")
+    world.play(2)
+    assert world.placed("job") == pods
+
+
+@pytest.mark.parametrize(
+    ("spec", "pods", "sentence"),
+    [
+        ({"unschedulable": True}, 1, "the nodes that could run it are cordoned or not ready"),
+        ({"taints": ["team=a:NoSchedule"]}, 1, "the nodes that could run it have the taint team=a, which it does not"),
+        ({"unschedulable": True}, 2, f"together have {GPU} 8 (others are cordoned or not ready); this gang needs 16"),
+    ],
+)
+def test_what_excludes_the_nodes_is_named_although_they_are_also_full(spec, pods, sentence):
+    world = cluster(*[(8, 16)] * (pods - 1))
+    world.node("out", cpu=16, resources={GPU: 8}, labels=H100, **spec)
+    world.running("there", on="out", cpu=16, requests={GPU: 8})
+
+    submit(world, gpus=8, pods=pods)
+
+    assert sentence in world.why("job")
+
+
+def test_a_hold_is_not_named_to_a_job_that_would_not_fit_without_it():
+    world = cluster((0, 1), (8, 1))
+    world.storage_class("standard")
+    world.claim("data")
+    world.answer = lambda: None  # the provisioner does not answer
+    submit(world, "volume", gpus=8, claims=["data"])
+
+    submit(world, "large", gpus=8, pods=2, min_resources=None)
+    submit(world, "small", gpus=8, min_resources=None)
+
+    assert world.why("large") == f"8 of 16 GPUs {WHERE}; this gang needs 16"
+    held = "idle resources of node h0 are held for default/volume, which waits for volumes"
+    assert re.fullmatch(rf"{held}, until about \d\d:\d\d UTC", world.why("small"))
+    assert world.scheduler.diagnoser.diagnose(world.job("small")).code == "held"
+
+
+@pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks"])
+def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
+    world = cluster((4, 1), (8 if obstacle == "full nodes" else 4, 1))
+    queue = world.queue("q", capability={GPU: 2})
+    world.get("Queue", "default", "")["spec"]["reclaimable"] = False
+    world.show(world.get("Queue", "default", ""))
+    if obstacle == "a job ahead":
+        submit(world, "ahead", queue="q")
+    submit(world, pods=2, queue="q", annotations={TOPOLOGY_REQUIRED: "rack"} if obstacle == "racks" else {})
+    is_advised = f"raise its capability by {GPU} 6" in world.why("job")
+    assert on_pod(world)[0] == "QueueLimit"
+
+    queue["spec"]["capability"] = {GPU: "8"}
+    world.show(queue)
+    world.play(3)
+
+    assert is_advised == (world.placed("job") == 2) == (not obstacle)
+
+
+def test_a_pod_asks_for_nodes_within_seconds_once_the_last_node_has_gone():
+    world = cluster((4, 1), (4, 1))
+    submit(world, pods=2, annotations={TOPOLOGY_REQUIRED: "rack"})
+    wait(world)
+    assert on_pod(world) == ("Topology", "needs one rack, and none has enough free resources")
+
+    for node in ("h0", "h1", "a100"):
+        world.delete(world.get("Node", node))
+    wait(world)
+
+    assert on_pod(world) == ("Unschedulable", "there is no node")
+
+
+def test_the_numbers_of_a_blocked_gang_are_current_and_cost_no_write():
+    world = cluster((8, 1), (8, 1))
+    submit(world, gpus=2, pods=4, annotations={TOPOLOGY_REQUIRED: "rack"}, min_resources=None)
+    wait(world)
+    told = world.marks()["default/job-0"]
+
+    world.finish("old1-0")
+    world.running("half", on="h1", cpu=1, requests={GPU: 4})
+    wait(world)
+
+    assert world.why("job").endswith("the best, r1, fits 2")
+    assert world.marks()["default/job-0"] is told
+
+
+def test_all_of_a_backlog_hears_of_a_change_in_batches_and_then_nothing_is_written():
+    world, names = cluster((8, 1)), [f"job{number}" for number in range(BATCH + 10)]
+    for name in names:
+        world.gang(name, requests={GPU: 8}, node_selector=H100, min_resources=None)
+    wait(world)
+
+    node = world.get("Node", "h0")
+    node["spec"]["unschedulable"] = True
+    world.show(node)
+    wait(world, 5)
+
+    assert {on_pod(world, f"{name}-0")[1] for name in names} == {
+        "the nodes that could run it are cordoned or not ready"
+    }
+    writes = len(world.writes)
+    wait(world, 10)
+    assert world.writes[writes:] == []
+
+
+def test_no_brief_form_has_a_fact_that_changes_while_the_job_waits():
+    briefs = [each.brief for each in vars(messages).values() if isinstance(each, Message)]
+    briefs.remove(messages.AWAITS_OPERATOR.brief)  # its time is fixed
+
+    facts = {name for brief in briefs for _, name, _, _ in Formatter().parse(brief)}
+
+    assert facts.isdisjoint({"free", "total", "used", "usage", "users", "fitting", "leaving", "time", "until", "wait"})
+
+
+def test_the_page_has_a_title_for_each_code():
+    words = (Path(vcsched.__file__).parent / "daemon/http/page/files/js/words.js").read_text()
+
+    assert set(codes.CODES) <= set(re.findall(r'^  "?([\w ]+)"?: "', words, re.MULTILINE))
+
+
+def test_a_part_of_a_gpu_is_written_as_a_decimal():
+    assert [human(GPU, amount) for amount in (5500, 8000, 2667, 0)] == ["5.5", "8", "2.67", "0"]
+    assert human("cpu", 500) == "500m"

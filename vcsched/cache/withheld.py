@@ -1,0 +1,95 @@
+"""The list of holds: resources that are idle, but withheld for a job that does not use them yet.
+
+Each mechanism enforces its own holds, and reports them here. Only reasons and answers read the list.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from vcsched.columns.table import FloatArray, IntArray
+from vcsched.model.job import Job
+from vcsched.model.status import PIPELINED
+from vcsched.model.task import Task
+from vcsched.model.waiting.hold import Hold
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+
+
+class HoldTable:
+    """The holds in columns, with one entry for each hold and node. `of_job` has those with nodes by job key.
+    `first_in` has by queue name the first hold that all jobs respect, and `admitted` is the first one without nodes."""
+
+    def __init__(self, holds: list[Hold], width: int) -> None:
+        self.holds = holds
+        self.of: IntArray = np.repeat(np.arange(len(holds)), np.array([len(hold.rows) for hold in holds], np.int64))
+        self.rows: IntArray = np.array([row for hold in holds for row in hold.rows], np.int64)
+        parts = [hold.amounts for hold in holds if hold.amounts is not None]
+        self.amounts: FloatArray = np.concatenate([np.zeros((0, width)), *parts])
+        self._priorities: FloatArray = np.array([hold.priority for hold in holds])[self.of]
+        self._jobs: IntArray = np.array([-1 if hold.job is None else hold.job.row for hold in holds])[self.of]
+        self.of_job = {hold.job.key: hold for hold in holds if hold.job is not None and hold.rows}
+        self.first_in = {hold.job.queue_name: hold for hold in reversed(holds) if hold.job and hold.priority == inf}
+        self.admitted = next((hold for hold in holds if not hold.rows), None)
+
+    def against(self, job: Job) -> IntArray:
+        """Return the entries that a job must respect."""
+        return np.flatnonzero((self._priorities >= job.priority) & (self._jobs != job.row))
+
+    def without(self, free: FloatArray, entries: IntArray) -> FloatArray:
+        """Return what these entries leave of free amounts (float64[C, n])."""
+        left = free.copy()
+        np.subtract.at(left.T, self.rows[entries], self.amounts[entries])
+        return np.maximum(left, 0.0)
+
+
+class Withheld:
+    """The holds of the last session. They are collected when first read, and dropped when a session opens or the node
+    table is laid out again. `unbound` are the tasks that occupy a node in the cluster state for the sake of a hold."""
+
+    def __init__(self, cluster_state: ClusterState) -> None:
+        self._cluster_state = cluster_state
+        self._sources: list[Callable[[], list[Hold]]] = []
+        self._table: HoldTable | None = None
+        self._layout = -1, -1
+        self.unbound: list[Task] = []
+
+    def begin(self) -> None:
+        """Start a session."""
+        self._sources, self._table, self.unbound = [], None, []
+        self._layout = self._cluster_state.epoch, self._cluster_state.space.width
+
+    def report(self, source: Callable[[], list[Hold]]) -> None:
+        """Add a function that returns holds. It may be called after the session has ended."""
+        self._sources.append(source)
+        self._table = None
+
+    def table(self) -> HoldTable:
+        """Return all holds."""
+        state = self._cluster_state
+        if self._layout != (state.epoch, state.space.width):
+            self.begin()
+        if self._table is None:
+            self._table = HoldTable([hold for source in self._sources for hold in source()], state.space.width)
+        return self._table
+
+    def unused(self) -> FloatArray:
+        """Return, by resource and node row, what no bound pod requests. It includes what is withheld."""
+        nodes = self._cluster_state.nodes
+        unused: FloatArray = nodes.idle[:, : nodes.n].copy()
+        for task in self.unbound:
+            if task.node is not None and task.status != PIPELINED:
+                for column, amount in task.request.items:
+                    unused[column, task.node.row] += amount
+        np.maximum(unused, 0.0, out=unused)
+        return unused
+
+    def available(self) -> FloatArray:
+        """Return the part of `unused` that is not withheld."""
+        table = self.table()
+        return table.without(self.unused(), np.arange(len(table.rows)))

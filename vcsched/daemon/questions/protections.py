@@ -1,0 +1,74 @@
+"""What stops a waiting job from evicting the pods that it outranks. This reads the pods of many nodes, so only
+`explain` of one job asks for it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from vcsched.eviction.victims import is_critical
+from vcsched.kube.keys import PREEMPTABLE
+from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.status import EVICTABLE
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.words import named, wait_text
+
+if TYPE_CHECKING:
+    from vcsched.framework.reporting.supply import JobDemand
+    from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+
+MOST_NAMED = 3
+MOST_EXAMINED = 1_000
+_EVICTIONS_HELP = (codes.NO_ROOM, codes.RESERVED, codes.LIMIT, codes.SHARE, codes.TOPOLOGY)
+
+
+def protections(scheduler: Scheduler, job: Job, code: str) -> list[Why]:
+    """Return a note for each different protection of the job's possible victims."""
+    if code not in _EVICTIONS_HELP or job.has_started() or not scheduler.configuration.may_evict:
+        return []
+    found: dict[str, Why] = {}
+    victims = _outranked(scheduler, scheduler.diagnoser.supply.demand_of(job), is_at_limit=code == codes.LIMIT)
+    for _, (other, victim) in zip(range(MOST_EXAMINED), victims, strict=False):
+        if text := _protection(scheduler, job, other, victim):
+            found.setdefault(text, messages.PROTECTED(victim=named(other, job.namespace), protection=text))
+    return list(found.values())[:MOST_NAMED]
+
+
+def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) -> Iterator[tuple[Job, Task]]:
+    """Yield the pods with the job's main resource that a configured action would take by priority or by share."""
+    job, actions, borrowers = demand.job, set(scheduler.configuration.actions), scheduler.diagnoser.borrowers
+    if job.queue is None or not (names := dearest_first(demand.needs.amounts)):
+        return
+    jobs: list[Job] = []
+    if actions & {"preempt", "gangpreempt"}:
+        jobs += [other for other in job.queue.jobs.values() if other.priority < job.priority]
+    if actions & {"reclaim", "gangreclaim"} and borrowers is not None and not is_at_limit:
+        owing = [queue for name in names for queue in borrowers.owing(job.queue, name, demand.needs.amounts[name])]
+        jobs += [other for queue in dict.fromkeys(owing) for other in queue.jobs.values()]
+    for other in jobs:
+        for task in other.tasks.values():
+            is_usable = task.node is not None and (is_at_limit or demand.nodes.mask[task.node.row])
+            if is_usable and task.status in EVICTABLE and task.request.get(names[0]):
+                yield other, task
+
+
+def _protection(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str:
+    ledger, steady = scheduler.cache.evictor.ledger, scheduler.cache.steady()
+    if job.pending and all(task.never_preempts for task in job.pending.values()):
+        return "this job has preemptionPolicy Never"
+    if not victim.preemptable:
+        return f'that job has {PREEMPTABLE}: "false"'
+    if is_critical(victim):
+        return "that job has a system priority class or runs in kube-system"
+    if other.queue is not None and other.queue is not job.queue:
+        if not other.queue.reclaimable:
+            return f"queue {other.queue_name} is not reclaimable"
+        if (truce := ledger.truce(other, job.queue_name)) is not None and truce.lasts(steady):
+            return f"{truce.cause}, and is left alone for another {wait_text(truce.until - steady)}"
+    if (refusal := ledger.refusals.get(victim.uid)) is not None:
+        return "the API server refuses that" + (f": {refusal.pause.cause}" if other.namespace == job.namespace else "")
+    now = scheduler.cache.clock()
+    return next((text for _, plugin in scheduler.plugins if (text := plugin.protection(job, victim, now))), "")

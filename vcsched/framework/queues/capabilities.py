@@ -1,0 +1,75 @@
+"""The capabilities of queues, for reasons. The plugins `proportion` and `capacity` enforce them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.space import MEMORY, PODS
+from vcsched.model.queue import ROOT
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.conf.configuration import Configuration
+    from vcsched.model.queue import Queue
+
+
+class Capability(NamedTuple):
+    """The most that a queue may use, by resource column. The queue and its descendants count against it: `members` has
+    their table rows by name."""
+
+    queue: str
+    most: list[float]
+    members: dict[str, int]
+
+
+class Capabilities:
+    """Cache of the capabilities that apply to each queue, by its name, until a queue or the set of resources
+    changes."""
+
+    def __init__(self, cluster_state: ClusterState, configuration: Configuration) -> None:
+        self._state = cluster_state
+        self.are_enforced = any(entry.name in ("proportion", "capacity") for entry in configuration.entries())
+        self._is_tree = configuration.is_hierarchical("capacity")
+        self._version: tuple[int, int] = (-1, 0)
+        self._by_queue: dict[str, list[Capability]] = {}
+
+    def by_queue(self) -> dict[str, list[Capability]]:
+        """Return for each queue its own capability and those of its ancestors. The result is the same object while they
+        are unchanged."""
+        version = self._state.global_version, self._state.space.width
+        if self.are_enforced and self._version != version:
+            self._version = version
+            if (found := self._read()) != self._by_queue:
+                self._by_queue = found
+        return self._by_queue
+
+    def _read(self) -> dict[str, list[Capability]]:
+        queues = self._state.queues.values()
+        own = {
+            queue.name: Capability(queue.name, self._most(queue), {}) for queue in queues if queue.obj.spec.capability
+        }
+        found: dict[str, list[Capability]] = {}
+        for queue in list(queues) if own else []:
+            for name in self._way_up(queue) if self._is_tree else [queue.name]:
+                if name in own:
+                    own[name].members[queue.name] = queue.row
+                    found.setdefault(queue.name, []).append(own[name])
+        return found
+
+    def _most(self, queue: Queue) -> list[float]:
+        most = self._state.queue_table.capability[:, queue.row].copy()
+        always = most[: MEMORY + 1]
+        always[always <= 0] = most[PODS] = np.inf  # 0 CPUs or bytes means no limit
+        amounts: list[float] = most.tolist()
+        return amounts
+
+    def _way_up(self, queue: Queue) -> list[str]:
+        """Return the names of a queue and its ancestors. A loop or a missing parent ends the list."""
+        names: list[str] = []
+        at: Queue | None = queue
+        while at is not None and at.name not in names:
+            names.append(at.name)
+            at = self._state.queues.get(at.obj.spec.parent or ROOT)
+        return names

@@ -1,0 +1,60 @@
+"""Whether a job would exceed a capability, and whether raising that would start it."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.framework.reporting.limits import over_limit
+from vcsched.framework.topology.topology import has_network_topology
+from vcsched.model.amounts.limits import Excess
+from vcsched.model.topology.requests import ANNOTATIONS
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.framework.queues.capabilities import Capability
+    from vcsched.framework.reporting.supply import JobDemand
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+
+
+def over_capability(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> Why | None:
+    """Return why a job exceeds a capability beside the bound pods, or None. Holds of other jobs do not count."""
+    state, job, found = cache.cluster_state, demand.job, []
+    for name, asked in demand.needs.amounts.items():
+        if asked > 0 and (column := state.space.index.get(name)) is not None:
+            charged, most = state.queue_table.cells.charged[column], capability.most[column]
+            taken = sum([charged[row] for row in capability.members.values()], 0.0)
+            if taken + asked > most and (bound := taken - _withheld(cache, job, capability, name)) + asked > most:
+                found.append(Excess(name, bound, most, asked))
+    above = "" if capability.queue == job.queue_name else f" (above {job.queue_name})"
+    return over_limit(capability.queue + above, found, demand.needs) if found else None
+
+
+def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:
+    others = [task for task in cache.withheld.unbound if task.node is not None and task.job is not job]
+    return sum(
+        [task.request.get(name) for task in others if task.job and task.job.queue_name in capability.members], 0.0
+    )
+
+
+def would_get_a_raise(state: ClusterState, demand: JobDemand, capability: Capability) -> bool:
+    """Return whether a job that fits the free amounts is sure to start with a higher capability: amounts alone decide
+    where its pods fit, and no other job waits under that capability."""
+    job = demand.job
+    if has_network_topology(job) or (job.obj is not None and not ANNOTATIONS.isdisjoint(job.obj.metadata.annotations)):
+        return False
+    if not all(_needs_only_amounts(kind.task) for kind in demand.kinds):
+        return False
+    for name in capability.members:
+        if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):
+            return False
+    return True
+
+
+def _needs_only_amounts(task: Task) -> bool:
+    spec = task.pod.spec
+    has_pod_terms = spec.affinity is not None and bool(spec.affinity.pod_affinity or spec.affinity.pod_anti_affinity)
+    is_constrained = bool(task.held or spec.topology_spread_constraints) or has_pod_terms
+    return not is_constrained and ANNOTATIONS.isdisjoint(task.pod.metadata.annotations)

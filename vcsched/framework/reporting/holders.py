@@ -1,0 +1,59 @@
+"""Names the hold that keeps a job from resources which are idle."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.framework.reporting.domains import in_best_domain
+from vcsched.framework.reporting.limits import held_for_admitted
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import as_holder, until_text
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.reporting.supply import JobDemand, Supply
+    from vcsched.model.job import Job
+    from vcsched.model.waiting.hold import Hold
+    from vcsched.model.waiting.notes import DomainNeed, Why
+
+
+def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
+    """Return a hold on a node that the job needs, or None. It needs the node if its pods fit only without holds, or if
+    filters refuse the other nodes."""
+    table, state = supply.cache.withheld.table(), supply.state
+    if not len(table.rows) or not len(entries := table.against(demand.job)):
+        return None
+    unused, rows = supply.unused(), table.rows[entries]
+    available = table.without(unused, entries)
+    for kind in demand.kinds:
+        slots = in_best_domain(state, domain, kind.nodes.slots(unused, kind.task.request))[1]
+        left = kind.nodes.slots(available, kind.task.request)
+        if slots.sum() >= kind.count > in_best_domain(state, domain, left)[1].sum():
+            needed = entries[slots[rows] > left[rows]]
+        elif kind.fit is not None and kind.fit.closed_to_job:
+            needed = entries[[row in kind.fit.closed_to_job for row in rows.tolist()]]
+        else:
+            continue
+        if len(needed) and (node := state.node_at[table.rows[needed[0]]]) is not None:
+            hold = table.holds[table.of[needed[0]]]
+            return messages.NODE_HELD(node=node.name, **_facts(hold, demand.job.namespace, supply.cache.clock()))
+    return None
+
+
+def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
+    """Return a refusal with its holder, if admission or a capability refused a job that the bound pods leave enough."""
+    if refusal.holder and (known := cache.withheld.table().of_job.get(refusal.holder)) is not None:
+        return messages.QUEUE_HELD(queue=job.queue_name, **_facts(known, job.namespace, cache.clock()))
+    if refusal.message not in (messages.OVER_CAPABILITY, messages.CLUSTER_HELD):
+        return refusal
+    table, is_of_queue = cache.withheld.table(), refusal.message is messages.OVER_CAPABILITY
+    hold = table.first_in.get(job.queue_name) if is_of_queue else table.admitted
+    is_known = hold is not None and hold.job is not job
+    facts = _facts(hold, job.namespace, cache.clock()) if hold and is_known else held_for_admitted().facts
+    return messages.QUEUE_HELD(queue=refusal.facts["queue"], **facts) if is_of_queue else messages.CLUSTER_HELD(**facts)
+
+
+def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:
+    """Return the facts of a hold, for a message to a namespace."""
+    holder = "a pod" if hold.job is None else as_holder(hold.job, namespace)
+    return {"holder": holder, "purpose": hold.purpose, "until": until_text(hold.until, now)}

@@ -1,0 +1,118 @@
+"""Why a job would not fit the nodes even if they were empty."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.framework.reporting.filters import refused_by_filters
+from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES
+from vcsched.model.amounts.resources import dearest_first, human, in_order
+from vcsched.model.rules.taints import UNSCHEDULABLE
+from vcsched.model.status import HOLDING
+from vcsched.model.waiting import messages
+
+if TYPE_CHECKING:
+    from vcsched.columns.table import BoolArray
+    from vcsched.framework.reporting.supply import JobDemand, PodKind, Supply
+    from vcsched.kube.objects import Taint
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+
+_USABLE: Final = " that it can use"
+
+
+def misfit(supply: Supply, demand: JobDemand) -> Why | None:
+    """Return why no node at all could take one of the needed pods, or None."""
+    if not supply.state.nodes_by_name:
+        return messages.NO_NODE()
+    usage = supply.cache.usage
+    if missing := [name for name, amount in demand.needs.amounts.items() if amount and not usage.total(name)]:
+        return messages.NOT_OFFERED(resources=", ".join(missing))
+    for kind in demand.kinds:
+        if not kind.reach.slots:
+            return _unreachable(supply, demand.job, kind.task)
+        if kind.is_narrowed and not _capacity(supply, kind):
+            return refused_by_filters(demand.job, kind.fit)
+    return None
+
+
+def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
+    """Return why the nodes could not take all needed pods together, or None."""
+    job, needs = demand.job, demand.needs
+    advice = "use fewer shards, or add nodes that hash to this one" if supply.cache.options.shard else "add nodes"
+    for name in dearest_first(needs.amounts):
+        if needs.amounts[name] > (total := supply.total(demand.nodes, name)):
+            return messages.CLUSTER_TOO_SMALL(
+                usable=_USABLE if total < supply.cache.usage.total(name) else "",
+                resource=name,
+                total=human(name, total),
+                others=_others(supply, job, demand.kinds[0].task) if demand.kinds else "",
+                who=needs.who,
+                needs=human(name, needs.amounts[name]),
+                advice=advice,
+            )
+    for kind in demand.kinds:
+        pods = kind.count + (0 if job.is_all_pending() or job.has_started() else _placed_like(job, kind))
+        if (fitting := _capacity(supply, kind)) < pods:
+            others = _others(supply, job, kind.task)
+            return messages.TOO_FEW_NODES(fitting=int(fitting), pods=pods, others=others, advice=advice)
+    return None
+
+
+def _capacity(supply: Supply, kind: PodKind) -> float:
+    """Return how many such pods their nodes take when empty."""
+    if kind.is_narrowed:
+        return float(kind.nodes.slots(supply.allocatable(), kind.task.request).sum())
+    return float(kind.reach.slots)
+
+
+def _placed_like(job: Job, kind: PodKind) -> int:
+    placed = [task for task in job.tasks.values() if task.status in HOLDING and task.request is kind.task.request]
+    return sum([1 for task in placed if task.node is not None and kind.nodes.mask[task.node.row]])
+
+
+def _unreachable(supply: Supply, job: Job, task: Task) -> Why:
+    """Return what keeps a pod off every node: its selector, its size, a taint, or its queue's node groups."""
+    pools = supply.usable.pools()
+    selected = pools.selected(task.form, None)
+    if not selected.any():
+        spec = task.pod.spec
+        labels = ", ".join([f"{key}={value}" for key, value in spec.node_selector.items()])
+        rules = [f"node selector {labels}"] if labels else []
+        rules += ["node affinity"] if spec.affinity is not None and spec.affinity.node_affinity is not None else []
+        return messages.NO_MATCH(rule=" and ".join(rules))
+    if (taint := pools.main_taint(task.form, supply.usable.groups_of(job))) is not None:
+        return messages.OUT_OF_SERVICE() if _is_of_state(taint) else messages.TAINTED(taint=_text(taint))
+    return _too_large(supply, task, selected) or messages.NO_NODE_GROUP(queue=job.queue_name)
+
+
+def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
+    asked, fits = task.request.by_name, selected.copy()
+    usable = "" if selected.sum() == len(supply.state.nodes_by_name) else _USABLE
+    for name in dearest_first(asked):
+        offered = supply.allocatable()[supply.state.space.index[name]]
+        fits &= offered >= asked[name]
+        if asked[name] > (most := float(offered[selected].max())):
+            needs = human(name, asked[name])
+            return messages.TOO_LARGE(pod=task.name, resource=name, needs=needs, usable=usable, most=human(name, most))
+    needs = ", ".join(
+        [f"{name} {human(name, asked[name])}" for name in in_order(asked) if asked[name] and name != PODS]
+    )
+    return None if fits.any() else messages.TOO_LARGE_TOGETHER(pod=task.name, needs=needs, usable=usable)
+
+
+def _others(supply: Supply, job: Job, task: Task) -> str:
+    """Return a clause about the worker nodes that only a taint keeps a pod from, or ""."""
+    taint = supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
+    if taint is None or taint.key == TAINT_CONTROL_PLANE:
+        return ""
+    return " (others are cordoned or not ready)" if _is_of_state(taint) else f" (others have the taint {_text(taint)})"
+
+
+def _is_of_state(taint: Taint) -> bool:
+    return taint.key == UNSCHEDULABLE.key or taint.key in TAINTS_OF_DOWN_NODES
+
+
+def _text(taint: Taint) -> str:
+    return f"{taint.key}={taint.value}" if taint.value else taint.key

@@ -1,0 +1,45 @@
+"""What a waiting job needs in order to start, or to grow."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from vcsched.kube.keys import PODS
+from vcsched.model import readiness
+
+if TYPE_CHECKING:
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+
+
+@dataclass(slots=True)
+class Needs:
+    """The resources that a job needs. `who` is the subject for sentences, such as "this gang"."""
+
+    who: str
+    amounts: dict[str, float]
+
+
+def needed_tasks(job: Job) -> list[Task]:
+    """Return the pending pods that a job lacks for its minimum, or else one more. Gated pods are taken last."""
+    tasks = list(job.pending.values())
+    if job.gated_count:
+        tasks.sort(key=lambda task: task.gated)
+    return tasks[: max(1, job.min_available - readiness.ready(job.counts))]
+
+
+def needs_of(job: Job) -> Needs:
+    """Return what a job needs: `minResources` before admission, otherwise the requests of its `needed_tasks`."""
+    who = "one more pod" if job.has_started() else "this gang" if job.min_available > 1 else "this pod"
+    if job.pending_phase and job.min_resources:
+        return Needs(who, {name: amount for name, amount in job.min_resources.items() if name != PODS})
+    amounts: dict[str, float] = {}
+    requests: dict[Request, int] = {}
+    for task in needed_tasks(job):
+        requests[task.request] = requests.get(task.request, 0) + 1
+    for request, pods in requests.items():
+        for name, amount in request.by_name.items():
+            if amount and name != PODS:
+                amounts[name] = amounts.get(name, 0.0) + amount * pods
+    return Needs(who, amounts)

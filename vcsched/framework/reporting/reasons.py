@@ -1,0 +1,187 @@
+"""Why a job waits. Conditions, events, metrics and all answers get that from `Diagnoser.diagnose`.
+
+A refusal names whichever check failed first, and a blocked job keeps it while the cluster changes. So capabilities,
+free resources and holds are judged again from the current state, for the whole gang. The order of causes is:
+
+    1. its objects, gates and queue state     4. a quota or capability
+    2. missing pods                           5. too few nodes, too few free resources, or a hold
+    3. a pod that no node could take          6. what a plugin or filter said at the last attempt
+"""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.devices.reporting import about_devices
+from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
+from vcsched.framework.queues.capabilities import Capabilities
+from vcsched.framework.reporting import preconditions, progress
+from vcsched.framework.reporting.capability import over_capability, would_get_a_raise
+from vcsched.framework.reporting.domains import recounted
+from vcsched.framework.reporting.filters import refused_by_filters, unmet_need
+from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
+from vcsched.framework.reporting.misfits import misfit, too_few_nodes
+from vcsched.framework.reporting.shortages import shortage
+from vcsched.framework.reporting.supply import JobDemand, Supply
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.texts import first_unfit
+from vcsched.model.waiting.words import counted, wait_text
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.conf.configuration import Configuration
+    from vcsched.framework.queues.usable import Usable
+    from vcsched.framework.reporting.borrowers import Borrowers
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.fit_errors import FitRecord
+
+OF_RESOURCES: Final = (codes.LIMIT, codes.SHARE, codes.QUOTA, codes.NO_ROOM, codes.TOPOLOGY, codes.HELD)
+"""The codes of the refusals that are judged again."""
+
+_OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
+
+
+class Diagnoser:
+    """Diagnoses jobs under one configuration, when a session closes or between sessions. `borrowers` are those of the
+    last session."""
+
+    def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
+        self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
+        self.supply = Supply(cache, usable)
+        self.capabilities = Capabilities(cache.cluster_state, configuration)
+        self.borrowers: Borrowers | None = None
+
+    def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
+        """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
+        why = self._apart_from_resources(job)
+        is_refused = job.refusal is not None or job.reserved is not None or bool(job.fit_errors)
+        if why is None and is_refused and (job.pending or (job.pending_phase and not job.is_ready())):
+            found = self._of_resources(job, is_brief)
+        else:
+            why = why or progress.awaited_by_placed(self._cache, job)
+            found = Diagnosis([] if why is None else [why])
+        if found.causes:
+            found.notes += self._pauses(job)
+        return found
+
+    def _apart_from_resources(self, job: Job) -> Why | None:
+        cache, queue, refusal = self._cache, job.queue, job.refusal
+        if (why := preconditions.flaw_of_objects(cache, job)) is not None or queue is None:
+            return why
+        if job.is_ready() and not job.pending:
+            return None
+        if why := preconditions.gated_or_closed(cache, self._compat, job, queue) or progress.nominated(cache, job):
+            return why
+        if refusal is not None and refusal.stage not in OF_RESOURCES:
+            return refusal
+        awaits_admission = refusal is not None and job.pending_phase
+        return None if awaits_admission else preconditions.incomplete(job)
+
+    def _of_resources(self, job: Job, is_brief: bool) -> Diagnosis:
+        demand = self.supply.demand_of(job)
+        task = first_unfit(job) or next(iter(job.pending.values()), None)
+        fit = None if task is None else job.fit_errors.get(task.uid)
+        limits, short = self._limits(demand), None
+        if lasting := self._flaw_of_pods(job, task, fit) or misfit(self.supply, demand):
+            found = Diagnosis([lasting, *limits])
+        elif lasting := too_few_nodes(self.supply, demand):
+            found = Diagnosis([*limits, lasting])
+        else:
+            short = shortage(self.supply, demand)
+            found = Diagnosis(self._passing_causes(demand, limits, short, fit))
+        self._add_context(found, demand, task)
+        if short is not None and not (is_brief or limits) and self.borrowers is not None and job.queue is not None:
+            name = str(short.facts["resource"])
+            found.notes += self.borrowers.notes(job.queue, name, demand.needs.amounts.get(name, 0.0))
+        if job.deferral is not None and job.deferral.holds(self._cache.clock()):
+            found.notes.append(job.deferral.note)
+        return found
+
+    def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
+        """Return what is wrong with the job's later pods, with a pod's parts of cards or with its claims, or None."""
+        placeholders = self._cache.placeholders
+        if placeholders.awaited(job)[0] and (obstacle := placeholders.obstacle(job)):
+            return messages.LATER_PODS_UNFIT(obstacle=obstacle)
+        problem = "" if task is None else self._state.shared.problem(task.form)
+        if problem and (fit is None or not fit.is_for_room):
+            return Why(codes.UNFIT, problem)
+        return unmet_need(fit)
+
+    def _limits(self, demand: JobDemand) -> list[Why]:
+        """Return the capabilities and other limits that free resources would not lift."""
+        refusal, capabilities = demand.job.refusal, self.capabilities.by_queue().get(demand.job.queue_name, [])
+        limits = [why for each in capabilities if (why := over_capability(self._cache, demand, each)) is not None]
+        if refusal is None or refusal.message is messages.OVER_CAPABILITY:
+            return limits
+        return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits
+
+    def _passing_causes(
+        self, demand: JobDemand, limits: list[Why], short: Why | None, fit: FitRecord | None
+    ) -> list[Why]:
+        """Return the causes of a job that would fit its nodes if they were empty."""
+        job, refusal = demand.job, demand.job.refusal
+        held = None if short else held_on_nodes(self.supply, demand, None if refusal is None else refusal.domain)
+        if refusal is not None and refusal.stage == codes.TOPOLOGY and not held:
+            short = recounted(self.supply, demand, refusal, lacks_nodes=short is not None)
+        elif refusal is None and not (short or held or limits):
+            short = refused_by_filters(job, fit)
+        if short and job.reserved is not None:
+            short = progress.reserved(job.reserved, self._cache.clock())
+        if short:
+            return [*limits, short]
+        if limits:
+            return [*limits, held] if held else self._with_advice(demand, limits)
+        return self._held_or_refused(job, held)
+
+    def _held_or_refused(self, job: Job, held: Why | None) -> list[Why]:
+        """Return the causes of a job for which enough is idle within its limits: a hold on nodes, and its refusal
+        unless that follows from the hold."""
+        refusal = None if job.refusal is None else held_in_sums(self._cache, job, job.refusal)
+        if held is None or refusal is None:
+            return [why for why in (held, refusal) if why is not None]
+        if refusal.message is messages.QUEUE_HELD and job.queue_name in self.capabilities.by_queue():
+            return [refusal]  # a new node would not help
+        is_separate = refusal.stage == codes.SHARE and refusal.message is not messages.SHARE_USED
+        return [held, refusal] if is_separate else [held]
+
+    def _with_advice(self, demand: JobDemand, limits: list[Why]) -> list[Why]:
+        """Return the limits of a job that fits the nodes, with the advice to raise a capability if that starts it."""
+        if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
+            return limits
+        widest = self.capabilities.by_queue()[demand.job.queue_name][-1]
+        return (
+            [messages.RAISE_CAPABILITY(**limits[0].facts)] if would_get_a_raise(self._state, demand, widest) else limits
+        )
+
+    def _add_context(self, found: Diagnosis, demand: JobDemand, task: Task | None) -> None:
+        """Add which pods and nodes the causes refer to, and what the claims of a pod have to do with them."""
+        first, later = found.causes[0], self._cache.placeholders.awaited(demand.job)[0]
+        if later and first.message is not messages.LATER_PODS_UNFIT:
+            found.scopes.append(messages.WITH_LATER_PODS(pods=counted(later, "pod")))
+        if first.stage not in (codes.UNFIT, codes.NO_ROOM, codes.UNMET):
+            return
+        if (shard := self._cache.options.shard) and first.stage != codes.UNMET:
+            found.scopes.append(messages.IN_SHARD(shard=shard))
+        is_of_filter = first.stage == codes.UNMET or first.message in _OF_FILTERS
+        excluded = next((kind.fit.excluded for kind in demand.kinds if kind.fit and kind.is_narrowed), None)
+        if excluded is not None and excluded.reasons and not is_of_filter:
+            found.notes.append(messages.EXCLUDED(reasons=" · ".join(excluded.reasons)))
+        if task is None or not task.held:
+            return
+        if (is_of_filter or excluded is not None) and (claims := about_claims(self._state, task)):
+            found.notes.append(messages.CLAIMS(claims=claims, nodes=about_their_nodes(self._state, task)))
+        if first.stage != codes.UNMET and (devices := about_devices(self._state.devices, task)):
+            found.notes.append(Why("", devices))
+
+    def _pauses(self, job: Job) -> list[Why]:
+        steady, notes = self._cache.steady(), []
+        if steady < job.pause.until < inf:
+            notes.append(messages.PAUSED(cause=job.pause.cause, wait=wait_text(job.pause.until - steady)))
+        pause = self._cache.evictor.overtaken.pause_of(job, steady)
+        if pause is not None and not self._compat.ignores_foreign_nominations:
+            notes.append(messages.OVERTAKEN(cause=pause.cause, wait=wait_text(pause.until - steady)))
+        return notes

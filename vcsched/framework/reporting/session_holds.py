@@ -1,0 +1,78 @@
+"""Reports the holds that a session's placements make: for pipelined pods and the rest of their gangs, for replacements
+of lost pods, for pods of a later stage, and for binds that wait for volumes or devices."""
+
+from __future__ import annotations
+
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.columns.journal import ALLOCATE, OPEN, PIPELINE, UNDONE
+from vcsched.model import podflags
+from vcsched.model.node import Node
+from vcsched.model.status import RELEASING
+from vcsched.model.task import Task
+from vcsched.model.waiting.hold import Hold
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+
+
+class _Place(NamedTuple):
+    task: Task
+    node: Node
+    is_pipelined: bool
+
+
+def report_holds(ssn: Session) -> None:
+    """Report the holds of a session whose actions have run, before its open statements are undone."""
+    cache = ssn.cache
+    places = [
+        _Place(op.task, op.node, op.kind == PIPELINE)
+        for op in ssn.journal
+        if op.node is not None
+        and ((op.kind == ALLOCATE and op.state == OPEN) or (op.kind == PIPELINE and op.state != UNDONE))
+    ]
+    binds = cache.binder.volume_binds.tasks() + cache.placeholders.held()
+    places += [_Place(task, task.node, False) for task in binds if task.node is not None]
+    by_job: dict[Job, list[_Place]] = {}
+    for place in places:
+        if place.task.job is not None:
+            by_job.setdefault(place.task.job, []).append(place)
+    cache.withheld.unbound = [place.task for place in places]
+    cache.withheld.report(partial(_holds, cache, by_job, set(cache.successors.expected)))
+
+
+def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: set[Job]) -> list[Hold]:
+    """Return one hold for each job. A pipelined pod holds only what terminating pods will not free for it."""
+    holds, releasing = [], cache.cluster_state.nodes.releasing.copy()
+    for job, places in by_job.items():
+        amounts = np.zeros((len(places), len(releasing)))
+        for index, (task, node, is_pipelined) in enumerate(places):
+            for column, amount in task.request.items:
+                freed = min(amount, float(releasing[column, node.row])) if is_pipelined else 0.0
+                releasing[column, node.row] -= freed
+                amounts[index, column] = amount - freed
+        awaited, until = _awaited(cache, job, places, is_replacing=job in replacing)
+        holds.append(Hold(job, f"which waits for {awaited}", until, tuple([each.node.row for each in places]), amounts))
+    return holds
+
+
+def _awaited(cache: SchedulerCache, job: Job, places: list[_Place], *, is_replacing: bool) -> tuple[str, float]:
+    """Return what a job with held nodes waits for, and until which unix time."""
+    now, steady = cache.clock(), cache.steady()
+    if is_replacing:
+        return "replacement pods", now + cache.cluster_state.replacing.get(job, inf) - steady
+    if (deadline := cache.binder.volume_binds.deadline(job.key)) is not None:
+        kinds = ["volumes"] if any(place.task.volume_claims for place in places) else []
+        kinds += ["devices"] if not kinds or any(place.task.devices is not None for place in places) else []
+        return " or ".join(kinds), now + deadline - steady
+    if all(place.task.is_placeholder and not place.is_pipelined for place in places):
+        return "its operator to create more pods", cache.placeholders.awaited(job)[1]
+    nodes = {place.node for place in places if place.is_pipelined}
+    leaving = [task for node in nodes for task in node.tasks.values() if task.status == RELEASING and not task.lingers]
+    return "pods to terminate", now + max([podflags.ends_in_s(task.pod, now) for task in leaving], default=inf)

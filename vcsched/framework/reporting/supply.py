@@ -1,0 +1,160 @@
+"""The nodes that a job could use, and what they have in all and free. Withheld resources count as free here."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from vcsched.columns.space import PODS
+from vcsched.framework.reporting.needs import needed_tasks, needs_of
+from vcsched.model import readiness
+from vcsched.search.slots import slots_in
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.framework.queues.reach import FormReach, NodePools
+    from vcsched.framework.queues.usable import Usable
+    from vcsched.model.form import Form
+    from vcsched.model.job import Job
+    from vcsched.model.task import Request, Task
+    from vcsched.model.waiting.fit_errors import FitRecord
+
+_CACHED: Final = 1_000  # node sets; all are dropped when there are more
+
+
+class UsableNodes:
+    """The nodes in `mask`, with their allocatable `total` by resource. `sources` are the masks that it was made of."""
+
+    def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
+        self.mask = mask
+        self.sources = sources  # keeps alive what the key of the cache refers to by id
+        self.total: list[float] = allocatable.sum(axis=1, where=mask).tolist()
+        self._allocatable = allocatable
+        self._offering: dict[int, int] = {}
+
+    def offering(self, column: int) -> int:
+        """Return how many of the nodes have a resource."""
+        if column not in self._offering:
+            self._offering[column] = int(np.count_nonzero(self._allocatable[column][self.mask]))
+        return self._offering[column]
+
+    def slots(self, amounts: FloatArray, request: Request) -> FloatArray:
+        """Return for each row how many such pods fit `amounts` (float64[C, n]); 0 outside of the set."""
+        return np.where(self.mask, slots_in(amounts, [item for item in request.items if item[0] != PODS]), 0.0)
+
+
+class PodKind:
+    """`count` needed pods like `task`, with equal requests and nodes. `fit` is from their last attempt, if any."""
+
+    def __init__(self, task: Task, reach: FormReach, nodes: UsableNodes, fit: FitRecord | None) -> None:
+        self.task = task
+        self.reach = reach
+        self.nodes = nodes
+        self.fit = fit
+        self.count = 0
+
+    @property
+    def is_narrowed(self) -> bool:
+        """Whether more than taints, affinity and node groups excludes nodes, such as the zone of a volume."""
+        return self.nodes.mask is not self.reach.allowed
+
+
+class JobDemand:
+    """What a job `needs`, its needed pods by kind, and the `nodes` that any of them could use."""
+
+    def __init__(self, job: Job, kinds: list[PodKind], nodes: UsableNodes) -> None:
+        self.job = job
+        self.needs = needs_of(job)
+        self.kinds = kinds
+        self.nodes = nodes
+
+
+class Supply:
+    """Cache of node sets, by the masks that they are made of, until a node changes. Free amounts and slots are cached
+    by set until the resources of any node change."""
+
+    def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
+        self.cache, self.state, self.usable = cache, cache.cluster_state, usable
+        self._pools: NodePools | None = None
+        self._sets: dict[tuple[int, ...], UsableNodes] = {}
+        self._version: tuple[int, int] = -1, -1
+        self._unused: FloatArray | None = None
+        self._free: dict[tuple[UsableNodes, int], float] = {}
+        self._fitting: dict[tuple[UsableNodes, Request], float] = {}
+
+    def demand_of(self, job: Job) -> JobDemand:
+        """Return a job's demand. Pods that do not exist yet are assumed to run on any node in service."""
+        pools = self._refresh()
+        fits = {job.tasks[uid].form: fit for uid, fit in job.fit_errors.items() if uid in job.tasks}
+        by_form: dict[Form, PodKind] = {}
+        kinds: dict[tuple[UsableNodes, Request], PodKind] = {}
+        for task in needed_tasks(job):
+            if task.form not in by_form:
+                reach, fit = pools.reach(task.form, self.usable.groups_of(job)), fits.get(task.form)
+                nodes = self._nodes(reach.allowed, None if task.volume_claims and len(job.pending) > 1 else fit)
+                by_form[task.form] = kinds.setdefault((nodes, task.request), PodKind(task, reach, nodes, fit))
+            by_form[task.form].count += 1
+        sets = list(dict.fromkeys([kind.nodes for kind in kinds.values()]))
+        if not sets or readiness.valid(job.counts) < job.min_available:
+            sets.append(self._nodes(pools.in_service, None))
+        return JobDemand(job, list(kinds.values()), sets[0] if len(sets) == 1 else self._union(sets))
+
+    def allocatable(self) -> FloatArray:
+        return self.state.nodes.alloc[:, : self.state.nodes.n]
+
+    def unused(self) -> FloatArray:
+        """Return the free amounts by resource and node row."""
+        if self._unused is None:
+            self._unused = self.cache.withheld.unused()
+        return self._unused
+
+    def total(self, nodes: UsableNodes, name: str) -> float:
+        """Return what these nodes have of a resource. A device that several nodes reach counts once."""
+        return min(nodes.total[self.state.space.index[name]], self.cache.usage.total(name))
+
+    def free(self, nodes: UsableNodes, name: str) -> float:
+        """Return what is free of a resource on these nodes."""
+        column = self.state.space.index[name]
+        if (nodes, column) not in self._free:
+            self._free[nodes, column] = float(self.unused()[column] @ nodes.mask)
+        free = self._free[nodes, column]
+        return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
+
+    def fitting(self, kind: PodKind) -> float:
+        """Return how many such pods fit the free amounts."""
+        key = kind.nodes, kind.task.request
+        if key not in self._fitting:
+            self._fitting[key] = float(kind.nodes.slots(self.unused(), kind.task.request).sum())
+        return self._fitting[key]
+
+    def _refresh(self) -> NodePools:
+        pools, version = self.usable.pools(), (self.state.room_log.position, len(self.cache.withheld.unbound))
+        if pools is not self._pools or len(self._sets) > _CACHED:
+            self._pools, self._sets, self._version = pools, {}, (-1, -1)
+        if version != self._version:
+            self._version, self._unused, self._free, self._fitting = version, None, {}, {}
+        return pools
+
+    def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:
+        """Return the allowed nodes without those that a node filter refused, and that have not changed since."""
+        excluded = fit.excluded if fit is not None else None
+        key = id(allowed), 0 if excluded is None else id(excluded.mask)
+        if key not in self._sets:
+            mask = allowed
+            changed = None if excluded is None else self.state.node_log.all_since(excluded.position)
+            if excluded is not None and changed is not None and excluded.epoch == self.state.epoch:
+                rows = np.setdiff1d(np.flatnonzero(excluded.mask & allowed[: len(excluded.mask)]), changed)
+                if len(rows):
+                    mask = allowed.copy()
+                    mask[rows] = False
+            self._sets[key] = UsableNodes(mask, self.allocatable(), (allowed, excluded))
+        found = self._sets[key]
+        return self._nodes(allowed, None) if excluded is not None and found.mask is allowed else found
+
+    def _union(self, sets: list[UsableNodes]) -> UsableNodes:
+        key = tuple([id(each) for each in sets])
+        if key not in self._sets:
+            self._sets[key] = UsableNodes(np.logical_or.reduce([each.mask for each in sets]), self.allocatable(), sets)
+        return self._sets[key]

@@ -1,0 +1,62 @@
+"""Everything that is known about why one job waits, and how it is written."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.model.waiting import codes
+
+if TYPE_CHECKING:
+    from vcsched.model.waiting.notes import Why
+
+
+class Diagnosis:
+    """`causes` must all be removed before the job starts; the most lasting one is first, and gives the code. `scopes`
+    say what they refer to, and `notes` add pauses and whatever stops an eviction. Without causes, nothing is known
+    against the job."""
+
+    __slots__ = ("causes", "notes", "scopes")
+
+    def __init__(self, causes: list[Why]) -> None:
+        self.causes = causes
+        self.scopes: list[Why] = []
+        self.notes: list[Why] = []
+
+    @property
+    def code(self) -> str:
+        return self.causes[0].stage if self.causes else ""
+
+    @property
+    def sentence(self) -> str:
+        """The text with current numbers, for answers, events and the condition of a PodGroup."""
+        return self._written(is_brief=False)
+
+    @property
+    def brief(self) -> str:
+        """The text without facts that go stale, for the conditions of pods and so for the history."""
+        return self._written(is_brief=True)
+
+    @property
+    def key(self) -> str:
+        """A value that changes when pods have to be told again."""
+        return "; ".join([part.obstacle for part in self.causes + self.scopes + self.notes if part.brief])
+
+    @property
+    def nodes_help(self) -> bool:
+        """Whether an autoscaler should add nodes."""
+        return all(cause.is_lack_of_nodes for cause in self.causes)
+
+    @property
+    def reason(self) -> str:
+        """The reason for a Kubernetes condition: that of the first cause which no node would remove, if any."""
+        return codes.as_reason(next((cause.stage for cause in self.causes if not cause.is_lack_of_nodes), self.code))
+
+    def _written(self, *, is_brief: bool) -> str:
+        text = "; also, ".join(_texts(self.causes, is_brief))
+        if not (self.scopes or self.notes):
+            return text
+        return "; ".join([": ".join([*_texts(self.scopes, is_brief), text]), *_texts(self.notes, is_brief)])
+
+
+def _texts(parts: list[Why], is_brief: bool) -> list[str]:
+    return [text for part in parts if (text := part.brief if is_brief else part.sentence)]

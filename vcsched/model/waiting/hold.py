@@ -1,0 +1,25 @@
+"""One entry of the list of holds, `cache.withheld`."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import NamedTuple
+
+from vcsched.columns.table import FloatArray
+from vcsched.model.job import Job
+
+
+class Hold(NamedTuple):
+    """Resources that are withheld for `job`, which is None for a pod of another scheduler.
+
+    `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
+    (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs above
+    `priority` ignore the hold.
+    """
+
+    job: Job | None
+    purpose: str
+    until: float = inf
+    rows: tuple[int, ...] = ()
+    amounts: FloatArray | None = None
+    priority: float = inf

@@ -1,0 +1,240 @@
+"""The wording of reasons. Each message has a code and a sentence, and a brief form if the sentence has facts that go
+stale. Calling it with its facts gives a `Why`.
+
+`who` is "this gang", "this pod" or "one more pod". `where` is "" or " on the 4 nodes that it can use". `until` is "" or
+", until about 02:05 UTC".
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from vcsched.model.waiting import codes
+from vcsched.model.waiting.notes import Message
+
+# ---------------------------------------------------------------- objects
+
+GROUP_MISSING: Final = Message(
+    codes.NO_GROUP, "PodGroup {group} does not exist; create it, or take {annotation} off the pods"
+)
+GROUP_IN_OTHER_SHARD: Final = Message(
+    codes.NO_GROUP,
+    "PodGroup {group} is not in shard {shard}, which has its pods; create it, or give it and its pods the same first "
+    "owner",
+)
+QUEUE_MISSING: Final = Message(codes.NO_QUEUE, "queue {queue} does not exist; create it or change spec.queue")
+QUEUE_NOT_OPEN: Final = Message(codes.CLOSED, "queue {queue} is {state}; open it")
+QUEUE_NOT_READY: Final = Message(codes.CLOSED, "queue {queue} is not ready: {fault}")
+NAMESPACE_ENDS: Final = Message(codes.NO_NAMESPACE, "namespace {namespace} is being deleted, and the pods with it")
+
+ALL_GATED: Final = Message(codes.GATED, "all {gated} pending pods carry scheduling gates; remove the gates to go on")
+SOME_GATED: Final = Message(
+    codes.GATED,
+    "{gated} of {pods} pods carry scheduling gates, {ungated} of the {minimum} needed do not; remove the gates to go "
+    "on",
+    "other pods of its gang carry scheduling gates; remove the gates to go on",
+)
+AT_QUEUE_GATE: Final = Message(codes.GATED, "its pods keep the queue allocation gate until queue {queue} can hold them")
+
+PODS_DELETED: Final = Message(
+    codes.INCOMPLETE,
+    "{leaving} of its pods are being deleted, and {pods} of the {minimum} it needs are left; it goes on with new ones",
+    "pods of its gang are being deleted; it goes on with new ones",
+)
+PODS_FAILED: Final = Message(
+    codes.INCOMPLETE,
+    "{pods} of {minimum} pods of the gang exist, {failed} have failed; it goes on only if they are replaced",
+    "pods of its gang have failed; it goes on only if they are replaced",
+)
+PODS_MISSING: Final = Message(
+    codes.INCOMPLETE,
+    "{pods} of {minimum} pods of {part} exist; {advice}",
+    "fewer than {minimum} pods of {part} exist; {advice}",
+)
+AWAITS_OPERATOR: Final = Message(
+    codes.LATER_STAGE, "its operator has yet to create {pods}; resources are held until {time}"
+)
+
+# ---------------------------------------------------------------- nodes, even when they are empty
+
+NO_NODE: Final = Message(codes.UNFIT, "there is no node")
+NOT_OFFERED: Final = Message(codes.UNFIT, "no node offers {resources}; add one that does")
+NO_MATCH: Final = Message(codes.UNFIT, "no node matches its {rule}")
+NO_NODE_GROUP: Final = Message(codes.UNFIT, "no node that could run it is in a node group of queue {queue}")
+TAINTED: Final = Message(codes.UNFIT, "the nodes that could run it have the taint {taint}, which it does not tolerate")
+OUT_OF_SERVICE: Final = Message(codes.UNFIT, "the nodes that could run it are cordoned or not ready")
+TOO_LARGE: Final = Message(
+    codes.UNFIT, "pod {pod} asks {resource} {needs}; the largest node{usable} has {most}: it can never start as it is"
+)
+TOO_LARGE_TOGETHER: Final = Message(
+    codes.UNFIT, "pod {pod} asks {needs}; no node{usable} has all of it: it can never start as it is"
+)
+LATER_PODS_UNFIT: Final = Message(codes.UNFIT, "{obstacle}: it can never start as it is")
+_TOO_FEW: Final = "the nodes that it can use are too few even when empty{others}: {advice}"
+TOO_FEW_NODES: Final = Message(
+    codes.UNFIT,
+    "only {fitting} of {pods} pods fit the nodes that it can use, even when empty{others}: {advice}",
+    _TOO_FEW,
+)
+CLUSTER_TOO_SMALL: Final = Message(
+    codes.UNFIT, "all nodes{usable} together have {resource} {total}{others}; {who} needs {needs}: {advice}", _TOO_FEW
+)
+
+# ---------------------------------------------------------------- free resources
+
+_SHORT: Final = "the nodes that it can use lack free {units}"
+NONE_FREE: Final = Message(codes.NO_ROOM, "no {unit} is free{where}{users}; {who} needs {needs}", _SHORT)
+TOO_FEW_FREE: Final = Message(
+    codes.NO_ROOM, "{free} of {total} {units} free{where}{users}; {who} needs {needs}", _SHORT
+)
+SCATTERED: Final = Message(
+    codes.NO_ROOM, "{free} of {total} {units} free{where}, but at most {most} on one node; {each} needs {needs}", _SHORT
+)
+PARTLY_SCATTERED: Final = Message(
+    codes.NO_ROOM,
+    "{free} of {total} {units} free{where}, but only {fitting} of {pods} pods fit: each needs {needs} on one node",
+    _SHORT,
+)
+NOT_TOGETHER: Final = Message(
+    codes.NO_ROOM, "the nodes with free {others} lack free {units}; {each} needs {resource} {needs}", _SHORT
+)
+_REFUSED: Final = "{fitting} of {pods} pods fit on {nodes}"
+_REFUSED_BRIEF: Final = "it does not fit: {reason}"
+REFUSED_OR_FULL: Final = Message(codes.NO_ROOM, _REFUSED, _REFUSED_BRIEF)
+REFUSED: Final = Message(codes.UNFIT, _REFUSED, _REFUSED_BRIEF)
+
+NO_DOMAIN: Final = Message(
+    codes.TOPOLOGY,
+    "{part}needs {needs} in one {level}; the best, {domain}, {verb} {fitting}{uncounted}{flaw}",
+    "{part}needs one {level}, and none has enough free resources{flaw}",
+)
+DOMAINS_REFUSE: Final = Message(
+    codes.TOPOLOGY,
+    "{part}does not fit in one {level}; the best is {domain}{nodes}{uncounted}{flaw}",
+    "{part}does not fit in one {level}{flaw}",
+)
+_OWN_DOMAIN: Final = "{part}does not fit in {domain}, where its other pods run"
+OWN_DOMAIN_REFUSES: Final = Message(codes.TOPOLOGY, _OWN_DOMAIN + "{nodes}{uncounted}{flaw}", _OWN_DOMAIN + "{flaw}")
+_NEEDS_OWN: Final = "{part}needs {needs} in {domain}, where its other pods run; it {verb} {fitting}"
+OWN_DOMAIN_FULL: Final = Message(codes.TOPOLOGY, _NEEDS_OWN + "{uncounted}{flaw}", _OWN_DOMAIN + "{flaw}")
+_START_AGAIN: Final = "too small even when empty: add nodes to it, or delete the job's pods to start again{flaw}"
+OWN_DOMAIN_TOO_SMALL: Final = Message(
+    codes.TOPOLOGY, f"{_NEEDS_OWN} and is {_START_AGAIN}", f"{_OWN_DOMAIN}; that is {_START_AGAIN}"
+)
+SPLIT_DOMAINS: Final = Message(
+    codes.TOPOLOGY, "{part}has pods that are not all in one {level}; delete them to start again{flaw}"
+)
+NO_DOMAIN_LABEL: Final = Message(codes.TOPOLOGY, "{part}no node has the label {label}{flaw}")
+EMPTY_DOMAINS: Final = Message(codes.TOPOLOGY, "{part}needs one {level}, and none has a node{flaw}")
+
+# ---------------------------------------------------------------- limits and shares
+
+_OVER: Final = "queue {queue} may use {usage}; {who} needs {needs}"
+_OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed"
+OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability", _OVER_BRIEF)
+RAISE_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ": raise its capability by {missing}", _OVER_BRIEF)
+CLASS_NOT_ALLOWED: Final = Message(
+    codes.LIMIT, "queue {queue} limits class {deviceClass} and has no {resource}: add it to its capability"
+)
+_AT_LIMIT: Final = "queue {queue} may use {resource} {limit}"
+OVER_DEVICE_LIMIT: Final = Message(
+    codes.LIMIT, _AT_LIMIT + ", and would use {total}", _AT_LIMIT + ", and would use more"
+)
+OVER_WITH_SHARED: Final = Message(
+    codes.LIMIT,
+    _AT_LIMIT + " and uses {used}; {shared} more are held for devices that it shares with other queues",
+    _AT_LIMIT + ", a part of which is held for devices that it shares with other queues",
+)
+NO_NEW_NODES: Final = Message(
+    codes.LIMIT, "it asks for no new node, because " + _AT_LIMIT + ", which running and other waiting pods take up"
+)
+QUOTA_FULL: Final = Message(
+    codes.QUOTA,
+    "quota {quota} of namespace {namespace} full: {usage}{holder}",
+    "quota {quota} of namespace {namespace} full: {resources}{holder}",
+)
+SHARE_USED: Final = Message(codes.SHARE, "queue {queue} has used its share")
+OVER_SHARE: Final = Message(
+    codes.SHARE,
+    "queue {queue} has its share: {resource} {used} of {share} used; {who} needs {needs}, and the rest is for other "
+    "queues",
+    SHARE_USED.sentence,
+)
+NO_WEIGHT: Final = Message(codes.SHARE, "queue {queue} has weight 0 and so no share of the cluster: give it a weight")
+_GUARANTEED: Final = "queue {queue} may use no more {units}, as the rest is guaranteed to other queues"
+REST_GUARANTEED: Final = Message(
+    codes.SHARE,
+    "queue {queue} may use {usage}, as the rest is guaranteed to {owners}; {who} needs {needs}",
+    _GUARANTEED,
+)
+ALL_GUARANTEED: Final = Message(
+    codes.SHARE,
+    "queue {queue} may use no {unit}, as all of it is guaranteed to {owners}; {who} needs {needs}",
+    _GUARANTEED,
+)
+OVER_FAIR_SHARE: Final = Message(
+    codes.PLUGIN,
+    "namespace {namespace} holds {resource} {used} in queue {queue}, and its fair share is {share}",
+    "namespace {namespace} holds its fair share of {resource} in queue {queue}",
+)
+
+# ---------------------------------------------------------------- held for other jobs
+
+_HELD: Final = "idle resources are held for {holder}, {purpose}"
+NODE_HELD: Final = Message(codes.HELD, "idle resources of node {node} are held for {holder}, {purpose}{until}", _HELD)
+CLUSTER_HELD: Final = Message(codes.HELD, _HELD + "{until}", _HELD)
+_QUEUE_HELD: Final = "the rest of what queue {queue} may use is held for {holder}, {purpose}"
+QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, is_of_queue=True)
+
+# ---------------------------------------------------------------- on the way to its nodes
+
+_RESERVED: Final = "nodes are reserved for it, and it starts when they are free"
+RESERVED: Final = Message(codes.RESERVED, "{nodes} reserved for it and expected to be free at {time}", _RESERVED)
+RESERVED_OVERDUE: Final = Message(codes.RESERVED, _RESERVED)
+NOMINATED: Final = Message(
+    codes.WAITS,
+    "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate",
+    "its pods are nominated; waiting for other pods to terminate",
+)
+BIND_FAILED: Final = Message(
+    codes.BIND, "pod {pod} could not be bound to node {node}: {error}", "a pod of it could not be bound: {error}"
+)
+PRE_BIND_FAILED: Final = Message(
+    codes.BIND, "pod {pod} got no {subject} on node {node}: {error}", "a pod of it got no {subject}: {error}"
+)
+NOT_ANNOUNCED: Final = Message(
+    codes.BIND,
+    "the bind of pod {pod} could not be announced on its node: {error}",
+    "a bind could not be announced on its node: {error}",
+)
+GANG_RELEASED: Final = Message(codes.BIND, "the gang could not be completed and has released its nodes")
+
+# ---------------------------------------------------------------- scopes, which precede the causes
+
+IN_SHARD: Final = Message("", "in shard {shard}, whose nodes are the only ones that this job can use")
+WITH_LATER_PODS: Final = Message("", "with {pods} that its operator creates later")
+
+# ---------------------------------------------------------------- notes, which follow them
+
+CLAIMS: Final = Message("", "{claims}{nodes}", "{claims}")
+EXCLUDED: Final = Message("", "other nodes are ruled out: {reasons}")
+BORROWED: Final = Message("", "queue {queue} is below its share, which others have borrowed: {borrowers}", "")
+RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
+PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
+OVERTAKEN: Final = Message(
+    "", "{cause}, so it evicts nothing for another {wait}", "{cause}, so it pauses its evictions"
+)
+_PATIENT: Final = "reclaim would lose work, so it waits for jobs to end"
+PATIENT: Final = Message(
+    "", "reclaim would lose {work}, so it waits for jobs to end until {time} at the latest", _PATIENT
+)
+BEYOND_OWN_SHARE: Final = Message(
+    "",
+    "reclaim would lose {work}, so it waits for jobs to end: it needs more than queue {queue} owns when all queues are "
+    "busy",
+    _PATIENT,
+)
+_TOO_YOUNG: Final = "a pod that it could evict has a minimum run time"
+TOO_YOUNG: Final = Message("", _TOO_YOUNG + " until {time} at the latest", _TOO_YOUNG)
+PROTECTED: Final = Message("", "it cannot evict {victim}: {protection}", "")
+SEARCH_WAITS: Final = Message("", "its search for victims waits behind those of other jobs", "")

@@ -1,0 +1,59 @@
+"""How reasons write counts, times, resources and the names of other jobs."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from math import ceil, inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.amounts.resources import CPU
+from vcsched.model.job_names import called, kind_and_name
+
+if TYPE_CHECKING:
+    from vcsched.model.job import Job
+
+_LAST_S: Final = datetime(9999, 1, 1, tzinfo=UTC).timestamp()
+
+
+def counted(count: int, one: str) -> str:
+    """Return "1 pod" or "2,000 pods"."""
+    return f"1 {one}" if count == 1 else f"{count:,} {one}s"
+
+
+def time_text(at: float, now: float) -> str:
+    """Return a unix time as "02:05 UTC", with its date unless that is today's."""
+    is_today = at // 86_400 == now // 86_400
+    return datetime.fromtimestamp(min(at, _LAST_S), UTC).strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
+
+
+def until_text(at: float, now: float) -> str:
+    """Return ", until about 02:05 UTC", or "" for a time that is infinite or has passed."""
+    return f", until about {time_text(at, now)}" if now < at < inf else ""
+
+
+def wait_text(seconds: float) -> str:
+    """Return "45 s" or "12 minutes", rounded up."""
+    return f"{ceil(seconds)} s" if seconds < 120 else f"{ceil(seconds / 60):,} minutes"
+
+
+def unit(resource: str) -> str:
+    """Return the name of a resource for use in a sentence, such as "GPU"."""
+    return "GPU" if resource.endswith("/gpu") else "CPU" if resource == CPU else resource
+
+
+def units(resource: str) -> str:
+    """Return the plural of `unit`."""
+    return resource if unit(resource) == resource else f"{unit(resource)}s"
+
+
+def as_holder(other: Job, namespace: str) -> str:
+    """Return `named`, but as "namespace/name", which stands out in the middle of a sentence."""
+    return called(other) if other.namespace == namespace else named(other, namespace)
+
+
+def named(other: Job, namespace: str) -> str:
+    """Return how to refer to a job in a message for a namespace. A job of another namespace is not named."""
+    if other.namespace != namespace:
+        return f"a job of queue {other.queue_name}"
+    kind, name = kind_and_name(other)
+    return f"pod {name}" if kind == "Pod" else name

@@ -150,7 +150,7 @@ class Allocate:
 
     def _tasks(self, ssn: Session, job: Job) -> Work:
         """Return the job's pending tasks that request resources and have no gate, in task order."""
-        waiting = [task for task in job.pending.values() if not (task.best_effort or task.is_held)]
+        waiting = [task for task in job.pending.values() if not (task.best_effort or task.has_foreign_gate)]
         return deque(orders.placement_order(ssn, job, waiting))
 
     def _overused(self, ssn: Session, queue: Queue, job: Job | None, turns: Turns) -> None:

@@ -77,7 +77,7 @@ class Accounting:
                 deltas = self._on_node[task.hidden][status_on_node(task)]
                 add(self.cluster_state.nodes.block, node.row, deltas[task.request], sign)
             if job is not None:
-                self._count(job, task, self._members[task.is_held][task.status], sign)
+                self._count(job, task, self._members[task.has_foreign_gate][task.status], sign)
             task.request = request
         if node is not None:
             self.cluster_state.room_log.rows.append(node.row)
@@ -212,7 +212,7 @@ class Accounting:
         self.touch(job)
 
     def _job_sums(self, job: Job, task: Task, sign: int) -> None:
-        self._count(job, task, self._members[task.is_held][task.status], float(sign))
+        self._count(job, task, self._members[task.has_foreign_gate][task.status], float(sign))
         if task.gated:
             job.gated_count += sign
 

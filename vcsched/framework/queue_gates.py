@@ -43,7 +43,7 @@ def has_opted_in(task: Task) -> bool:
 
 def waits_at_gate(job: Job) -> bool:
     """Return whether the queue allocation gate, and nothing else, holds back all pending pods of a job."""
-    return all(task.gated and not task.is_held and has_opted_in(task) for task in job.pending.values())
+    return all(task.gated and not task.has_foreign_gate and has_opted_in(task) for task in job.pending.values())
 
 
 class _Reservations(Ledger):
@@ -131,7 +131,7 @@ class QueueGates(Plugin):
         changed = self._cursor.take(ssn.cluster.job_log)
         for job in [*self._gated, *self._ungated, *ssn.jobs.values()] if changed is None else changed:
             pending = job.pending.values() if job.queue is not None else ()
-            tasks = [task for task in pending if has_opted_in(task) and not task.is_held]
+            tasks = [task for task in pending if has_opted_in(task) and not task.has_foreign_gate]
             gated = {task.uid: task for task in tasks if task.gated}
             for task in self._gated.pop(job, []):
                 if task.uid not in gated:
@@ -205,14 +205,14 @@ class QueueGates(Plugin):
                 self._retry_at = min(self._retry_at, retry_at)
                 self._refuse(job, f"the gate of pod {task.key} could not be removed: {error}")
                 return
-        free = sum(1 for task in job.pending.values() if not task.is_held) - len(tasks)
+        free = sum(1 for task in job.pending.values() if not task.has_foreign_gate) - len(tasks)
         missing = job.min_available - readiness.ready(job.counts) - readiness.waiting(job.counts) - free
         size, start = max(missing, 1), 0
         while start + size <= len(tasks):
             unit = tasks[start : start + size]
             if not start:  # later stages pass the gate with the first
                 unit += [task for task in job.pending.values() if task.is_placeholder and not self.is_reserved(task)]
-            fits = job.is_holding or self._can_hold(queue, unit, starting)  # what is held is charged already
+            fits = job.awaits_stage or self._can_hold(queue, unit, starting)  # what is held is charged already
             if not (fits or self._could_evict(job, queue, unit, starting)):
                 pods = "its next pod" if len(unit) == 1 else f"the {len(unit)} pods that it needs"
                 way_out = "wait for other jobs to end, or raise the queue's limits"

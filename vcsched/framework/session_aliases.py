@@ -88,8 +88,8 @@ class SessionAliases(Points):
         return name in self._ssn.configuration.actions
 
     def is_held(self, task: Task) -> bool:
-        """Return `task.is_held`."""
-        return task.is_held
+        """Return `task.has_foreign_gate`."""
+        return task.has_foreign_gate
 
     def record(self, task: Task, fit: FitRecord) -> None:
         """Alias of `refusals.of_task`."""

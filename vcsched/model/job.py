@@ -59,6 +59,7 @@ class Job:
 
     __slots__ = (
         "allocated_hypernode",
+        "awaits_stage",
         "bare",
         "bind_failures",
         "blocked",
@@ -75,7 +76,6 @@ class Job:
         "fit_errors",
         "gated_count",
         "invalid",
-        "is_holding",
         "is_superseded",
         "key",
         "lowered_minimum",
@@ -139,7 +139,7 @@ class Job:
         self.lowered_minimum = 0  # an upper bound of `min_available`, see `cache.stages.rollouts`; 0: none
         self.other_revisions: tuple[Job, ...] = ()  # of its Deployment, whose running pods count for its gang
         self.stages: Stages | None = None
-        self.is_holding = False  # a stage has nodes, and resources are held for a later one
+        self.awaits_stage = False  # a stage has nodes, and resources are held for a later one
         self.is_superseded = False  # an old revision without running pods, whose `minResources` do not count
         self.min_resources: dict[str, float] | None = None  # spec.minResources in columns' units; None: unset
         self.role_minimum: dict[str, int] = {}
@@ -183,6 +183,11 @@ class Job:
     def torn(self) -> bool:
         """Alias of `partially_bound`."""
         return self.partially_bound
+
+    @property
+    def is_holding(self) -> bool:
+        """Alias of `awaits_stage`."""
+        return self.awaits_stage
 
     @property
     def retry_at(self) -> float:
@@ -252,7 +257,7 @@ class Job:
     def precedence(self) -> float:
         """Return the priority up to which other jobs wait for a partially bound gang. All do for a later stage, which
         only takes what was held for it."""
-        return inf if self.partially_bound and self.is_holding else float(self.priority)
+        return inf if self.partially_bound and self.awaits_stage else float(self.priority)
 
     def missing_pods(self) -> int:
         """Return how many more pods have to be placed or pipelined for `min_available`."""

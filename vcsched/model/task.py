@@ -185,9 +185,14 @@ class Task:
         self.never_preempts = pod.spec.preemption_policy == "Never" or (derived is not None and derived.never_preempts)
 
     @property
-    def is_held(self) -> bool:
-        """Whether something else than the gate of its queue holds the task back (spec 04 §2.8)."""
+    def has_foreign_gate(self) -> bool:
+        """Whether a flaw, or a gate other than that of its queue, stops the task (spec 04 §2.8)."""
         return self.gated and (self.flaw != "" or self.gates != (QUEUE_ALLOCATION_GATE,))
+
+    @property
+    def is_held(self) -> bool:
+        """Alias of `has_foreign_gate`."""
+        return self.has_foreign_gate
 
     def __repr__(self) -> str:
         return f"Task({self.key})"

@@ -89,7 +89,7 @@ class Placeholders:
         self._outdate = outdate
         self._hold_s = 0.0
         self._gangs: dict[Job, StagedGang] = {}
-        self._holding: dict[Job, StagedGang] = {}  # those with `Job.is_holding`
+        self._holding: dict[Job, StagedGang] = {}  # those with `Job.awaits_stage`
         self._sequences: dict[Job, Hashable] = {}  # gangs with stages in sequence, and `_surroundings` at their update
         self._count = 0
 
@@ -164,7 +164,7 @@ class Placeholders:
             self._release(job, gang)
 
     def _release(self, job: Job, gang: StagedGang) -> None:
-        job.is_holding = False
+        job.awaits_stage = False
         self._holding.pop(job, None)
         self._sequences.pop(job, None)
         self._remove(gang, list(gang.placeholders))
@@ -176,11 +176,11 @@ class Placeholders:
         forecast = forecast if self._hold_s else None
         self._sequences.pop(job, None)
         gang.until = self._time_limit(gang, live)
-        job.is_holding = forecast is not None and self._cache.clock() < gang.until < inf
+        job.awaits_stage = forecast is not None and self._cache.clock() < gang.until < inf
         if forecast is None:
             gang.warning = ""
             self._remove(gang, list(gang.placeholders))
-        elif is_waiting or job.is_holding:
+        elif is_waiting or job.awaits_stage:
             try:
                 self._replace(job, gang, forecast, live)
                 gang.warning = ""
@@ -188,7 +188,7 @@ class Placeholders:
                 self.give_up(job, str(cause))
         elif gang.placeholders:
             self.give_up(job, f"{len(gang.placeholders):,} of them have not come in {self._hold_s:.0f} s")
-        if job.is_holding:
+        if job.awaits_stage:
             self._holding[job] = gang
         else:
             self._holding.pop(job, None)
@@ -202,18 +202,18 @@ class Placeholders:
         return max((start.timestamp() if start else gang.bound_at for start in starts), default=inf) + self._hold_s
 
     def _replace(self, job: Job, gang: StagedGang, forecast: Forecast, live: list[Task]) -> None:
-        cache, is_holding = self._cache, job.is_holding
+        cache, awaits_stage = self._cache, job.awaits_stage
         if forecast.most > MOST_IN_GANG:
             raise Unforeseeable(f"they are more than {MOST_IN_GANG:,}")
         # An unprepared pod keeps its placeholder for as long as that holds something.
-        present = [task for task in live if not (is_holding and _is_unprepared(task))]
+        present = [task for task in live if not (awaits_stage and _is_unprepared(task))]
         slots = dict.fromkeys(forecast.slots(present))
         gang.obstacle = forecast.obstacle
         if self._count + len(slots) - len(gang.placeholders) > MOST_IN_ALL:
             raise Unforeseeable(f"all gangs together await more than {MOST_IN_ALL:,} pods")
         # Stages that follow a pending one are placed again with it, or they might be in its way.
         pending = {task.role for task in present if task.status == PENDING}
-        holds = {slot: is_holding and pending.isdisjoint(slot.role.after) for slot in gang.placeholders}
+        holds = {slot: awaits_stage and pending.isdisjoint(slot.role.after) for slot in gang.placeholders}
         self._remove(gang, [slot for slot, task in gang.placeholders.items() if not self._stands(task, holds[slot])])
         replaced = {slot: task for slot, task in gang.placeholders.items() if slot not in slots}
         self._remove(gang, list(replaced))
@@ -233,11 +233,11 @@ class Placeholders:
                 cache.accounting.place(task, BOUND, task.node)
                 cache.accounting.touch(job)
 
-    def _stands(self, task: Task, is_holding: bool) -> bool:
+    def _stands(self, task: Task, awaits_stage: bool) -> bool:
         """Return whether a placeholder can stay as it is. It loses its node when the gang's hold has ended."""
         if task.status == RELEASING or not task.is_placeholder or task.uid not in self._cache.cluster_state.tasks:
             return False
-        return task.status == PENDING or (is_holding and task.node is not None)
+        return task.status == PENDING or (awaits_stage and task.node is not None)
 
     def _remove(self, gang: StagedGang, slots: list[Slot]) -> None:
         state = self._cache.cluster_state

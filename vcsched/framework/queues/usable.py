@@ -281,7 +281,7 @@ def _by_form(job: Job) -> tuple[dict[Form, int], dict[Form, int]]:
     free: dict[Form, int] = {}
     held: dict[Form, int] = {}
     for task in job.pending.values():
-        counts = held if task.gated and task.is_held else free
+        counts = held if task.gated and task.has_foreign_gate else free
         counts[task.form] = counts.get(task.form, 0) + 1
     return free, held
 

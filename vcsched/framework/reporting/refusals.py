@@ -75,7 +75,9 @@ class Refusals:
     def by_overuse(self, job: Job) -> None:
         """Record that a job was not tried because its queue is overused."""
         job.forget_reasons()
-        self.by_share(job, next(task for task in job.pending.values() if not (task.best_effort or task.is_held)))
+        self.by_share(
+            job, next(task for task in job.pending.values() if not (task.best_effort or task.has_foreign_gate))
+        )
 
     def by_fault(self, job: Job, error: BaseException) -> None:
         """Record that a plugin raised an error about a job. This replaces the job's other reasons."""

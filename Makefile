@@ -11,6 +11,8 @@ READY := $(VENV)/.ready
 NO_CLUSTER := not controlplane and not operators and not fuzz
 PYTEST := $(BIN)/pytest -n 2 --dist worksteal
 test test-slow test-all lowest compiled: export PYTHONHASHSEED ?= 1
+# numpy would start a spinning thread for each core in every process.
+test test-slow test-all lowest compiled e2e fuzz soak week week-bounds: export OPENBLAS_NUM_THREADS = 1
 
 .DEFAULT_GOAL := help
 .PHONY: help venv demo test test-slow test-all lowest lint native compiled e2e e2e-scale operators-test cluster-test page screenshots fuzz soak week week-bounds bench bench-check bench-full bench-campus bench-worlds bench-e2e docs site format clean
@@ -92,7 +94,6 @@ fuzz: $(READY) ## Run the random tests, long ones too, with a new seed; some nee
 soak: $(READY) ## Inject faults for ten minutes and check invariants (MINUTES=1 SEED=7)
 	$(BIN)/python -m tests.soak $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) $(if $(REAL),--real)
 
-week week-bounds: export OPENBLAS_NUM_THREADS = 1
 week: $(READY) ## Simulate a week of cluster life and judge it (SEEDS=3,4 CONF=sharing DAYS=2 ARGS=--examples)
 	@$(BIN)/python -m tests.week $(if $(SEEDS),--seeds="$(SEEDS)") $(if $(CONF),--conf="$(CONF)") $(if $(DAYS),--days="$(DAYS)") $(ARGS)
 

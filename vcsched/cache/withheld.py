@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
@@ -19,6 +19,12 @@ from vcsched.model.waiting.hold import Hold
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
+
+
+HoldScope = tuple[float, int]
+"""Selects the holds of at least a priority, apart from those of the job in a row of the job table."""
+
+_NO_JOB: Final = -2
 
 
 class HoldTable:
@@ -37,13 +43,16 @@ class HoldTable:
         self.first_in = {hold.job.queue_name: hold for hold in reversed(holds) if hold.job and hold.priority == inf}
         self.admitted = next((hold for hold in holds if not hold.rows), None)
 
-    def against(self, job: Job) -> IntArray:
-        """Return the entries that a job must respect."""
-        return np.flatnonzero((self._priorities >= job.priority) & (self._jobs != job.row))
+    def scope_of(self, job: Job) -> HoldScope:
+        """Return the holds that a job must respect."""
+        return float(job.priority), job.row if job.key in self.of_job else _NO_JOB
 
-    def without(self, free: FloatArray, entries: IntArray) -> FloatArray:
-        """Return what these entries leave of free amounts (float64[C, n])."""
-        left = free.copy()
+    def entries(self, scope: HoldScope) -> IntArray:
+        return ((self._priorities >= scope[0]) & (self._jobs != scope[1])).nonzero()[0]
+
+    def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
+        """Return what some holds leave of free amounts (float64[C, n])."""
+        left, entries = free.copy(), self.entries(scope)
         np.subtract.at(left.T, self.rows[entries], self.amounts[entries])
         return np.maximum(left, 0.0)
 
@@ -58,6 +67,7 @@ class Withheld:
         self._table: HoldTable | None = None
         self._layout = -1, -1
         self.unbound: list[Task] = []
+        self.version = 0
 
     def begin(self) -> None:
         """Start a session."""
@@ -67,7 +77,7 @@ class Withheld:
     def report(self, source: Callable[[], list[Hold]]) -> None:
         """Add a function that returns holds. It may be called after the session has ended."""
         self._sources.append(source)
-        self._table = None
+        self._table, self.version = None, self.version + 1
 
     def table(self) -> HoldTable:
         """Return all holds."""
@@ -91,5 +101,4 @@ class Withheld:
 
     def available(self) -> FloatArray:
         """Return the part of `unused` that is not withheld."""
-        table = self.table()
-        return table.without(self.unused(), np.arange(len(table.rows)))
+        return self.table().without(self.unused(), (-inf, _NO_JOB))

@@ -7,26 +7,26 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.framework.reporting.supply import Slots
 from vcsched.model.waiting import codes, messages
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
-    from vcsched.columns.table import FloatArray
     from vcsched.framework.reporting.supply import JobDemand, Supply
     from vcsched.model.waiting.notes import DomainNeed, Why
 
 
-def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: FloatArray) -> tuple[str, FloatArray]:
-    """Return the label of the allowed domain with the most slots, and the slots by row with 0 outside of it."""
+def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -> tuple[str, Slots]:
+    """Return the label of the allowed domain with the most slots, and its slots. Without a need, all count."""
     if need is None:
         return "", slots
-    tree, inside = state.domains.tree(need.tree), np.zeros(len(slots))
+    tree, inside = state.domains.tree(need.tree), np.zeros(len(slots.by_row))
     allowed = np.flatnonzero(tree.within(need.tier, is_exact=need.is_exact) & (tree.sizes > 0))
     if not len(allowed):
-        return "", inside
-    best = tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -tree.sums(slots)[allowed]))[0]])]
-    inside[best.rows] = slots[best.rows]
-    return best.label, inside
+        return "", Slots(inside, 0.0)
+    best = tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -tree.sums(slots.by_row)[allowed]))[0]])]
+    inside[best.rows] = slots.by_row[best.rows]
+    return best.label, Slots(inside, float(inside.sum()))
 
 
 def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
@@ -34,8 +34,8 @@ def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool)
     `lacks_nodes`, because they cannot choose the domain of a new node."""
     if why.domain is not None and len(demand.kinds) == 1:
         kind = demand.kinds[0]
-        label, slots = in_best_domain(supply.state, why.domain, kind.nodes.slots(supply.unused(), kind.task.request))
-        if label and slots.sum() < kind.count:
-            why = messages.NO_DOMAIN(**why.facts | {"domain": label, "fitting": int(slots.sum()), "uncounted": ""})
+        label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))
+        if label and slots.total < kind.count:
+            why = messages.NO_DOMAIN(**why.facts | {"domain": label, "fitting": int(slots.total), "uncounted": ""})
     is_unplaced = why.message in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
     return replace(why, stage=codes.NO_ROOM) if lacks_nodes and is_unplaced else why

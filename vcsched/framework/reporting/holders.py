@@ -21,15 +21,14 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
     """Return a hold on a node that the job needs, or None. It needs the node if its pods fit only without holds, or if
     filters refuse the other nodes."""
     table, state = supply.cache.withheld.table(), supply.state
-    if not len(table.rows) or not len(entries := table.against(demand.job)):
+    scope = table.scope_of(demand.job)
+    if not len(table.rows) or not len(entries := table.entries(scope)):
         return None
-    unused, rows = supply.unused(), table.rows[entries]
-    available = table.without(unused, entries)
+    rows = table.rows[entries]
     for kind in demand.kinds:
-        slots = in_best_domain(state, domain, kind.nodes.slots(unused, kind.task.request))[1]
-        left = kind.nodes.slots(available, kind.task.request)
-        if slots.sum() >= kind.count > in_best_domain(state, domain, left)[1].sum():
-            needed = entries[slots[rows] > left[rows]]
+        slots, left = in_best_domain(state, domain, supply.slots(kind))[1], supply.slots(kind, scope)
+        if slots.total >= kind.count > in_best_domain(state, domain, left)[1].total:
+            needed = entries[slots.by_row[rows] > left.by_row[rows]]
         elif kind.fit is not None and kind.fit.closed_to_job:
             needed = entries[[row in kind.fit.closed_to_job for row in rows.tolist()]]
         else:

@@ -16,30 +16,39 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
 
+JOBS_PER_S: Final = 4
+"""The rate while only pods come and go, which in a full cluster they always do."""
 BATCH: Final = 100
-"""So many jobs are diagnosed every `HOLDS_S` seconds."""
+"""The most jobs of one session, and their number after a node has changed."""
 
 
 class Review:
-    """A pass over the waiting jobs, which can take several batches."""
+    """A pass over the waiting jobs, in batches that are `HOLDS_S` seconds apart."""
 
     def __init__(self) -> None:
         self._left: list[Job] = []
-        self._changes = -1
+        self._changes = self._nodes = -1
         self._is_outdated = False  # the cluster has changed since the pass began
-        self._next_at = -inf
+        self._urgent = 0  # how many jobs have yet to be diagnosed after a change of a node
+        self._last_at = -inf
 
     def advance(self, ssn: Session) -> None:
         """Diagnose the next jobs, and set a reminder for each that has another reason."""
         state = ssn.cluster_state
         if ssn.touched or self._changes != state.changes:
             self._changes, self._is_outdated = state.changes, True
-        if ssn.steady < self._next_at or not (self._left or self._is_outdated):
+        passed_s = ssn.steady - self._last_at
+        if passed_s < HOLDS_S or not (self._left or self._is_outdated):
             return
-        self._next_at = ssn.steady + HOLDS_S
         if not self._left:
             self._left, self._is_outdated = list(state.pending_jobs().values()), False
-        for _ in range(min(BATCH, len(self._left))):
+        if self._nodes != state.node_log.position:
+            next_pass = len(state.pending_jobs()) if self._is_outdated else 0
+            self._urgent = 0 if self._nodes < 0 else len(self._left) + next_pass  # the first session tries all jobs
+            self._nodes = state.node_log.position
+        count = min(len(self._left), int(min(float(BATCH), max(float(self._urgent), JOBS_PER_S * passed_s))))
+        self._last_at, self._urgent = ssn.steady, max(0, self._urgent - count)
+        for _ in range(count):
             job = self._left.pop()
             if job.verdict is not None and job.key not in ssn.touched and ssn.jobs.get(job.key) is job:
                 try:

@@ -24,7 +24,7 @@ def shortage(supply: Supply, demand: JobDemand) -> Why | None:
     short = next((name for name in names if demand.needs.amounts[name] > supply.free(demand.nodes, name)), "")
     if not short or short != names[0]:
         for kind in demand.kinds:
-            if supply.fitting(kind) < kind.count and (why := _scattered(supply, demand, kind, short)) is not None:
+            if supply.slots(kind).total < kind.count and (why := _scattered(supply, demand, kind, short)) is not None:
                 return why
     return _in_sum(supply, demand, short) if short else None
 

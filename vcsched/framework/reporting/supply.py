@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
 from vcsched.columns.space import PODS
+from vcsched.columns.table import FloatArray
 from vcsched.framework.reporting.needs import needed_tasks, needs_of
 from vcsched.model import readiness
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.columns.table import BoolArray, FloatArray
+    from vcsched.cache.withheld import HoldScope
+    from vcsched.columns.table import BoolArray
     from vcsched.framework.queues.reach import FormReach, NodePools
     from vcsched.framework.queues.usable import Usable
     from vcsched.model.form import Form
@@ -21,7 +23,12 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
     from vcsched.model.waiting.fit_errors import FitRecord
 
-_CACHED: Final = 1_000  # node sets; all are dropped when there are more
+_CACHED: Final = 200  # entries of each kind; all are dropped when there are more
+
+
+class Slots(NamedTuple):
+    by_row: FloatArray
+    total: float
 
 
 class UsableNodes:
@@ -73,16 +80,16 @@ class JobDemand:
 
 class Supply:
     """Cache of node sets, by the masks that they are made of, until a node changes. Free amounts and slots are cached
-    by set until the resources of any node change."""
+    by set until a hold or the resources of any node change."""
 
     def __init__(self, cache: SchedulerCache, usable: Usable) -> None:
         self.cache, self.state, self.usable = cache, cache.cluster_state, usable
         self._pools: NodePools | None = None
         self._sets: dict[tuple[int, ...], UsableNodes] = {}
         self._version: tuple[int, int] = -1, -1
-        self._unused: FloatArray | None = None
+        self._amounts: dict[HoldScope | None, FloatArray] = {}
         self._free: dict[tuple[UsableNodes, int], float] = {}
-        self._fitting: dict[tuple[UsableNodes, Request], float] = {}
+        self._slots: dict[tuple[UsableNodes, Request, HoldScope | None], Slots] = {}
 
     def demand_of(self, job: Job) -> JobDemand:
         """Return a job's demand. Pods that do not exist yet are assumed to run on any node in service."""
@@ -104,11 +111,14 @@ class Supply:
     def allocatable(self) -> FloatArray:
         return self.state.nodes.alloc[:, : self.state.nodes.n]
 
-    def unused(self) -> FloatArray:
-        """Return the free amounts by resource and node row."""
-        if self._unused is None:
-            self._unused = self.cache.withheld.unused()
-        return self._unused
+    def unused(self, beside: HoldScope | None = None) -> FloatArray:
+        """Return the free amounts by resource and node row, optionally without some holds."""
+        if beside not in self._amounts:
+            withheld = self.cache.withheld
+            self._amounts[beside] = (
+                withheld.unused() if beside is None else withheld.table().without(self.unused(), beside)
+            )
+        return self._amounts[beside]
 
     def total(self, nodes: UsableNodes, name: str) -> float:
         """Return what these nodes have of a resource. A device that several nodes reach counts once."""
@@ -122,19 +132,20 @@ class Supply:
         free = self._free[nodes, column]
         return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
 
-    def fitting(self, kind: PodKind) -> float:
-        """Return how many such pods fit the free amounts."""
-        key = kind.nodes, kind.task.request
-        if key not in self._fitting:
-            self._fitting[key] = float(kind.nodes.slots(self.unused(), kind.task.request).sum())
-        return self._fitting[key]
+    def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
+        """Return how many such pods fit `unused(beside)`."""
+        key = kind.nodes, kind.task.request, beside
+        if key not in self._slots:
+            by_row = kind.nodes.slots(self.unused(beside), kind.task.request)
+            self._slots[key] = Slots(by_row, float(by_row.sum()))
+        return self._slots[key]
 
     def _refresh(self) -> NodePools:
-        pools, version = self.usable.pools(), (self.state.room_log.position, len(self.cache.withheld.unbound))
+        pools, version = self.usable.pools(), (self.state.room_log.position, self.cache.withheld.version)
         if pools is not self._pools or len(self._sets) > _CACHED:
             self._pools, self._sets, self._version = pools, {}, (-1, -1)
-        if version != self._version:
-            self._version, self._unused, self._free, self._fitting = version, None, {}, {}
+        if version != self._version or len(self._slots) + len(self._amounts) > _CACHED:
+            self._version, self._amounts, self._free, self._slots = version, {}, {}, {}
         return pools
 
     def _nodes(self, allowed: BoolArray, fit: FitRecord | None) -> UsableNodes:

@@ -48,7 +48,7 @@ class HoldTable:
         return float(job.priority), job.row if job.key in self.of_job else _NO_JOB
 
     def entries(self, scope: HoldScope) -> IntArray:
-        return ((self._priorities >= scope[0]) & (self._jobs != scope[1])).nonzero()[0]
+        return np.flatnonzero((self._priorities >= scope[0]) & (self._jobs != scope[1]))
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
         """Return what some holds leave of free amounts (float64[C, n])."""
@@ -58,32 +58,37 @@ class HoldTable:
 
 
 class Withheld:
-    """The holds of the last session. They are collected when first read, and dropped when a session opens or the node
+    """The holds of the last session. They are collected when first read, and are unknown once the node
     table is laid out again. `unbound` are the tasks that occupy a node in the cluster state for the sake of a hold."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self._cluster_state = cluster_state
         self._sources: list[Callable[[], list[Hold]]] = []
+        self._reported: list[Callable[[], list[Hold]]] = []
         self._table: HoldTable | None = None
         self._layout = -1, -1
         self.unbound: list[Task] = []
         self.version = 0
 
     def begin(self) -> None:
-        """Start a session."""
-        self._sources, self._table, self.unbound = [], None, []
-        self._layout = self._cluster_state.epoch, self._cluster_state.space.width
+        """Start a session. The old holds stay until it closes, because a question may open one only to read orders."""
+        self._reported = []
 
     def report(self, source: Callable[[], list[Hold]]) -> None:
-        """Add a function that returns holds. It may be called after the session has ended."""
-        self._sources.append(source)
-        self._table, self.version = None, self.version + 1
+        """Add a function that returns holds of this session. It may be called after the session has ended."""
+        self._reported.append(source)
+
+    def publish(self, unbound: list[Task]) -> None:
+        """Replace the holds with those that the closing session has reported."""
+        self._sources, self._reported, self._table, self.unbound = self._reported, [], None, unbound
+        self._layout = self._cluster_state.epoch, self._cluster_state.space.width
+        self.version += 1
 
     def table(self) -> HoldTable:
         """Return all holds."""
         state = self._cluster_state
         if self._layout != (state.epoch, state.space.width):
-            self.begin()
+            return HoldTable([], state.space.width)
         if self._table is None:
             self._table = HoldTable([hold for source in self._sources for hold in source()], state.space.width)
         return self._table

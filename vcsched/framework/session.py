@@ -194,7 +194,7 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        report_holds(self)
+        unbound = report_holds(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -205,6 +205,7 @@ class Session(SessionAliases):
             self.metrics.observe_plugin(opening.plugin, "OnSessionClose", time.perf_counter() - began)
         try:
             self.admitted_jobs.update(self)
+            cache.withheld.publish(unbound)
             statuses.write_statuses(self)
             self._queue_statuses.write(self)
             self.metrics.observe_tasks("Assumed", self.assumed, self.now)

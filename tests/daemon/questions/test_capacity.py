@@ -1,10 +1,14 @@
 """Neither held resources nor those of a dead node are shown as free."""
 
+from functools import partial
+
 import pytest
 
 from tests.plugins.test_reservation import cluster, end
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.node_map import nodes
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
 
 
 def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():
@@ -22,6 +26,19 @@ def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():
     world.session(2)
     assert world.bound("large") == 1
     assert capacity(world.cache, world.scheduler, {}).groups[0].held["cpu"] == "0"
+
+
+def test_the_list_of_jobs_names_the_hold_as_explain_does():
+    world = cluster()
+    end(world, "short")
+    world.gang("small", cpu=1, phase="Inqueue")
+    world.session()
+
+    listed = Branch(partial(listing, world.cache, world.scheduler, {})).answer(60.0)["jobs"]
+
+    assert [job["why"] for job in listed if job["name"] == "small"] == [
+        {"stage": "held", "sentence": world.why("small")}
+    ]
 
 
 @pytest.mark.parametrize(

@@ -28,8 +28,9 @@ class _Place(NamedTuple):
     is_pipelined: bool
 
 
-def report_holds(ssn: Session) -> None:
-    """Report the holds of a session whose actions have run, before its open statements are undone."""
+def report_holds(ssn: Session) -> list[Task]:
+    """Report the holds of a session whose actions have run, before its open statements are undone. Returns their
+    tasks."""
     cache = ssn.cache
     places = [
         _Place(op.task, op.node, op.kind == PIPELINE)
@@ -43,8 +44,8 @@ def report_holds(ssn: Session) -> None:
     for place in places:
         if place.task.job is not None:
             by_job.setdefault(place.task.job, []).append(place)
-    cache.withheld.unbound = [place.task for place in places]
     cache.withheld.report(partial(_holds, cache, by_job, set(cache.successors.expected)))
+    return [place.task for place in places]
 
 
 def _holds(cache: SchedulerCache, by_job: dict[Job, list[_Place]], replacing: set[Job]) -> list[Hold]:

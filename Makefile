@@ -45,7 +45,7 @@ lowest: ## Run tests with each dependency at its lower bound, in build/lowest (T
 	$(PYTHON) -m venv --clear build/lowest
 	$(PYTHON) tests/lowest.py > build/lowest/constraints.txt
 	build/lowest/bin/pip install --quiet --disable-pip-version-check --no-compile -c build/lowest/constraints.txt \
-		--editable . pytest pytest-xdist pytest-timeout hypothesis psutil griffe 'setuptools>=77' # not the linters, which need newer ones
+		--editable . pytest pytest-xdist pytest-timeout hypothesis psutil griffe mkdocs 'setuptools>=77' # not the linters, which need newer ones
 	build/lowest/bin/pytest --ignore tests/page -m "$(NO_CLUSTER) and not browser" $(or $(TESTS),-n 2)
 
 lint: $(READY) ## Check style, types and the layers of imports

@@ -57,7 +57,7 @@ class Gpus(Need):
     """Whole GPUs of a device plugin."""
 
     name = "gpu"
-    reason_words = (keys.NVIDIA_GPU,)
+    reason_words = (keys.NVIDIA_GPU, "GPUs free")
 
     def quota(self, units: int) -> Amounts:
         return {keys.NVIDIA_GPU: units}
@@ -184,7 +184,7 @@ class ExtendedResource(Devices):
     """Pods request `nvidia.com/gpu`, which a device class backs."""
 
     name = "dra-extended"
-    reason_words = (keys.NVIDIA_GPU, *Devices.reason_words)
+    reason_words = (keys.NVIDIA_GPU, "GPUs free", *Devices.reason_words)
 
     def quota(self, units: int) -> Amounts:
         return {keys.NVIDIA_GPU: units}

@@ -27,7 +27,7 @@ from vcsched.framework.reporting import statuses
 from vcsched.framework.reporting.conditions import Conditions
 from vcsched.framework.reporting.notices import Reminders
 from vcsched.framework.reporting.refusals import Refusals
-from vcsched.framework.reporting.session_holds import report_holds
+from vcsched.framework.reporting.session_holds import report_placements
 from vcsched.framework.search_budget import SearchBudget
 from vcsched.framework.session_aliases import SessionAliases
 from vcsched.framework.statement import Ledgers, Statement, dismiss_expected, settle
@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Task
     from vcsched.model.waiting.blocked import RetryCondition, RetryHint
+    from vcsched.model.waiting.hold import Hold
     from vcsched.search.rules import Ask
     from vcsched.search.search import NodeSearch
 
@@ -194,7 +195,7 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
-        unbound = report_holds(self)
+        unbound = report_placements(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):
             began = time.perf_counter()
@@ -388,6 +389,10 @@ class Session(SessionAliases):
         self.cache.outbox.send(
             Event(about=reference_of(job), type=str(kind), reason=str(reason), message=printable(str(message)))
         )
+
+    def report_holds(self, source: Callable[[], list[Hold]]) -> None:
+        """Report what a plugin withholds in this session, for reasons. `source` may be called after the session."""
+        self.cache.withheld.report(source)
 
     def reconsider(self, job: Job) -> None:
         """Note that a plugin's answers about a job have changed: unblock it, and invalidate what is cached about it."""

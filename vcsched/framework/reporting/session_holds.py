@@ -28,7 +28,7 @@ class _Place(NamedTuple):
     is_pipelined: bool
 
 
-def report_holds(ssn: Session) -> list[Task]:
+def report_placements(ssn: Session) -> list[Task]:
     """Report the holds of a session whose actions have run, before its open statements are undone. Returns their
     tasks."""
     cache = ssn.cache

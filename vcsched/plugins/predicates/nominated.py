@@ -42,7 +42,7 @@ class NominatedFilter:
                 amounts = np.array([[nomination.request.get(name) for name in ssn.space.names]])
                 holds.append(Hold(None, _PURPOSE, ssn.now + left_s, (node.row,), amounts, float(nomination.priority)))
         if self._held:
-            ssn.cache.withheld.report(holds.copy)
+            ssn.report_holds(holds.copy)
             ssn.predicate.add(plugin, vector=self.refuse, reads="job", version=self.version)
 
     def version(self, ask: Ask) -> Hashable:

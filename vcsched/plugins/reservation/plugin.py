@@ -121,7 +121,7 @@ class Reservation(Plugin):
         """Renew the reservations whose expected time has passed, and reserve for jobs that have waited too long."""
         has_ended = self._upkeep.finish()
         self._selection.look(at_once=has_ended)
-        ssn.cache.withheld.report(self._table.holds)
+        ssn.report_holds(self._table.holds)
 
 
 def _as_duration(seconds: float) -> str:

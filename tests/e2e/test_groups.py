@@ -104,7 +104,7 @@ def test_u2_and_u5_a_gang_waits_for_its_pods_and_stays_scheduled(cluster, schedu
 
     cluster.api.delete("Pod", "g-0", cluster.default_namespace, gracePeriodSeconds="0")
     cluster.make_pods("g", 1, 3, nodeSelector={"on": "no-node"})
-    cluster.waits("g-3", "does not fit")
+    cluster.waits("g-3", "no node matches its node selector on=no-node")
     assert cluster.said("g")["status"] == "True"
 
 
@@ -143,7 +143,8 @@ def test_u8_a_full_queue_is_no_reason_for_new_nodes(cluster):
     cluster.queue("q", capability={"cpu": 2})
     cluster.make_group("g", 3, annotations={QUEUE: "q"})
     cluster.make_pods("g", 3)
-    cluster.waits("g-0", "raise its capability")
+    cluster.waits("g-0", "queue q has a capability of cpu 2")
+    cluster.wait(lambda: "raise its capability" in cluster.said("g").get("message", ""))
     assert cluster.condition("g-0")["reason"] != "Unschedulable"
 
 

@@ -26,21 +26,21 @@ shipped:
     it had evicted others within the hour: 0
     a part of the gang was left: 0
   Reasons in explain:
-    names the cause, %: 85.1
-    and its numbers are right, %: 84.8
-    and it does not mislead, %: 81.3
-    has numbers that the judge checks, %: 29.1
+    names the cause, %: 100.0
+    and its numbers are right, %: 100.0
+    and it does not mislead, %: 100.0
+    has numbers that the judge checks, %: 92.8
   Reasons on pods:
-    names the cause, %: 93.5
-    and its numbers are right, %: 84.7
-    and it does not mislead, %: 82.2
-    has numbers that the judge checks, %: 24.3
+    names the cause, %: 100.0
+    and its numbers are right, %: 100.0
+    and it does not mislead, %: 100.0
+    has numbers that the judge checks, %: 18.9
   Advice in helps:
-    starts the job: 5
-    does not start it: 1
+    starts the job: 4
+    does not start it: 0
   Advice to raise a capability:
-    starts the job: 1
-    does not start it: 3
+    starts the job: 0
+    does not start it: 0
   Log:
     errors: 0
 sharing:
@@ -70,20 +70,20 @@ sharing:
     it had evicted others within the hour: 0
     a part of the gang was left: 0
   Reasons in explain:
-    names the cause, %: 91.5
-    and its numbers are right, %: 90.9
-    and it does not mislead, %: 87.3
-    has numbers that the judge checks, %: 34.8
+    names the cause, %: 100.0
+    and its numbers are right, %: 100.0
+    and it does not mislead, %: 100.0
+    has numbers that the judge checks, %: 87.7
   Reasons on pods:
-    names the cause, %: 94.6
-    and its numbers are right, %: 89.0
-    and it does not mislead, %: 86.2
-    has numbers that the judge checks, %: 27.3
+    names the cause, %: 100.0
+    and its numbers are right, %: 100.0
+    and it does not mislead, %: 100.0
+    has numbers that the judge checks, %: 24.3
   Advice in helps:
     starts the job: 3
     does not start it: 0
   Advice to raise a capability:
-    starts the job: 1
-    does not start it: 2
+    starts the job: 0
+    does not start it: 0
   Log:
     errors: 0

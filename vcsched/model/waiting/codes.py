@@ -22,41 +22,49 @@ def _code(name: str, advice: str, *, nodes_help: bool = False) -> str:
     return name
 
 
-INVALID: Final = _code("invalid", "Correct the field that is named.")
-NO_GROUP: Final = _code("no PodGroup", "Create the PodGroup that the pods name.")
-NO_QUEUE: Final = _code("no queue", "Create the queue, or use another one.")
-NO_NAMESPACE: Final = _code("no namespace", "The namespace is being deleted. Submit the job to another one.")
-DENIED: Final = _code("queue denied", "Use another queue, or add the namespace to the Queue's `allowedNamespaces`.")
-CLOSED: Final = _code("queue closed", "Open it with `vcsched queue open`.")
-QUEUE_FAULT: Final = _code("queue fault", "Use a leaf queue, or correct the hierarchy as the reason says.")
-GATED: Final = _code("gated", "Remove the pods' scheduling gates. vcsched removes the queue allocation gate itself.")
-NO_PODS: Final = _code("no pods", "`kubectl describe` of the job shows why the API server refuses its pods.")
-POD_FAILED: Final = _code(
+INVALID: Final[str] = _code("invalid", "Correct the field that is named.")
+NO_GROUP: Final[str] = _code("no PodGroup", "Create the PodGroup that the pods name.")
+NO_QUEUE: Final[str] = _code("no queue", "Create the queue, or use another one.")
+NO_NAMESPACE: Final[str] = _code("no namespace", "The namespace is being deleted. Submit the job to another one.")
+DENIED: Final[str] = _code(
+    "queue denied", "Use another queue, or add the namespace to the Queue's `allowedNamespaces`."
+)
+CLOSED: Final[str] = _code("queue closed", "Open it with `vcsched queue open`.")
+QUEUE_FAULT: Final[str] = _code("queue fault", "Use a leaf queue, or correct the hierarchy as the reason says.")
+GATED: Final[str] = _code(
+    "gated", "Remove the pods' scheduling gates. vcsched removes the queue allocation gate itself."
+)
+NO_PODS: Final[str] = _code("no pods", "`kubectl describe` of the job shows why the API server refuses its pods.")
+POD_FAILED: Final[str] = _code(
     "pod failed",
     "Read the log of the pod that is named. A Job replaces it after a pause, a vcjob only by a policy, and nothing "
     "replaces a pod without a controller.",
 )
-INCOMPLETE: Final = _code("gang incomplete", "Fewer pods exist than the minimum. Check the events of their controller.")
-UNMET: Final = _code("unmet need", "Create or correct what the pod refers to, such as a claim.")
-UNFIT: Final = _code(
+INCOMPLETE: Final[str] = _code(
+    "gang incomplete", "Fewer pods exist than the minimum. Check the events of their controller."
+)
+UNMET: Final[str] = _code("unmet need", "Create or correct what the pod refers to, such as a claim.")
+UNFIT: Final[str] = _code(
     "does not fit", "Check the pods' requests, selectors, tolerations, affinity and volumes.", nodes_help=True
 )
-QUOTA: Final = _code("quota", "Wait for jobs of the namespace to end, or raise its ResourceQuota.")
-LIMIT: Final = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
-NO_ROOM: Final = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)
-RESERVED: Final = _code("reserved", "Wait. Nodes are being drained for this job.", nodes_help=True)
-HELD: Final = _code(
+QUOTA: Final[str] = _code("quota", "Wait for jobs of the namespace to end, or raise its ResourceQuota.")
+LIMIT: Final[str] = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
+NO_ROOM: Final[str] = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)
+RESERVED: Final[str] = _code("reserved", "Wait. Nodes are being drained for this job.", nodes_help=True)
+HELD: Final[str] = _code(
     "held",
     "Idle resources are held for another job. Wait; a job with a short stated run time can pass a reservation.",
     nodes_help=True,
 )
-SHARE: Final = _code("queue share", "Wait, or change the weights and guarantees of the queues.")
-TOPOLOGY: Final = _code("topology", "Wait until one domain has enough free resources, or make the topology preferred.")
-WAITS: Final = _code("waits", "Wait. The job starts when the pods on its nodes have terminated.", nodes_help=True)
-VOLUMES: Final = _code("volumes", "The job has its nodes. Check the provisioner or driver that it waits for.")
-LATER_STAGE: Final = _code("later stage", "Its operator creates more pods when the first are ready. Check those.")
-BIND: Final = _code("bind", "Remove the cause of the failed bind, which the reason quotes.")
-PLUGIN: Final = _code("plugin", "A plugin or extender refuses the job or has failed. See the reason and the log.")
+SHARE: Final[str] = _code("queue share", "Wait, or change the weights and guarantees of the queues.")
+TOPOLOGY: Final[str] = _code(
+    "topology", "Wait until one domain has enough free resources, or make the topology preferred."
+)
+WAITS: Final[str] = _code("waits", "Wait. The job starts when the pods on its nodes have terminated.", nodes_help=True)
+VOLUMES: Final[str] = _code("volumes", "The job has its nodes. Check the provisioner or driver that it waits for.")
+LATER_STAGE: Final[str] = _code("later stage", "Its operator creates more pods when the first are ready. Check those.")
+BIND: Final[str] = _code("bind", "Remove the cause of the failed bind, which the reason quotes.")
+PLUGIN: Final[str] = _code("plugin", "A plugin or extender refuses the job or has failed. See the reason and the log.")
 
 
 def nodes_help(code: str) -> bool:

@@ -23,7 +23,7 @@ def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     """Show free and used resources by GPU type and domain.
 
     IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned or not
-    ready, and nothing on them counts as free. HELD resources are unused, but withheld for a job that does not run yet.
+    ready, and nothing on them counts as free. HELD is the part of FREE that is withheld for waiting jobs.
     """
     answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)

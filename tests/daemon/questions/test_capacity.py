@@ -1,4 +1,4 @@
-"""Neither held resources nor those of a dead node are shown as free."""
+"""Held resources are marked, and those of a dead node are not free."""
 
 from functools import partial
 
@@ -18,9 +18,9 @@ def test_the_idle_part_of_a_reserved_node_is_held_until_its_gang_starts():
 
     (group,) = capacity(world.cache, world.scheduler, {}).groups
     page = nodes(world.cache, world.scheduler, {})
-    assert group.free["cpu"] == "0"
+    assert group.free["cpu"] == group.held["cpu"]
     assert int(group.held["cpu"]) == int(group.total["cpu"]) - int(group.used["cpu"]) == sum(page["held"]) > 0
-    assert not any(page["free"])
+    assert page["free"] == page["held"]
 
     end(world, "rest")
     world.session(2)

@@ -28,12 +28,12 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
         if rule.matches(node.labels):
             groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
     alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index
-    unused, free = cache.withheld.unused(), cache.withheld.available()
+    free = cache.withheld.unused()
 
     def summed(table: Any, rows: list[int]) -> dict[str, str]:
         return {name: resources.human(name, float(table[index[name], rows].clip(min=0).sum())) for name in shown}
 
-    used, held, main = alloc - unused, unused - free, index[shown[0]]
+    used, held, main = alloc - free, free - cache.withheld.available(), index[shown[0]]
     found = []
     for (gpu_type, domain), nodes in sorted(groups.items()):
         rows = [node.row for node in nodes]

@@ -395,7 +395,7 @@ class JobList(Versioned):
 
 class NodeGroup(Answer):
     """The nodes of one GPU type in one domain. `down`: cordoned or not ready; nothing on them is free. `idle`: none of
-    the first resource is used or held. `held` is withheld for jobs that do not run yet, and not free."""
+    the first resource is used. `held`: the part of `free` that is withheld for jobs that do not run yet."""
 
     gpu_type: str
     domain: str

@@ -17,6 +17,7 @@ export async function nodes({ path, query }) {
   const rows = [...all.name.keys()].filter((row) => all.name[row].includes(text) && (!query.in || all.domain[row] === query.in));
   const open = rows.filter((row) => !all.closed[row]);
   const free = sum(open, all.free);
+  const held = sum(open, all.held);
   const most = Math.max(0, ...open.map((row) => all.free[row]));
   const chosen = detail ? all.name.indexOf(path[0]) : -1;
   const domains = grouped(all, rows);
@@ -24,7 +25,7 @@ export async function nodes({ path, query }) {
   return html`
     <h1>
       ${free
-        ? html`<b>${amount(free, all.resource)} ${free === 1 ? "is" : "are"} free</b>, at most ${number(most)} on one node.`
+        ? html`<b>${amount(free, all.resource)} ${free === 1 ? "is" : "are"} free</b>, at most ${number(most)} on one node${held ? `; ${number(held)} of that is held for waiting jobs` : ""}.`
         : html`<b>Nothing is free</b> of ${amount(sum(rows, all.has), all.resource)}.`}
     </h1>
     <div class="tools ${chosen >= 0 ? "of-list" : ""}">
@@ -75,7 +76,7 @@ export async function nodes({ path, query }) {
         <table>
           <tr><th>Each requests</th><th>pods</th><th>on</th></tr>
           ${PIECES.filter((piece) => piece <= Math.max(...all.has, 1)).map((piece) => {
-            const fits = open.map((row) => Math.floor(all.free[row] / piece)).filter(Boolean);
+            const fits = open.map((row) => Math.floor((all.free[row] - all.held[row]) / piece)).filter(Boolean);
             return html`<tr>
               <td>${amount(piece, all.resource)}</td>
               <td><b>${number(fits.reduce((a, b) => a + b, 0))}</b></td>
@@ -116,7 +117,7 @@ const about = (all, row, { resources, pods }) => html`
   <h2>${all.name[row]}</h2>
   <p class="soft">${[all.domain[row], all.kind[row], all.outage[row]].filter(Boolean).join(" · ")}</p>
   <table>
-    ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} ${all.closed[row] || all.held[row] ? "unused" : "free"}</td></tr>`)}
+    ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} ${all.closed[row] ? "unused" : "free"}</td></tr>`)}
   </table>
   <h2>${count(pods.length, "pod")}</h2>
   <ul class="pods">

@@ -126,6 +126,17 @@ def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     assert is_advised == (world.placed("job") == 2) == (not obstacle)
 
 
+def test_a_job_above_its_capability_is_told_again_once_another_takes_a_part_of_it():
+    world = cluster((0, 1))
+    world.queue("q", capability={GPU: 4})
+    submit(world, gpus=5, queue="q")
+
+    submit(world, "fits", gpus=3, queue="q")
+    wait(world)
+
+    assert "4 (3 taken)" in world.get("PodGroup", "job")["status"]["conditions"][-1]["message"]
+
+
 def test_a_pod_asks_for_nodes_within_seconds_once_the_last_node_has_gone():
     world = cluster((4, 1), (4, 1))
     submit(world, pods=2, annotations={TOPOLOGY_REQUIRED: "rack"})

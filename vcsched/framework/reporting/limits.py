@@ -32,6 +32,7 @@ def over_limit(queue: str, found: list[Excess], needs: Needs) -> Why:
         limits=", ".join([f"{e.name} {human(e.name, e.limit)}" for e in found]),
         who=needs.who,
         needs=asked if len(found) > 1 else human(found[0].name, found[0].asked),
+        beside=" beside the running pods" if any(e.taken > 0 for e in found) else "",
         missing=", ".join([f"{e.name} {human(e.name, e.missing)}" for e in found]),
     )
 

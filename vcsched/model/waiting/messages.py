@@ -130,7 +130,7 @@ EMPTY_DOMAINS: Final = Message(codes.TOPOLOGY, "{part}needs one {level}, and non
 # ---------------------------------------------------------------- limits and shares
 
 _OVER: Final = "queue {queue} may use {usage}; {who} needs {needs}"
-_OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed"
+_OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed{beside}"
 OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability", _OVER_BRIEF)
 RAISE_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ": raise its capability by {missing}", _OVER_BRIEF)
 CLASS_NOT_ALLOWED: Final = Message(

@@ -31,6 +31,7 @@ MODULES = ("framework.api", "simulator.world", "simulator.faults")
 
 # Classes that a plugin reaches through a session without importing them.
 REACHED = ("ClusterView", "Filters", "Scores", "Victims", "Order", "Statement")
+REACHED += ("SchedulerCache", "StatusWriter", "Refusals", "Why", "Needs", "FitRecord", "Deferral")
 
 # Plugins receive instances of these, so their constructors are not public.
 MADE_BY_THE_FRAMEWORK = (*REACHED, "Session", "Nodes")

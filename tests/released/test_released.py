@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from benchmarks.releases import COMMITS
+from tests.framework.test_diagnosis import cluster, submit
 from tests.harness import SessionWorld
 from tests.released.json_keys import keys
 from tests.released.surface import surface
@@ -181,3 +182,19 @@ def test_answers_keep_their_keys(sample, ask, args):
     released = keys(json.loads((HERE / "a5bf563" / sample).read_text()))
     released = {key for key in released if not key.startswith((".helps", ".ahead"))}
     assert released - keys(json.loads(json.dumps(answer))) == set()
+
+
+def test_a_plugin_reads_usage_holds_and_reasons_by_their_older_names():
+    world = cluster((0, 1))
+    world.storage_class("standard")
+    world.claim("data")
+    world.answer = lambda: None  # the provisioner does not answer
+    submit(world, "volume", gpus=8, claims=["data"])
+    submit(world, "small", gpus=8, min_resources=None)
+    cache, task = world.cache, world.task("small-0")
+
+    assert cache.holds.against(task) == ("h0", "default/volume", "volumes")
+    assert cache.holds.against(world.task("volume-0")) is None
+    assert (cache.holdings.largest_node("cpu"), cache.holdings.held("cpu").jobs) == (16_000, 2)
+    assert cache.holdings.is_offered(task.request)
+    assert task.job.fit_errors[task.uid].summary[0] == "Insufficient nvidia.com/gpu"

@@ -31,6 +31,7 @@ from vcsched.cache.lingering import LingeringPods
 from vcsched.cache.namespace_queues import NamespaceQueues
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.queue_access import QueueAccess
+from vcsched.cache.released import Holdings, IdleResourceHolds
 from vcsched.cache.shards import Shards
 from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
@@ -145,6 +146,16 @@ class SchedulerCache:
     def picture(self) -> ClusterState:
         """Alias of `cluster_state`."""
         return self.cluster_state
+
+    @property
+    def holdings(self) -> Holdings:
+        """`usage`, with the methods of 0.3.0."""
+        return Holdings(self.cluster_state)
+
+    @property
+    def holds(self) -> IdleResourceHolds:
+        """`withheld`, as 0.3.0 offered it."""
+        return IdleResourceHolds(self)
 
     def drain(self) -> bool:
         """Take in everything that has arrived. True if the cluster state changed."""

@@ -51,7 +51,7 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     since = _waiting_since(ssn, queue, tasks[0])
     until = min(until, since + wait_s, since + patience_s)
     note = messages.PATIENT(work=work, time=time_text(since + patience_s, ssn.now))
-    return Deferral(ssn.now, until, note) if until > ssn.now else None
+    return Deferral(ssn.now, until, note, since + patience_s) if until > ssn.now else None
 
 
 def _waiting_since(ssn: Session, queue: Queue, task: Task) -> float:

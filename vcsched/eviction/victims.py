@@ -69,7 +69,7 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
         return False
     known = evictor.deferral if evictor is not None else None
     if evictor is not None and (known is None or known.at != ssn.now or known.until > until):
-        evictor.deferral = Deferral(ssn.now, until, messages.TOO_YOUNG(time=time_text(until, ssn.now)))
+        evictor.deferral = Deferral(ssn.now, until, messages.TOO_YOUNG(time=time_text(until, ssn.now)), until)
     return True
 
 

@@ -32,11 +32,13 @@ Contribution = tuple[tuple[int, int, float], ...]
 
 @dataclass(frozen=True, slots=True)
 class Deferral:
-    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`."""
+    """Why a job does not evict yet, as found at the unix time `at`. It is tried again at `until`, and waits until
+    `latest` at most."""
 
     at: float
     until: float
     note: Why
+    latest: float | None = None
 
     @property
     def sentence(self) -> str:

@@ -77,7 +77,7 @@ def _reason(ssn: Session, miss: Miss) -> Why:
             return messages.EMPTY_DOMAINS(**facts)
         return messages.NO_DOMAIN_LABEL(**facts | {"part": title and f"{title} cannot start: "}, label=constraint.label)
     if miss.tried is not None:
-        facts["nodes"] = f": {miss.fit.summary}" if miss.fit is not None and miss.fit.counts else ""
+        facts["nodes"] = f": {miss.fit.summary[1]}" if miss.fit is not None and miss.fit.counts else ""
         if best is not None:
             return messages.OWN_DOMAIN_REFUSES(**facts, domain=constraint.name_of(best))
         return messages.DOMAINS_REFUSE(**facts, domain=miss.tried.label)

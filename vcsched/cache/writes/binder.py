@@ -23,7 +23,7 @@ from vcsched.kube.keys import REASON_SCHEDULER_ERROR
 from vcsched.kube.link import Bind, Wrote
 from vcsched.model.status import BINDING
 from vcsched.model.waiting import messages
-from vcsched.model.waiting.notes import Told, Why
+from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.pause import BackOff, Pause
 
 if TYPE_CHECKING:
@@ -197,7 +197,7 @@ class Binder:
             self._back_off(job)
             if job.refusal is None or is_first:
                 job.refusal = why
-        self._status_writer.mark(task, REASON_SCHEDULER_ERROR, text, told=Told(why.obstacle))
+        self._status_writer.mark(task, REASON_SCHEDULER_ERROR, text, obstacle=why.obstacle)
 
     def _back_off(self, job: Job) -> None:
         """Delay the next attempt after a refused bind: none after the first, then 2, 4, … seconds, at most a minute."""

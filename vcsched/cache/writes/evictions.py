@@ -52,6 +52,18 @@ class Refusal(NamedTuple):
     pause: Pause  # its cause is the API server's answer
     was_ready: PodCondition | None  # its condition before the first of these attempts
 
+    @property
+    def times(self) -> int:
+        return self.pause.times
+
+    @property
+    def until(self) -> float:
+        return self.pause.until
+
+    @property
+    def reason(self) -> str:
+        return self.pause.cause
+
 
 class EvictionLedger:
     """`latest` are the last evictions, oldest first; `refusals`, by pod uid, are those that failed since."""

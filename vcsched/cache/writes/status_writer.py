@@ -32,7 +32,7 @@ from vcsched.kube.printable import printable
 from vcsched.kube.workloads.groups import scheduled_condition
 from vcsched.model import podflags
 from vcsched.model.waiting import texts
-from vcsched.model.waiting.notes import Mark, Told
+from vcsched.model.waiting.notes import Mark
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
@@ -49,8 +49,6 @@ if TYPE_CHECKING:
 
 DASH = " — "
 """Stands between Volcano's text and our sentence."""
-
-_NOTHING = Told()
 
 
 def joined(text: str, sentence: str) -> str:
@@ -76,19 +74,28 @@ class StatusWriter:
         self._accounting = accounting
         self._clearing: set[str] = set()  # uids of pods whose nomination is being cleared
 
-    def mark(self, task: Task, reason: str, text: str, nominated: str = "", told: Told = _NOTHING) -> bool:
+    def mark(
+        self,
+        task: Task,
+        reason: str,
+        text: str,
+        nominated: str = "",
+        sentence: str = "",
+        obstacle: str = "",
+        event: str = "",
+    ) -> bool:
         """Write on the pod why it waits: condition PodScheduled=False and an event, if either is new.
 
-        `text` is Volcano's, and ours follows it. They are written only with a new reason or obstacle; without an
-        obstacle, with a new message. An empty nominated node does not clear one that was set.
+        `text` is Volcano's, and our `sentence` follows it, in the event the longer `event`. They are written only with
+        a new reason or obstacle; without an obstacle, with a new message. An empty nominated node clears none.
         """
-        said, obstacle = task.marked or _said_by(task), told.obstacle
+        said = task.marked or _said_by(task)
         stands = said.reason == reason and (not nominated or nominated == said.nominated)
         if stands and obstacle and said.obstacle == obstacle:
             return False
-        message = joined(text, told.brief)
+        message = joined(text, sentence)
         is_by_text = stands and (not obstacle or said.obstacle is None)
-        if is_by_text and said.text.endswith(printable(told.brief)) and not texts.is_news(said.text, message):
+        if is_by_text and said.text.endswith(printable(sentence)) and not texts.is_news(said.text, message):
             return False
         task.marked = Mark(reason, message, obstacle, nominated or said.nominated)
         if task.is_placeholder:
@@ -105,7 +112,7 @@ class StatusWriter:
             )  # fmt: skip
         )
         about = Reference("Pod", task.namespace, task.name, task.uid)
-        message = joined(text, told.sentence)
+        message = joined(text, event or sentence)
         self._outbox.send(Event(about=about, type="Warning", reason=REASON_FAILED_SCHEDULING, message=message))
         return True
 

@@ -32,4 +32,4 @@ def refused_by_filters(job: Job, fit: FitRecord | None) -> Why:
     if fitting >= pods:  # the minimum is met, so this is about the pods beyond it
         pods = readiness.valid(job.counts)
     message = messages.REFUSED_OR_FULL if fit.usable_are_full else messages.REFUSED
-    return message(fitting=fitting, pods=pods, nodes=fit.summary, reason=next(iter(fit.decisive)))
+    return message(fitting=fitting, pods=pods, reason=fit.summary[0], nodes=fit.summary[1])

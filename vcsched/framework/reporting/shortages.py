@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.framework.reporting.needs import Needs
 from vcsched.model.amounts.resources import dearest_first, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import counted, named, unit, units
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
     from vcsched.framework.reporting.supply import JobDemand, PodKind, Supply, UsableNodes
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
+
+__all__ = ["Needs", "shortage"]  # plugins of 0.3.0 find `Needs` here
 
 
 def shortage(supply: Supply, demand: JobDemand) -> Why | None:

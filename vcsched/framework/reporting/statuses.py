@@ -154,7 +154,7 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
     those that would fit, and no more pods than their queue could hold.
     """
     writer, whole = ssn.cache.status_writer, ssn.compat.whole_texts
-    told, nodes_help = Told(why.key, why.brief, why.sentence), why.nodes_help
+    told, nodes_help = Told(why.brief, why.key, why.sentence), why.nodes_help
     settled = job.verdict is not None and job.verdict.obstacle == told.obstacle
     denied = ssn.node_requests.ask(ssn, job) if nodes_help and not whole else None
     job_text = ""  # most pods have a text of their own
@@ -176,12 +176,13 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
                 continue
             if denied is not None and task.uid in denied.pods and not nominated:
                 job_text = job_text or texts.job_message(job, whole=False)
-                writer.mark(task, denied.why.reason, job_text, "", _with_note(told, denied.why))
-            elif message:
-                writer.mark(task, reason, message, nominated, Told(told.obstacle) if whole else told)
+                writer.mark(task, denied.why.reason, job_text, "", *_with_note(told, denied.why))
+            elif message and whole:
+                writer.mark(task, reason, message, nominated, obstacle=told.obstacle)
             else:
-                job_text = job_text or texts.job_message(job, whole=whole)
-                writer.mark(task, reason, job_text, nominated, told)
+                if not message:
+                    message = job_text = job_text or texts.job_message(job, whole=whole)
+                writer.mark(task, reason, message, nominated, told.brief, told.obstacle, told.sentence)
 
 
 def _with_note(told: Told, note: Why) -> Told:

@@ -60,7 +60,7 @@ class FitRecord:
         self.decisive = self.counts
         self.excluded: Excluded | None = None
         self.closed_to_job: frozenset[int] = frozenset()
-        self._summary: str | None = None
+        self._summary: tuple[str, str] | None = None
         self._text: str | None = None
 
     @property
@@ -69,11 +69,11 @@ class FitRecord:
         return any(reason.startswith(INSUFFICIENT) for reason in self.decisive)
 
     @property
-    def summary(self) -> str:
-        """The decisive reasons as `5 nodes: 3 Insufficient cpu · 2 …`."""
+    def summary(self) -> tuple[str, str]:
+        """The first decisive reason, and all of them as `5 nodes: 3 Insufficient cpu · 2 …`."""
         if self._summary is None:
             listed = " · ".join([f"{count:,} {reason}" for reason, count in self.decisive.items()])
-            self._summary = f"{self.n:,} node{'' if self.n == 1 else 's'}: {listed}"
+            self._summary = next(iter(self.decisive), ""), f"{self.n:,} node{'' if self.n == 1 else 's'}: {listed}"
         return self._summary
 
     @property

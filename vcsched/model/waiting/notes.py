@@ -9,7 +9,10 @@ from typing import NamedTuple
 
 from vcsched.model.waiting import codes
 
-LIMIT, QUOTA, SHARE = codes.LIMIT, codes.QUOTA, codes.SHARE  # where plugins of 0.3.0 find them
+# Where plugins of 0.3.0 find the codes.
+LIMIT, QUOTA, SHARE, INCOMPLETE, BIND = codes.LIMIT, codes.QUOTA, codes.SHARE, codes.INCOMPLETE, codes.BIND
+UNFIT, UNMET, NO_ROOM, TOPOLOGY = codes.UNFIT, codes.UNMET, codes.NO_ROOM, codes.TOPOLOGY
+WAITS, RESERVED, ANY = codes.WAITS, codes.RESERVED, "any"
 
 _NUMBERS = re.compile(r"\d[\d.,]*")
 
@@ -32,6 +35,9 @@ class Message:
     def __call__(self, **facts: object) -> Why:
         return Why(self.code, self.sentence.format_map(facts), self.brief.format_map(facts), message=self, facts=facts)
 
+    def __deepcopy__(self, memo: object) -> Message:
+        return self  # messages are compared by identity
+
 
 class DomainNeed(NamedTuple):
     """The domains of which a gang needs one, as the key of a tree and the arguments of `DomainTree.within`."""
@@ -47,13 +53,16 @@ class Why:
 
     `cause` identifies the obstacle within its code; by default the sentence does, without its numbers. `text` is
     Volcano's message for this case, if it has one. A built-in obstacle has the `message` and `facts` that it is made
-    of, and the message's brief form as its cause.
+    of, and the message's brief form as its cause. When only `context` changes, the PodGroup is told again, and its pods
+    are not. `remark` has no effect.
     """
 
     stage: str = ""
     sentence: str = ""
     cause: str = ""
     text: str = ""
+    context: str = ""
+    remark: str = ""
     message: Message | None = None
     facts: dict[str, object] = field(default_factory=dict)
     domain: DomainNeed | None = None  # what a gang found none of
@@ -107,10 +116,10 @@ class Said:
 
 
 class Told(NamedTuple):
-    """A diagnosis as pods get it: its key, the `brief` text for their conditions, and the `sentence` for events."""
+    """A diagnosis as pods get it: the `brief` text for their conditions, its key, and the `sentence` for events."""
 
-    obstacle: str = ""
     brief: str = ""
+    obstacle: str = ""
     sentence: str = ""
 
 

@@ -8,12 +8,16 @@ offers shuffle every pod that a budget allows to evict (`pdbStrict`).
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from itertools import islice
+from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
+from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.objects import PodDisruptionBudget
+from vcsched.model import readiness
 from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 
 if TYPE_CHECKING:
@@ -136,11 +140,12 @@ class Pdb(Plugin):
         return self.within_budgets(candidates), PERMIT
 
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        """Name a budget that allows fewer evictions than the pod's job has pods under it."""
-        pods = [victim] if victim.job is None else list(victim.job.tasks.values())
+        """Name a budget that allows fewer evictions than the job needs among the pods of the victim's job."""
+        pods = [victim] if victim.job is None else victim.job.tasks.values()
         for budget in self._budgets.of(victim):
             left = max(0, self._budgets.left(budget))
-            if left < sum([budget.covers(task) for task in pods]):
+            covered: Iterable[Task] = filter(budget.covers, pods)
+            if left < _evictions_needed(job, victim) and any(islice(covered, left, None)):
                 is_own = victim.namespace == job.namespace
                 name = f"PodDisruptionBudget {budget.obj.metadata.name}" if is_own else "a PodDisruptionBudget"
                 return f"{name} allows {f'only {left:,}' if left else 'no'} further eviction{'s' if left > 1 else ''}"
@@ -167,3 +172,12 @@ class Pdb(Plugin):
             if not too_far:
                 free.append(task)
         return free
+
+
+def _evictions_needed(job: Job, victim: Task) -> int:
+    """Return how many pods like the victim have what a job needs; all of its gang if that cannot spare so many."""
+    each, other = victim.request.by_name, victim.job
+    needed = max([ceil(amount / each[name]) for name, amount in needs_of(job).amounts.items() if each.get(name)] or [1])
+    if other is not None and readiness.ready(other.counts) - needed < other.min_available:
+        return max(needed, len(other.tasks))
+    return needed

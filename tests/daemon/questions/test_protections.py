@@ -70,6 +70,19 @@ def test_a_disruption_budget_is_named_within_the_namespace(namespace, text):
     assert world.victims() == ["old-1"]
 
 
+def test_a_disruption_budget_that_allows_enough_is_not_blamed():
+    world, pods = full(labels={"app": "old", COOLDOWN_TIME: "5m"})
+    world.disruption_budget("keep", {"app": "old"}, allowed=1)
+    scheduled = {"type": "PodScheduled", "status": "True", "lastTransitionTime": stamp_of(world.now)}
+    for pod in pods:
+        pod["status"]["conditions"] = [scheduled]
+    world.play(2)
+
+    assert "cooldown" in explained(world)
+    assert "Budget" not in explained(world)
+    assert_it_starts(world)
+
+
 def test_a_cooldown_is_named_with_its_end():
     world, pods = full(labels={COOLDOWN_TIME: "5m"})
     scheduled = {"type": "PodScheduled", "status": "True", "lastTransitionTime": stamp_of(world.now)}

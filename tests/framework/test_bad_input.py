@@ -195,7 +195,7 @@ def test_a_podgroup_of_a_queue_that_does_not_exist_hears_so_and_so_do_its_pods(w
     world.gang("lost", pods=2, cpu=1, queue="nowhere")
     world.session(3)
 
-    text = "queue nowhere does not exist; create it or change spec.queue"
+    text = "queue nowhere does not exist; create it, or submit the job to another queue"
     assert told(world, "PodGroup", "lost") == [f"2/2 tasks in gang unschedulable — {text}"]
     assert text in message(world, "lost-0")
     world.queue("nowhere")

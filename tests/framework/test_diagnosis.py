@@ -12,7 +12,7 @@ from tests.actions.situations import SHIPPED
 from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.framework.reporting.review import BATCH
 from vcsched.kube.keys import NVIDIA_GPU as GPU
-from vcsched.kube.keys import TOPOLOGY_REQUIRED
+from vcsched.kube.keys import RUNNING_ESTIMATE, TOPOLOGY_REQUIRED
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Message
@@ -20,9 +20,9 @@ from vcsched.model.waiting.notes import Message
 H100 = {"model": "h100"}
 
 
-def cluster(*used):
+def cluster(*used, conf=SHIPPED):
     """H100 nodes of 8 GPUs and 16 CPUs in one rack each, with these GPUs and CPUs in use, and an idle A100 node."""
-    world = LiveWorld(SHIPPED)
+    world = LiveWorld(conf)
     world.node("a100", cpu=16, resources={GPU: 8})
     for number, (gpus, cpu) in enumerate(used):
         world.node(f"h{number}", cpu=16, resources={GPU: 8}, labels=H100 | {"rack": f"r{number}"})
@@ -67,7 +67,7 @@ def test_the_decisive_resource_is_counted_on_the_nodes_that_the_job_can_use(used
 
     assert world.why("job") == sentence
     assert on_pod(world)[0] == "Unschedulable"
-    assert not re.search(r"\d", on_pod(world)[1])
+    assert not re.search(r"\d", world.marks()["default/job-0"].conditions[0].message)
     world.finish("old0-0")
     world.play(2)
     assert world.placed("job") == pods
@@ -107,12 +107,14 @@ def test_a_hold_is_not_named_to_a_job_that_would_not_fit_without_it():
     assert world.scheduler.diagnoser.diagnose(world.job("small")).code == "held"
 
 
-@pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks"])
+@pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks", "a guarantee"])
 def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     world = cluster((4, 1), (8 if obstacle == "full nodes" else 4, 1))
     queue = world.queue("q", capability={GPU: 2})
     world.get("Queue", "default", "")["spec"]["reclaimable"] = False
     world.show(world.get("Queue", "default", ""))
+    if obstacle == "a guarantee":
+        world.queue("owner", guarantee={GPU: 12})
     if obstacle == "a job ahead":
         submit(world, "ahead", queue="q")
     submit(world, pods=2, queue="q", annotations={TOPOLOGY_REQUIRED: "rack"} if obstacle == "racks" else {})
@@ -135,6 +137,98 @@ def test_a_job_above_its_capability_is_told_again_once_another_takes_a_part_of_i
     wait(world)
 
     assert "4 (3 taken)" in world.get("PodGroup", "job")["status"]["conditions"][-1]["message"]
+
+
+def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a_pod():
+    world = cluster((0, 1))
+    world.queue("q", capability={GPU: 2})
+    submit(world, queue="q")
+    told = world.marks()["default/job-0"]
+    assert "raise" in world.get("PodGroup", "job")["status"]["conditions"][-1]["message"]
+
+    world.priority_class("high", 10)
+    submit(world, "urgent", queue="q", priority_class="high")
+    wait(world)
+
+    assert world.get("PodGroup", "job")["status"]["conditions"][-1]["message"].endswith("that capability on its own")
+    assert world.marks()["default/job-0"] is told
+
+
+@pytest.mark.parametrize("seconds", [60, 10**9])
+def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
+    world = cluster((4, 1), (4, 1), conf=SHIPPED.replace("preempt, reclaim, ", "") + "  - name: reservation\n")
+    submit(world, "large", gpus=8, pods=2, min_resources=None)
+    wait(world)
+    queue = world.queue("q", capability={GPU: 2})
+    submit(world, queue="q", annotations={RUNNING_ESTIMATE: f"{seconds}s"})
+    is_named = "held for default/large" in world.why("job")
+
+    queue["spec"]["capability"] = {GPU: "8"}
+    world.show(queue)
+    world.play(3)
+
+    assert is_named == (not world.placed("job")) == (seconds > 60)
+
+
+def test_a_gang_that_is_held_out_of_its_only_rack_asks_for_no_node_in_another():
+    world = cluster((0, 1), (4, 1), (4, 1))
+    world.storage_class("standard")
+    world.claim("data")
+    world.answer = lambda: None  # the provisioner does not answer
+    submit(world, "volume", gpus=8, claims=["data"])
+
+    submit(world, pods=2, annotations={TOPOLOGY_REQUIRED: "rack"}, min_resources=None)
+
+    assert world.why("job").startswith("idle resources of node h0 are held for default/volume")
+    assert on_pod(world)[0] == "Held"
+
+
+def test_a_pod_that_never_fits_beside_daemons_is_told_how_much_does():
+    world = cluster((0, 1), (0, 1))
+    daemon_set = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "logs", "uid": "logs"}}
+    for node, cpu in (("h0", 3), ("h1", 2)):
+        world.pod(f"logs-{node}", node=node, cpu=cpu, owner=daemon_set)
+    world.gang("job", cpu=16, node_selector=H100)
+    world.gang("less", cpu=14, node_selector=H100)
+    world.play(2)
+
+    assert "asks cpu 16; DaemonSet pods leave at most 14 on a node" in world.why("job")
+    assert "DaemonSet" not in world.why("less")
+    world.finish("old1-0")
+    world.play(2)
+    assert (world.placed("job"), world.placed("less")) == (0, 1)
+
+
+def test_the_podgroup_of_a_failed_gang_gets_no_reason_to_wait():
+    world = cluster((0, 1))
+    submit(world, pods=2)
+
+    for name in ("job-0", "job-1"):
+        pod = world.get("Pod", name)
+        pod["status"]["phase"] = "Failed"
+        world.show(pod)
+    wait(world, 15)
+
+    conditions = world.get("PodGroup", "job")["status"]["conditions"]
+    assert [each["type"] for each in conditions if each["status"] == "True"] == ["Scheduled"]
+
+
+def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
+    world, names = cluster((8, 1)), [f"job{number}" for number in range(3 * BATCH)]
+    for name in names:
+        world.gang(name, requests={GPU: 8}, node_selector=H100, min_resources=None)
+    wait(world)
+
+    node = world.get("Node", "h0")
+    node["spec"]["unschedulable"] = True
+    world.show(node)
+    end = world.now + 2 * HOLDS_S + 4
+    while world.now < end:
+        world.now += 1
+        world.session()
+
+    marks = world.marks()
+    assert all("cordoned" in marks[f"default/{name}-0"].conditions[0].message for name in names)
 
 
 def test_a_pod_asks_for_nodes_within_seconds_once_the_last_node_has_gone():

@@ -68,7 +68,7 @@ class Backfill:
         assert job is not None
         refused = ssn.pre_predicate(task)
         if refused is not None:
-            ssn.refusals.of_task(task, everywhere(refused.reason, len(ssn.nodes)))
+            ssn.refusals.of_task(task, ssn.refusals.before_nodes(refused))
             return
         ask = ssn.search.ask(task)
         allowed = ssn.topology.nodes_for(task).rows

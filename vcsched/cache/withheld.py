@@ -5,6 +5,7 @@ Each mechanism enforces its own holds, and reports them here. Only reasons and a
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable
 from math import inf
 from typing import TYPE_CHECKING, Final
@@ -21,8 +22,8 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
 
 
-HoldScope = tuple[float, int]
-"""Selects the holds of at least a priority, apart from those of the job in a row of the job table."""
+HoldScope = tuple[float, int, float]
+"""Selects holds: their lowest priority, the table row of the job whose own do not count, and when that would end."""
 
 _NO_JOB: Final = -2
 
@@ -39,16 +40,19 @@ class HoldTable:
         self.amounts: FloatArray = np.concatenate([np.zeros((0, width)), *parts])
         self._priorities: FloatArray = np.array([hold.priority for hold in holds])[self.of]
         self._jobs: IntArray = np.array([-1 if hold.job is None else hold.job.row for hold in holds])[self.of]
+        self._due: FloatArray = np.array([hold.due for hold in holds])[self.of]
+        self._times = sorted({inf, *[hold.due for hold in holds]})
         self.of_job = {hold.job.key: hold for hold in holds if hold.job is not None and hold.rows}
         self.first_in = {hold.job.queue_name: hold for hold in reversed(holds) if hold.job and hold.priority == inf}
         self.admitted = next((hold for hold in holds if not hold.rows), None)
 
-    def scope_of(self, job: Job) -> HoldScope:
-        """Return the holds that a job must respect."""
-        return float(job.priority), job.row if job.key in self.of_job else _NO_JOB
+    def scope_of(self, job: Job, end: float) -> HoldScope:
+        """Return the holds that a job must respect if it would end at this unix time."""
+        own = job.row if job.key in self.of_job else _NO_JOB
+        return float(job.priority), own, self._times[bisect_left(self._times, end)]
 
     def entries(self, scope: HoldScope) -> IntArray:
-        return np.flatnonzero((self._priorities >= scope[0]) & (self._jobs != scope[1]))
+        return np.flatnonzero((self._priorities >= scope[0]) & (self._jobs != scope[1]) & (self._due < scope[2]))
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
         """Return what some holds leave of free amounts (float64[C, n])."""
@@ -106,4 +110,4 @@ class Withheld:
 
     def available(self) -> FloatArray:
         """Return the part of `unused` that is not withheld."""
-        return self.table().without(self.unused(), (-inf, _NO_JOB))
+        return self.table().without(self.unused(), (-inf, _NO_JOB, inf))

@@ -393,7 +393,7 @@ class Compatibility:
         "wholeTexts",
         False,
         True,
-        "Conditions and events have the first clause of Volcano's message, followed by vcsched's explanation. Pods "
+        "Conditions and events have a short form of Volcano's message, followed by vcsched's explanation. Pods "
         "are `Unschedulable` only if another node could help. With `true`, they have Volcano's whole message, and are "
         "`Unschedulable` whatever the cause.",
     )

@@ -159,3 +159,8 @@ def gates(pod: Pod) -> tuple[str, ...]:
     """The names of the gates that keep a pod from being scheduled."""
     asked = pod.spec.scheduling_gates
     return tuple([gate.name for gate in asked]) if asked else ()
+
+
+def is_daemon(pod: Pod) -> bool:
+    """Whether a pod comes with its node: that of a DaemonSet, or a static one."""
+    return any(owner.kind in ("DaemonSet", "Node") for owner in pod.metadata.owner_references)

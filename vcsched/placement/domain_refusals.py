@@ -12,7 +12,7 @@ from vcsched.model.amounts.resources import human, rank
 from vcsched.model.status import RELEASING
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryCondition, RetryHint
-from vcsched.model.waiting.fit_errors import FitRecord, everywhere
+from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.model.waiting.notes import DomainNeed, Why
 from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
@@ -48,7 +48,7 @@ def _fits_nowhere(ssn: Session, pods: EqualPods) -> FitRecord | None:
     """Return the reasons of the nodes if no node would take such a pod even when empty. They say more than a sentence
     about domains."""
     if (refused := ssn.pre_predicate(pods.ask.task)) is not None:
-        return everywhere(refused.reason, len(ssn.nodes))
+        return ssn.refusals.before_nodes(refused)
     if pods.by_domain[0]:
         return None
     table, closed = ssn.node_table, ssn.search.state(pods.ask).node.refused
@@ -82,7 +82,7 @@ def _reason(ssn: Session, miss: Miss) -> Why:
             return messages.OWN_DOMAIN_REFUSES(**facts, domain=constraint.name_of(best))
         return messages.DOMAINS_REFUSE(**facts, domain=miss.tried.label)
     fitting = demand.fitting()
-    best = best or tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -fitting[allowed]))[0]])]
+    best = best or tree.best_of(allowed, fitting)
     pods = max(demand.shapes, key=partial(_shortfall, best))
     count, has = min(pods.count, miss.wanted), int(pods.by_domain[best.index])
     if has >= count:

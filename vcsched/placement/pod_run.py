@@ -16,7 +16,7 @@ from vcsched.columns.node_set import NodeSet
 from vcsched.model import readiness
 from vcsched.model.task import Attempt
 from vcsched.model.waiting.blocked import STANDS, RetryCondition, RetryHint
-from vcsched.model.waiting.fit_errors import FitRecord, everywhere
+from vcsched.model.waiting.fit_errors import FitRecord
 from vcsched.placement.choice_log import log_choice
 from vcsched.placement.fit import free_node, may_hold
 from vcsched.placement.role_errors import RoleErrors
@@ -119,7 +119,7 @@ class PodRun:
                 continue
             if (refused := ssn.pre_predicate(task)) is not None:
                 reasons.conditions.append(ssn.blocked_jobs.shared(STANDS) if refused.stands else None)
-                self._failed(task, everywhere(refused.reason, len(ssn.nodes)), reasons)
+                self._failed(task, ssn.refusals.before_nodes(refused), reasons)
             else:
                 ask = ssn.search.ask(task)
                 if ask.shape in full or (ask.shape in pipelined and placed >= wanted and self._has_enough(job, sub)):

@@ -11,7 +11,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """The answer as a person reads it."""
     name, count = answer["queue"], answer["waiting"]["count"]
     if not answer["exists"]:
-        shown = [f"queue {name} does not exist; create it, or change spec.queue of what waits for it"]
+        shown = [f"queue {name} does not exist; create it, or submit its jobs to another queue"]
     else:
         shown = words.queue(name, answer["queueUsage"])
         shown[0] += "" if answer["isOpen"] else f"  {answer['state'] or 'without a state'}: takes no new jobs"

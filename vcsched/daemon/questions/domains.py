@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.topology.domains import HYPERNODES, TreeKey
 from vcsched.framework.topology.by_label import LabelLayouts
-from vcsched.framework.topology.topology import PLUGIN, has_network_topology
-from vcsched.model.topology.requests import ANNOTATIONS
+from vcsched.framework.topology.topology import PLUGIN, asks_for_topology, has_network_topology
 
 if TYPE_CHECKING:
     from vcsched.framework.scheduler import Scheduler
@@ -42,7 +41,7 @@ def domain_of(scheduler: Scheduler, job: Job) -> str:
         return ""
     tree, parts = network_of(scheduler), [sub.tasks.values() for sub in job.subjobs.values() if sub.topology]
     members = [list(tasks) for tasks in parts]
-    if not has_network_topology(job) and _is_annotated(job):
+    if not has_network_topology(job) and asks_for_topology(job):
         layout = LabelLayouts(scheduler.cache.cluster_state, levels_of(scheduler)).annotated(job)
         for part in layout.gang.walk() if layout is not None else ():
             if part.constraint is not None:
@@ -55,13 +54,3 @@ def domain_of(scheduler: Scheduler, job: Job) -> str:
     homes = (tree.containing(task.node.row for task in tasks if task.node is not None) for tasks in members)
     names = sorted({name_of(tree, each) for each in homes if each is not None and each is not tree.root})
     return ", ".join(names[:SHOWN]) + (f" and {len(names) - SHOWN:,} more" if len(names) > SHOWN else "")
-
-
-def asks_for_topology(job: Job) -> bool:
-    """Return whether a job has a `networkTopology` or a topology annotation."""
-    return has_network_topology(job) or _is_annotated(job)
-
-
-def _is_annotated(job: Job) -> bool:
-    objects = [task.pod.metadata for task in job.tasks.values()] + ([job.obj.metadata] if job.obj is not None else [])
-    return any(not ANNOTATIONS.isdisjoint(meta.annotations) for meta in objects)

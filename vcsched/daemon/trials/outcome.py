@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from vcsched.columns.space import PODS
-from vcsched.daemon.questions.domains import asks_for_topology, domain_of
+from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.schema import Help, Helps, Prediction, Reason
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, UnusableError, report
 from vcsched.daemon.trials.domain_ideas import DomainIdeas
 from vcsched.daemon.trials.ideas import any_number, fewer_pods, ideas, ideas_of_capacity, needed_by
 from vcsched.daemon.trials.life import Life
+from vcsched.framework.topology.topology import asks_for_topology
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING

@@ -19,7 +19,7 @@ from vcsched.columns.space import MEMORY
 from vcsched.columns.table import BoolArray, FloatArray
 from vcsched.framework.queues.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
 from vcsched.framework.queues.reach import NodePools, filters_of
-from vcsched.model import readiness
+from vcsched.model import podflags, readiness
 from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
 
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.conf.configuration import Configuration
     from vcsched.model.job import Job
+    from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
@@ -154,12 +155,20 @@ class Usable:
         demands = self._of_job.get(task.job_key)
         return demands is not None and Demand(queue.row, task.form, False) in demands
 
+    def beside_daemons(self, now_s: float) -> FloatArray:
+        """Return `left_by_daemons` by resource and node row. It reads all pods, and is cached for a minute or until
+        `pools` finds that a node has changed."""
+        if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
+            state = self._cluster_state
+            left = np.zeros((state.space.width, state.nodes.n))
+            for node in state.nodes_by_name.values():
+                left[:, node.row] = left_by_daemons(state, node)
+            self._beside_daemons = now_s + _DAEMONS_S, left
+        return self._beside_daemons[1]
+
     def could_start(self, job: Job, now_s: float) -> bool:
         """Return whether the nodes could take a job's minimum if only the pods of DaemonSets ran on them."""
-        pools, state = self.pools(), self._cluster_state
-        if self._beside_daemons is None or self._beside_daemons[0] <= now_s:
-            self._beside_daemons = now_s + _DAEMONS_S, _beside_daemons(state)
-        capacity, free = self._beside_daemons[1], _by_form(job)[0]
+        pools, capacity, free = self.pools(), self.beside_daemons(now_s), _by_form(job)[0]
         fitting = sum(min(pods, int(pools.slots(form, None, capacity).sum())) for form, pods in free.items())
         return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
 
@@ -286,12 +295,11 @@ def _by_form(job: Job) -> tuple[dict[Form, int], dict[Form, int]]:
     return free, held
 
 
-def _beside_daemons(state: ClusterState) -> FloatArray:
-    """Return, by resource and node row, the allocatable amounts without the requests of DaemonSet and static pods."""
-    left: FloatArray = state.nodes.alloc[:, : state.nodes.n].copy()
-    for node in state.nodes_by_name.values():
-        for task in node.tasks.values():
-            if any(owner.kind in ("DaemonSet", "Node") for owner in task.pod.metadata.owner_references):
-                for column, amount in task.request.items:
-                    left[column, node.row] -= amount
+def left_by_daemons(state: ClusterState, node: Node) -> FloatArray:
+    """Return a node's allocatable amounts without the requests of DaemonSet and static pods."""
+    left: FloatArray = state.nodes.alloc[:, node.row].copy()
+    for task in node.tasks.values():
+        if podflags.is_daemon(task.pod):
+            for column, amount in task.request.items:
+                left[column] -= amount
     return left

@@ -8,6 +8,7 @@ from vcsched.framework.queues.borrowing import reclaims
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import counted
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -49,7 +50,7 @@ class Borrowers:
         if not owing:
             return []
         named = [f"{human(name, owing[other])} by queue {_title(other)}" for other in list(owing)[:NAMED]]
-        more = f", more by {len(owing) - NAMED:,} other(s)" if len(owing) > NAMED else ""
+        more = f", more by {counted(len(owing) - NAMED, 'other queue')}" if len(owing) > NAMED else ""
         borrowed = messages.BORROWED(queue=queue.name, borrowers=", ".join(named) + more)
         return [borrowed] if self._reclaims else [borrowed, messages.RECLAIM_OFF()]
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.framework.reporting.limits import over_limit
-from vcsched.framework.topology.topology import has_network_topology
+from vcsched.framework.topology.topology import asks_for_topology
 from vcsched.model.amounts.limits import Excess
-from vcsched.model.topology.requests import ANNOTATIONS
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.reporting.supply import JobDemand
     from vcsched.model.job import Job
@@ -39,22 +39,25 @@ def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str
     )
 
 
-def would_get_a_raise(state: ClusterState, demand: JobDemand, capability: Capability) -> bool:
-    """Return whether a job that fits the free amounts is sure to start with a higher capability: amounts alone decide
-    where its pods fit, and no other job waits under that capability."""
-    job = demand.job
-    if has_network_topology(job) or (job.obj is not None and not ANNOTATIONS.isdisjoint(job.obj.metadata.annotations)):
-        return False
-    if not all(_needs_only_amounts(kind.task) for kind in demand.kinds):
-        return False
+def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
+    """Return whether a job that fits the free amounts is sure to start with a higher capability: no other job waits
+    under that capability, amounts alone decide where its pods fit, and they are not guaranteed to other queues."""
+    state, job = cache.cluster_state, demand.job
     for name in capability.members:
         if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):
             return False
-    return True
+    if asks_for_topology(job) or not all(_needs_only_amounts(kind.task) for kind in demand.kinds):
+        return False
+    table = state.queue_table
+    unused = np.maximum(table.guarantee[:, : table.n] - table.charged[:, : table.n], 0.0)
+    unused[:, capability.members[job.queue_name]] = 0.0
+    guaranteed: dict[str, float] = dict(zip(state.space.names, unused.sum(axis=1).tolist(), strict=True))
+    return all(
+        asked + guaranteed[name] <= cache.usage.free(name) for name, asked in demand.needs.amounts.items() if asked
+    )
 
 
 def _needs_only_amounts(task: Task) -> bool:
     spec = task.pod.spec
     has_pod_terms = spec.affinity is not None and bool(spec.affinity.pod_affinity or spec.affinity.pod_anti_affinity)
-    is_constrained = bool(task.held or spec.topology_spread_constraints) or has_pod_terms
-    return not is_constrained and ANNOTATIONS.isdisjoint(task.pod.metadata.annotations)
+    return not (task.held or spec.topology_spread_constraints or has_pod_terms)

@@ -7,7 +7,6 @@ writers are sent as the watch last showed them, because a write in flight may be
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from vcsched.cache.writes.status_writer import joined
@@ -17,13 +16,13 @@ from vcsched.kube.objects import PodGroupCondition, PodGroupStatus
 from vcsched.model import podflags
 from vcsched.model.status import BOUND, FAILED, PENDING, RELEASING, RUNNING, SUCCEEDED
 from vcsched.model.waiting import texts
+from vcsched.model.waiting.words import as_datetime
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.waiting.diagnosis import Diagnosis
 
-_LAST_S = datetime(9999, 1, 1, tzinfo=UTC).timestamp()  # the clock of a trial may be set to any time
 _OTHER = {REASON_SCHEDULED: REASON_UNSCHEDULABLE, REASON_UNSCHEDULABLE: REASON_SCHEDULED}
 
 Listed = tuple[PodGroupCondition, ...]
@@ -34,7 +33,7 @@ class Conditions:
 
     def __init__(self, session_uid: str, now_s: float) -> None:
         self._uid = session_uid
-        self._time = datetime.fromtimestamp(int(min(now_s, _LAST_S)), UTC)
+        self._time = as_datetime(now_s)
         self._of: dict[Job, Listed] = {}
 
     def make(self, kind: str, status: str, reason: str, message: str) -> PodGroupCondition:

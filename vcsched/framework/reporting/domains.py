@@ -24,7 +24,7 @@ def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -
     allowed = np.flatnonzero(tree.within(need.tier, is_exact=need.is_exact) & (tree.sizes > 0))
     if not len(allowed):
         return "", Slots(inside, 0.0)
-    best = tree.domains[int(allowed[np.lexsort((-tree.tier_of[allowed], -tree.sums(slots.by_row)[allowed]))[0]])]
+    best = tree.best_of(allowed, tree.sums(slots.by_row))
     inside[best.rows] = slots.by_row[best.rows]
     return best.label, Slots(inside, float(inside.sum()))
 

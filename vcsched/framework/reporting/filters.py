@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from vcsched.model import readiness
 from vcsched.model.waiting import codes, messages
@@ -11,16 +11,6 @@ from vcsched.model.waiting.notes import Why
 if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.waiting.fit_errors import FitRecord
-
-_PRE_FILTER: Final = " pre-predicates failed "
-"""In Volcano's text, it precedes what is wrong with a pod or its claims whatever the node is."""
-
-
-def unmet_need(fit: FitRecord | None) -> Why | None:
-    """Return what a pre-filter found wrong, or None. A missing device class asks for nodes, as in kube-scheduler."""
-    if fit is None or len(fit.counts) != 1 or not (flaw := next(iter(fit.counts)).partition(_PRE_FILTER)[2]):
-        return None
-    return Why(codes.UNFIT if flaw.endswith("does not exist") and ": device class " in flaw else codes.UNMET, flaw)
 
 
 def refused_by_filters(job: Job, fit: FitRecord | None) -> Why:

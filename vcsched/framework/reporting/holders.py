@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.framework.reporting.domains import in_best_domain
@@ -20,12 +21,12 @@ if TYPE_CHECKING:
 def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) -> Why | None:
     """Return a hold on a node that the job needs, or None. It needs the node if its pods fit only without holds, or if
     filters refuse the other nodes."""
-    table, state = supply.cache.withheld.table(), supply.state
-    scope = table.scope_of(demand.job)
-    if not len(table.rows) or not len(entries := table.entries(scope)):
-        return None
-    rows = table.rows[entries]
-    for kind in demand.kinds:
+    table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
+    for kind in demand.kinds if len(table.rows) else ():
+        scope = table.scope_of(demand.job, now + (state.lengths.said_s(kind.task) or inf))
+        if not len(entries := table.entries(scope)):
+            continue
+        rows = table.rows[entries]
         slots, left = in_best_domain(state, domain, supply.slots(kind))[1], supply.slots(kind, scope)
         if slots.total >= kind.count > in_best_domain(state, domain, left)[1].total:
             needed = entries[slots.by_row[rows] > left.by_row[rows]]
@@ -35,7 +36,8 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
             continue
         if len(needed) and (node := state.node_at[table.rows[needed[0]]]) is not None:
             hold = table.holds[table.of[needed[0]]]
-            return messages.NODE_HELD(node=node.name, **_facts(hold, demand.job.namespace, supply.cache.clock()))
+            message = messages.DOMAIN_HELD if domain is not None and left.total >= kind.count else messages.NODE_HELD
+            return message(node=node.name, **_facts(hold, demand.job.namespace, now))
     return None
 
 

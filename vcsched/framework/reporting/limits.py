@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
-from vcsched.model.amounts.resources import human, rank
+from vcsched.model.amounts.resources import dearness, human
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import unit, units
 
@@ -26,15 +26,17 @@ def closed(queue: Queue) -> Why:
 def over_limit(queue: str, found: list[Excess], needs: Needs) -> Why:
     """Explain that a job would exceed a queue's capability."""
     asked = ", ".join([f"{e.name} {human(e.name, e.asked)}" for e in found])
-    return messages.OVER_CAPABILITY(
+    why = messages.OVER_CAPABILITY(
         queue=queue,
         usage=", ".join([_usage(e) for e in found]),
         limits=", ".join([f"{e.name} {human(e.name, e.limit)}" for e in found]),
         who=needs.who,
         needs=asked if len(found) > 1 else human(found[0].name, found[0].asked),
-        beside=" beside the running pods" if any(e.taken > 0 for e in found) else "",
+        alone=" on its own" if any(e.asked > e.limit for e in found) else "",
         missing=", ".join([f"{e.name} {human(e.name, e.missing)}" for e in found]),
     )
+    why.context = "in use" if any(e.taken > 0 for e in found) else ""
+    return why
 
 
 def over_share(queue: Queue, excess: Excess, needs: Needs) -> Why:
@@ -75,7 +77,7 @@ def held_for_admitted() -> Why:
 
 def dearest(found: Iterable[Excess]) -> Excess:
     """Return the excess to report: that of a device before those of memory and CPU."""
-    return max(found, key=lambda excess: rank(excess.name))
+    return max(found, key=lambda excess: dearness(excess.name))
 
 
 def _usage(excess: Excess) -> str:

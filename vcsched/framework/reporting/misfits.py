@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.framework.queues.usable import left_by_daemons
 from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES
 from vcsched.model.amounts.resources import dearest_first, human, in_order
 from vcsched.model.rules.taints import UNSCHEDULABLE
 from vcsched.model.status import HOLDING
 from vcsched.model.waiting import messages
+from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray
@@ -34,6 +36,23 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
             return _unreachable(supply, demand.job, kind.task)
         if kind.is_narrowed and not _capacity(supply, kind):
             return refused_by_filters(demand.job, kind.fit)
+        if kind.task.form not in kind.nodes.fit_beside_daemons and (why := _beside_daemons(supply, kind)):
+            return why
+    return None
+
+
+def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
+    """Return what a pod lacks beside the DaemonSet pods of each of its nodes, or None. One node is tried first."""
+    state, request = supply.state, kind.task.request
+    slots = kind.nodes.slots(supply.allocatable(), request)
+    node = state.node_at[int(slots.argmax())]
+    if node is not None and not slots_in(left_by_daemons(state, node)[:, None], request.items)[0]:
+        left = supply.usable.beside_daemons(supply.cache.steady())[:, slots > 0]
+        for name in dearest_first(request.by_name):
+            if request.get(name) > (most := float(left[state.space.index[name]].max(initial=0.0))):
+                facts = {"resource": name, "needs": human(name, request.get(name)), "most": human(name, most)}
+                return messages.TOO_LARGE_BESIDE_DAEMONS(pod=kind.task.name, **facts)
+    kind.nodes.fit_beside_daemons.add(kind.task.form)
     return None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import PODS
@@ -22,11 +23,12 @@ class Needs:
 
 
 def needed_tasks(job: Job) -> list[Task]:
-    """Return the pending pods that a job lacks for its minimum, or else one more. Gated pods are taken last."""
-    tasks = list(job.pending.values())
-    if job.gated_count:
-        tasks.sort(key=lambda task: task.gated)
-    return tasks[: max(1, job.min_available - readiness.ready(job.counts))]
+    """Return the pending pods that a job lacks for its minima, or else one more. Gated pods are taken last."""
+    missing = max(1, job.min_available - readiness.ready(job.counts))
+    if missing >= len(job.pending) or not (job.gated_count or job.role_minimum):
+        return list(islice(job.pending.values(), missing))
+    needed, others = job.needed_by_roles(sorted(job.pending.values(), key=lambda task: task.gated))
+    return needed + others[: max(0, missing - len(needed))]
 
 
 def needs_of(job: Job) -> Needs:

@@ -55,16 +55,16 @@ class Reminders:
 def is_due(ssn: Session, job: Job, found: Diagnosis, *, is_setback: bool = False) -> bool:
     """Return whether a job's reason should be reported now, and if so record that it was. `is_setback` says that its
     PodGroup still shows Scheduled, which makes even an earlier obstacle news."""
-    said, now, obstacle = job.verdict, ssn.steady, found.key
+    said, now = job.verdict, ssn.steady
     if said is None:
         said = job.verdict = Said("", now)
-    if said.obstacle == obstacle and not is_setback:
+    if found.repeats(said) and not is_setback:
         said.other = ""
         if now - said.at < REPEAT_S:
             return False
     elif not has_lasted(ssn, job, said, found, is_setback=is_setback):
         return False
-    job.verdict = Said(obstacle, now, found.code, found.sentence)
+    job.verdict = Said(found.key, now, found.code, found.sentence, found.context)
     ssn.reminders.add(now + REPEAT_S, job, job.verdict)
     return True
 

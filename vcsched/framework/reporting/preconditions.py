@@ -49,7 +49,7 @@ def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queu
         if (flaw := cache.refused.get(("Pod", task.key))) is not None:
             return Why(codes.INVALID, f"pod {task.key}: {flaw}")
     if gated == len(job.pending):
-        return messages.ALL_GATED(gated=gated)
+        return messages.ALL_GATED()
     return messages.SOME_GATED(gated=gated, pods=len(job.tasks), ungated=pods - gated, minimum=job.min_available)
 
 

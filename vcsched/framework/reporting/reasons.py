@@ -19,7 +19,7 @@ from vcsched.framework.queues.capabilities import Capabilities
 from vcsched.framework.reporting import preconditions, progress
 from vcsched.framework.reporting.capability import over_capability, would_get_a_raise
 from vcsched.framework.reporting.domains import recounted
-from vcsched.framework.reporting.filters import refused_by_filters, unmet_need
+from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.misfits import misfit, too_few_nodes
 from vcsched.framework.reporting.shortages import shortage
@@ -109,7 +109,7 @@ class Diagnoser:
         problem = "" if task is None else self._state.shared.problem(task.form)
         if problem and (fit is None or not fit.is_for_room):
             return Why(codes.UNFIT, problem)
-        return unmet_need(fit)
+        return None if fit is None else fit.unmet
 
     def _limits(self, demand: JobDemand) -> list[Why]:
         """Return the capabilities and other limits that free resources would not lift."""
@@ -153,9 +153,11 @@ class Diagnoser:
         if len(limits) > 1 or limits[0].message is not messages.OVER_CAPABILITY:
             return limits
         widest = self.capabilities.by_queue()[demand.job.queue_name][-1]
-        return (
-            [messages.RAISE_CAPABILITY(**limits[0].facts)] if would_get_a_raise(self._state, demand, widest) else limits
-        )
+        if not would_get_a_raise(self._cache, demand, widest):
+            return limits
+        advice = messages.RAISE_CAPABILITY(**limits[0].facts)
+        advice.context = advice.sentence
+        return [advice]
 
     def _add_context(self, found: Diagnosis, demand: JobDemand, task: Task | None) -> None:
         """Add which pods and nodes the causes refer to, and what the claims of a pod have to do with them."""

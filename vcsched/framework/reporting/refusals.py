@@ -13,14 +13,15 @@ from vcsched.framework.faults import FAULTS
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.reasons import OF_RESOURCES
 from vcsched.kube.keys import QUEUE_ALLOCATION_GATE
+from vcsched.model.status import Fit
 from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.model.waiting.notes import Why
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
-    from vcsched.model.waiting.fit_errors import FitRecord
 
 
 class Refusals:
@@ -29,6 +30,7 @@ class Refusals:
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
+        self._unmet: dict[str, Why] = {}  # by Volcano's text
         self._refused: dict[str, Job] = {}
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
 
@@ -48,6 +50,17 @@ class Refusals:
         if job is not None:
             job.fit_errors[task.uid] = self.fits[task.uid] = fit
             self._ssn.touched[job.key] = self._refused[job.key] = job
+
+    def unmet(self, why: Why) -> Fit:
+        """Return the answer of a pre-filter that has found something wrong with a pod. `why.text` is its reason."""
+        self._unmet[why.text] = why
+        return Fit.error(why.text)
+
+    def before_nodes(self, refused: Fit) -> FitRecord:
+        """Return the record of a pod that a pre-filter has refused."""
+        fit = everywhere(refused.reason, len(self._ssn.nodes))
+        fit.unmet = self._unmet.get(refused.reason)
+        return fit
 
     def of_amounts(self, job: Job, why: Callable[[], Why | str | None] | None, text: str = "") -> None:
         """Record that a job asks for more than it may have. `why` is called when the session closes."""

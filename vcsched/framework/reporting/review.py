@@ -23,7 +23,8 @@ BATCH: Final = 100
 
 
 class Review:
-    """A pass over the waiting jobs, in batches that are `HOLDS_S` seconds apart."""
+    """A pass over the waiting jobs, in batches that are `HOLDS_S` seconds apart. While batches find new reasons after
+    a change of a node, each session takes one."""
 
     def __init__(self) -> None:
         self._left: list[Job] = []
@@ -56,5 +57,7 @@ class Review:
                 except FAULTS as error:
                     ssn.faults.caught(error, f"the reason of job {job.key} is not reviewed")
                     continue
-                if found.causes and found.key != job.verdict.obstacle:
+                if found.causes and not found.repeats(job.verdict):
                     has_lasted(ssn, job, job.verdict, found)
+                    if self._urgent:
+                        self._last_at = ssn.steady - HOLDS_S

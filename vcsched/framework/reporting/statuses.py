@@ -8,6 +8,7 @@ from __future__ import annotations
 from itertools import islice
 from typing import TYPE_CHECKING
 
+from vcsched.cache.job_states import STOPPED, state_of
 from vcsched.cache.writes.status_writer import joined
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.waits import note
@@ -97,11 +98,12 @@ def _write_job(ssn: Session, job: Job) -> None:
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
     waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]
-    why = ssn.diagnoser.diagnose(job) if unready or waiting else _NOTHING
+    is_pending = bool(waiting) or (unready and (whole or state_of(ssn.cache, job) not in STOPPED))
+    why = ssn.diagnoser.diagnose(job) if is_pending else _NOTHING
     if why.code == codes.WAITS and job.blocked is None:
         job.refusal = why.causes[0]  # for `explain`: the statements that this follows from end with the session
     is_setback = unready and not job.releasing_placed and says_scheduled(job)
-    told = bool(unready or waiting) and bool(why.causes or whole) and is_due(ssn, job, why, is_setback=is_setback)
+    told = is_pending and bool(why.causes or whole) and is_due(ssn, job, why, is_setback=is_setback)
     written = False
     has_object = job.obj is not None and job.derived is None
     if job.derived is not None and job.derived.groups:
@@ -169,7 +171,7 @@ def _mark_pods(ssn: Session, job: Job, why: Diagnosis) -> None:
             reason, message, nominated = said.reason, said.message, said.nominated
             if not (whole or nominated or nodes_help):
                 reason, message = why.reason, ""  # whatever the nodes say: another one would not help
-            elif reason == REASON_SCHEDULABLE and not whole:
+            elif not whole and (reason == REASON_SCHEDULABLE or task.attempt is not None):
                 reason, message = REASON_UNSCHEDULABLE, ""
             is_due = settled or (task.marked is None and why.code != codes.INCOMPLETE)
             if not nominated and (not is_due or is_doubtful(ssn, task, reason)):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakSet
 
 import numpy as np
 
@@ -39,6 +40,7 @@ class UsableNodes:
         self.sources = sources  # keeps alive what the key of the cache refers to by id
         self.total: list[float] = allocatable.sum(axis=1, where=mask).tolist()
         self._allocatable = allocatable
+        self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms of which that is known
         self._offering: dict[int, int] = {}
 
     def offering(self, column: int) -> int:

@@ -30,6 +30,12 @@ def has_network_topology(job: Job) -> bool:
     return job.topology is not None or (bool(job.policies) and any(sub.topology for sub in job.subjobs.values()))
 
 
+def asks_for_topology(job: Job) -> bool:
+    """Return whether a job has a `networkTopology` or a topology annotation."""
+    objects = [task.pod.metadata for task in job.tasks.values()] + ([job.obj.metadata] if job.obj is not None else [])
+    return has_network_topology(job) or any(not ANNOTATIONS.isdisjoint(meta.annotations) for meta in objects)
+
+
 class Topology:
     """The topology of one session. A layout is built when it is first asked for, and lasts until the session ends."""
 

@@ -91,7 +91,12 @@ def dearest_first(asked: Mapping[str, float]) -> list[str]:
 
 @lru_cache(maxsize=256)
 def _dearest_first(names: tuple[str, ...]) -> list[str]:
-    return sorted({*names} - {PODS}, key=lambda name: (name.endswith("/gpu"), "/" in name, rank(name)), reverse=True)
+    return sorted({*names} - {PODS}, key=dearness, reverse=True)
+
+
+def dearness(name: str) -> tuple[bool, bool, tuple[int, str]]:
+    """Sort key that is highest for GPUs, and then for other devices."""
+    return name.endswith("/gpu"), "/" in name, rank(name)
 
 
 def amounts(quantities: Mapping[str, Quantity]) -> Amounts:

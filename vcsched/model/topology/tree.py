@@ -109,6 +109,10 @@ class DomainTree:
         """Whether the root is the only domain."""
         return len(self.domains) == 1
 
+    def best_of(self, indexes: IntArray, fitting: FloatArray) -> Domain:
+        """Return the one of these domains that fits most; of equal ones, the widest."""
+        return self.domains[int(indexes[np.lexsort((-self.tier_of[indexes], -fitting[indexes]))[0]])]
+
     def sums(self, by_row: Any) -> FloatArray:
         """Return, for each domain, the sum of an array over its nodes."""
         if self._overlaps:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from vcsched.model.waiting import codes
 
 if TYPE_CHECKING:
-    from vcsched.model.waiting.notes import Why
+    from vcsched.model.waiting.notes import Said, Why
 
 
 class Diagnosis:
@@ -40,6 +40,15 @@ class Diagnosis:
     def key(self) -> str:
         """A value that changes when pods have to be told again."""
         return "; ".join([part.obstacle for part in self.causes + self.scopes + self.notes if part.brief])
+
+    @property
+    def context(self) -> str:
+        """A value that changes when the PodGroup has to be told again although `key` is the same."""
+        return self.causes[0].context if self.causes else ""
+
+    def repeats(self, said: Said) -> bool:
+        """Return whether this has been reported already, apart from its numbers."""
+        return said.obstacle == self.key and said.context == self.context
 
     @property
     def nodes_help(self) -> bool:

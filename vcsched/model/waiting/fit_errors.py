@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from vcsched.columns.table import BoolArray
+from vcsched.model.waiting.notes import Why
 
 INSUFFICIENT = "Insufficient "
 """Begins the reason of a node that has too little of the resource named after it."""
@@ -34,11 +35,12 @@ class FitRecord:
 
     In `decisive`, a node that is `excluded` counts under that reason even if it is also full, and the reasons of the
     other nodes come first. `closed_to_job` are the rows that only a job filter refused, such as a reservation.
+    `unmet` is what a pre-filter found wrong with the pod, whatever the node is.
     """
 
     __slots__ = (
         "_summary", "_text", "base", "closed_to_job", "counts", "decisive", "excluded", "hypernode", "is_for_room", "n",
-        "unresolvable",
+        "unmet", "unresolvable",
     )  # fmt: skip
 
     def __init__(
@@ -60,6 +62,7 @@ class FitRecord:
         self.decisive = self.counts
         self.excluded: Excluded | None = None
         self.closed_to_job: frozenset[int] = frozenset()
+        self.unmet: Why | None = None
         self._summary: tuple[str, str] | None = None
         self._text: str | None = None
 
@@ -78,17 +81,17 @@ class FitRecord:
 
     @property
     def clause(self) -> str:
-        """The start of Volcano's message, without the reasons: `0/5 nodes are unavailable`."""
-        return self.base or f"0/{self.n} nodes are unavailable"
+        """Volcano's message without the reasons and the number of nodes, which go stale."""
+        return self.base or "all nodes are unavailable"
 
     @property
     def text(self) -> str:
         """Volcano's whole message, with the count of each reason (spec 01 §10)."""
         if self._text is None:
-            self._text = self.clause
+            self._text = self.base or f"0/{self.n} nodes are unavailable"
             if self.counts:
                 prefix = f"In hyperNode {self.hypernode}: " if self.hypernode else ""
-                self._text = f"{prefix}{self.clause}: {histogram(self.counts)}."
+                self._text = f"{prefix}{self._text}: {histogram(self.counts)}."
         return self._text
 
     def and_also(self, reason: str, count: int) -> FitRecord:
@@ -102,6 +105,7 @@ class FitRecord:
     def _copy(self, n: int, more: dict[str, int], hypernode: str) -> FitRecord:
         copy = FitRecord(n, self.counts | more, self.unresolvable, base=self.base, hypernode=hypernode)
         copy.decisive, copy.excluded, copy.closed_to_job = more | self.decisive, self.excluded, self.closed_to_job
+        copy.unmet = self.unmet
         return copy
 
 

@@ -14,7 +14,7 @@ class Hold(NamedTuple):
 
     `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
     (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs above
-    `priority` ignore the hold.
+    `priority` ignore the hold, and so do those that are known to end by `due`.
     """
 
     job: Job | None
@@ -23,3 +23,4 @@ class Hold(NamedTuple):
     rows: tuple[int, ...] = ()
     amounts: FloatArray | None = None
     priority: float = inf
+    due: float = -inf

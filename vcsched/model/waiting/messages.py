@@ -22,12 +22,14 @@ GROUP_IN_OTHER_SHARD: Final = Message(
     "PodGroup {group} is not in shard {shard}, which has its pods; create it, or give it and its pods the same first "
     "owner",
 )
-QUEUE_MISSING: Final = Message(codes.NO_QUEUE, "queue {queue} does not exist; create it or change spec.queue")
+QUEUE_MISSING: Final = Message(
+    codes.NO_QUEUE, "queue {queue} does not exist; create it, or submit the job to another queue"
+)
 QUEUE_NOT_OPEN: Final = Message(codes.CLOSED, "queue {queue} is {state}; open it")
 QUEUE_NOT_READY: Final = Message(codes.CLOSED, "queue {queue} is not ready: {fault}")
 NAMESPACE_ENDS: Final = Message(codes.NO_NAMESPACE, "namespace {namespace} is being deleted, and the pods with it")
 
-ALL_GATED: Final = Message(codes.GATED, "all {gated} pending pods carry scheduling gates; remove the gates to go on")
+ALL_GATED: Final = Message(codes.GATED, "all its pending pods carry scheduling gates; remove the gates to go on")
 SOME_GATED: Final = Message(
     codes.GATED,
     "{gated} of {pods} pods carry scheduling gates, {ungated} of the {minimum} needed do not; remove the gates to go "
@@ -68,6 +70,10 @@ TOO_LARGE: Final = Message(
 )
 TOO_LARGE_TOGETHER: Final = Message(
     codes.UNFIT, "pod {pod} asks {needs}; no node{usable} has all of it: it can never start as it is"
+)
+TOO_LARGE_BESIDE_DAEMONS: Final = Message(
+    codes.UNFIT,
+    "pod {pod} asks {resource} {needs}; DaemonSet pods leave at most {most} on a node that it can use: ask for less",
 )
 LATER_PODS_UNFIT: Final = Message(codes.UNFIT, "{obstacle}: it can never start as it is")
 _TOO_FEW: Final = "the nodes that it can use are too few even when empty{others}: {advice}"
@@ -130,8 +136,8 @@ EMPTY_DOMAINS: Final = Message(codes.TOPOLOGY, "{part}needs one {level}, and non
 # ---------------------------------------------------------------- limits and shares
 
 _OVER: Final = "queue {queue} may use {usage}; {who} needs {needs}"
-_OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed{beside}"
-OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability", _OVER_BRIEF)
+_OVER_BRIEF: Final = "queue {queue} has a capability of {limits}, which {who} would exceed{alone}"
+OVER_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ", which would exceed that capability{alone}", _OVER_BRIEF)
 RAISE_CAPABILITY: Final = Message(codes.LIMIT, _OVER + ": raise its capability by {missing}", _OVER_BRIEF)
 CLASS_NOT_ALLOWED: Final = Message(
     codes.LIMIT, "queue {queue} limits class {deviceClass} and has no {resource}: add it to its capability"
@@ -182,9 +188,12 @@ OVER_FAIR_SHARE: Final = Message(
 
 _HELD: Final = "idle resources are held for {holder}, {purpose}"
 NODE_HELD: Final = Message(codes.HELD, "idle resources of node {node} are held for {holder}, {purpose}{until}", _HELD)
+DOMAIN_HELD: Final = Message(
+    codes.HELD, NODE_HELD.sentence, "in the domain that it would fit, " + _HELD, asks_no_nodes=True
+)
 CLUSTER_HELD: Final = Message(codes.HELD, _HELD + "{until}", _HELD)
 _QUEUE_HELD: Final = "the rest of what queue {queue} may use is held for {holder}, {purpose}"
-QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, is_of_queue=True)
+QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, asks_no_nodes=True)
 
 # ---------------------------------------------------------------- on the way to its nodes
 

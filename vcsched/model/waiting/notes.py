@@ -24,13 +24,13 @@ def _without_numbers(sentence: str) -> str:
 
 class Message:
     """The wording of one obstacle; see `messages`. A note has no code, and pods get none whose `brief` is empty. With
-    `is_of_queue`, more nodes do not help whatever the code says."""
+    `asks_no_nodes`, more nodes do not help whatever the code says."""
 
-    def __init__(self, code: str, sentence: str, brief: str | None = None, *, is_of_queue: bool = False) -> None:
+    def __init__(self, code: str, sentence: str, brief: str | None = None, *, asks_no_nodes: bool = False) -> None:
         self.code = code
         self.sentence = sentence
         self.brief = sentence if brief is None else brief
-        self.is_of_queue = is_of_queue
+        self.asks_no_nodes = asks_no_nodes
 
     def __call__(self, **facts: object) -> Why:
         return Why(self.code, self.sentence.format_map(facts), self.brief.format_map(facts), message=self, facts=facts)
@@ -81,7 +81,7 @@ class Why:
     @property
     def is_lack_of_nodes(self) -> bool:
         """Whether adding a node could help, which autoscalers need to know."""
-        return codes.nodes_help(self.stage) and not (self.message is not None and self.message.is_of_queue)
+        return codes.nodes_help(self.stage) and not (self.message is not None and self.message.asks_no_nodes)
 
     @property
     def reason(self) -> str:
@@ -97,16 +97,17 @@ class Invalid(NamedTuple):
 
 
 class Said:
-    """The key, code and sentence last reported for a job (empty before the first report), and when.
+    """The key, context, code and sentence last reported for a job (empty before the first report), and when.
 
     `other` is a different obstacle that has held `since` then and is not reported yet. `doubts` maps the uid of a pod
     that was reported as schedulable to the time when it stopped fitting.
     """
 
-    __slots__ = ("at", "code", "doubts", "obstacle", "other", "sentence", "since")
+    __slots__ = ("at", "code", "context", "doubts", "obstacle", "other", "sentence", "since")
 
-    def __init__(self, obstacle: str, at: float, code: str = "", sentence: str = "") -> None:
+    def __init__(self, obstacle: str, at: float, code: str = "", sentence: str = "", context: str = "") -> None:
         self.obstacle = obstacle
+        self.context = context
         self.at = at
         self.code = code
         self.sentence = sentence

@@ -1,7 +1,7 @@
 """Volcano's messages about pending jobs and pods (spec 01 §3.9, 03 §15).
 
-Tools match on these texts, so they are exact: the first clause, or with `whole` the entire message. vcsched's own
-sentence follows after a dash, and comes from `messages`.
+Tools match on these texts, so they are exact: a short one, or with `whole` the entire message. vcsched's own sentence
+follows after a dash, and comes from `messages`.
 """
 
 from __future__ import annotations

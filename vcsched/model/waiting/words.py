@@ -20,10 +20,15 @@ def counted(count: int, one: str) -> str:
     return f"1 {one}" if count == 1 else f"{count:,} {one}s"
 
 
+def as_datetime(at: float) -> datetime:
+    """Return a unix time in whole seconds. It may be any time, because trials and estimates reach far ahead."""
+    return datetime.fromtimestamp(int(min(at, _LAST_S)), UTC)
+
+
 def time_text(at: float, now: float) -> str:
     """Return a unix time as "02:05 UTC", with its date unless that is today's."""
     is_today = at // 86_400 == now // 86_400
-    return datetime.fromtimestamp(min(at, _LAST_S), UTC).strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
+    return as_datetime(at).strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
 
 
 def until_text(at: float, now: float) -> str:

@@ -11,6 +11,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.framework.plugin import Fit, Form, Plugin
+from vcsched.model.waiting import codes
+from vcsched.model.waiting.notes import Why
 from vcsched.plugins.predicates import (
     declared_features,
     node_affinity,
@@ -83,7 +85,7 @@ class Predicates(Plugin):
         self._problems = {}  # found once a session: to look for them in a weak dictionary takes longer than anything
         self._nodes = ssn.nodes
         self._shared, self._claims = ssn.cluster.shared, ssn.cluster.devices
-        self._ask = ssn.search.ask
+        self._ask, self._refusals = ssn.search.ask, ssn.refusals
         ssn.pre_predicate.add(self, self.problem)
         add = ssn.predicate.add
         add(self, vector=pod_number.refuse, reads="room")
@@ -140,13 +142,17 @@ class Predicates(Plugin):
         if task.volume_claims and self._volume_binding is not None:
             need = self._ask(task).shape.need
             if need is not None and need.problem:
-                return _failed("VolumeBinding", need.problem)._replace(stands=True)
+                return self._failed("VolumeBinding", need.problem)._replace(stands=True)
         if task.devices is not None:
             devices = self._ask(task).shape.devices
             if devices is not None and devices.problem:
-                return _failed("DynamicResources", devices.problem)._replace(stands=not task.devices.is_shared)
+                # A missing device class asks for nodes, as in kube-scheduler.
+                code = codes.UNFIT if self._claims.lacks_class(task) else codes.UNMET
+                return self._failed("DynamicResources", devices.problem, code)._replace(
+                    stands=not task.devices.is_shared
+                )
             if devices is not None and self._claims.defers(task, devices):
-                return _failed("DynamicResources", _DEFERRED)
+                return self._failed("DynamicResources", _DEFERRED)
         form: Form = task.form
         try:
             return self._problems[form]
@@ -158,12 +164,15 @@ class Predicates(Plugin):
         if message := self._shared.problem(form):
             return Fit.error(message)
         if self._node_affinity and (message := node_affinity.problem(form)):
-            return _failed("NodeAffinity", message)
+            return self._failed("NodeAffinity", message)
         if self._pod_affinity is not None and (message := self._pod_affinity.problem(form)):
-            return _failed("InterPodAffinity", message)
+            return self._failed("InterPodAffinity", message)
         if self._spread is not None and (message := spread.problem(form)):
-            return _failed("PodTopologySpread", message)
+            return self._failed("PodTopologySpread", message)
         return None
+
+    def _failed(self, name: str, message: str, code: str = codes.UNMET) -> Fit:
+        return self._refusals.unmet(Why(code, message, text=f"plugin {name} pre-predicates failed {message}"))
 
 
 SILENT = {
@@ -176,7 +185,3 @@ SILENT = {
 
 def _nothing(*_: object) -> None:
     """A simulation hook that does nothing."""
-
-
-def _failed(name: str, message: str) -> Fit:
-    return Fit.error(f"plugin {name} pre-predicates failed {message}")

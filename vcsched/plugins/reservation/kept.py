@@ -105,7 +105,7 @@ class ActiveReservation:
     def hold(self) -> Hold:
         """Return the reservation as an entry of the list of holds."""
         amounts = np.maximum(-np.array(self.spare), 0.0) if self.rows else None
-        return Hold(self.job, PURPOSE, self.plan.at, tuple(self.rows), amounts, float(self.priority))
+        return Hold(self.job, PURPOSE, self.plan.at, tuple(self.rows), amounts, float(self.priority), self.plan.at)
 
     def category(self) -> Category:
         return self.priority, self.is_gang, self.is_borrower

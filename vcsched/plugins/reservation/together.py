@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
-from vcsched.model.job_names import called
+from vcsched.model.waiting.words import as_holder
 from vcsched.plugins.reservation.kept import with_all
 from vcsched.plugins.reservation.owners import NO_OWNER
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
@@ -56,11 +56,6 @@ class Beside(NamedTuple):
 
     gang: Job
     request: Request
-
-
-def named(gang: Job, namespace: str) -> str:
-    """Return a gang's name for a message to this namespace. Events must not name jobs of other namespaces."""
-    return called(gang) if gang.namespace == namespace else "a gang of another namespace"
 
 
 class ReservationTable:
@@ -262,7 +257,7 @@ class ReservationTable:
             whom = "gangs that have waited longer"
             # Asked node by node, each gang would get its own reason, and a filter can have only 255.
             if len(self.all) == 1 or not (isinstance(nodes, OneNode) or np.ptp(numbers)):
-                whom = named(self.all[self._keys[int(numbers[0])]].job, namespace)
+                whom = as_holder(self.all[self._keys[int(numbers[0])]].job, namespace)
                 self._named.add(int(numbers[0]))
             verdict.fail(refused, f"node(s) kept for {whom}", UNSCHEDULABLE)
 

@@ -4,6 +4,8 @@ import re
 
 from tests.week.clock import HOUR, MINUTE
 from tests.week.faults.marks import require
+from tests.week.judge import advice
+from tests.week.judge.view import View
 
 
 def without_free_h100s(cluster_of, a100=0):
@@ -52,6 +54,17 @@ def test_a_job_above_its_capability_is_also_told_that_no_gpu_is_free(cluster_of)
     cluster.set_capability("a", 4)
 
     assert "free" in reason_of_new_job(cluster)
+
+
+def test_the_advised_capability_starts_the_job(cluster_of):
+    cluster = cluster_of("sharing", h100=3)
+    cluster.set_capability("a", 12)
+    cluster.submit("runs", "a", gpus=8)
+    cluster.run(MINUTE)
+
+    reason = reason_of_new_job(cluster, size=2)
+
+    assert advice.follow(cluster, View(cluster), cluster.jobs["job"], reason) == advice.STARTS
 
 
 def test_a_job_whose_retry_waits_is_not_called_completed(cluster_of):

@@ -50,7 +50,7 @@ def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queu
             return Why(codes.INVALID, f"pod {task.key}: {flaw}")
     if gated == len(job.pending):
         return messages.ALL_GATED()
-    return messages.SOME_GATED(gated=gated, pods=len(job.tasks), ungated=pods - gated, minimum=job.min_available)
+    return messages.SOME_GATED(gated=gated, pods=len(job.tasks), minimum=job.min_available)
 
 
 def incomplete(job: Job) -> Why | None:

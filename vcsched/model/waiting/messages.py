@@ -15,7 +15,7 @@ from vcsched.model.waiting.notes import Message
 # ---------------------------------------------------------------- objects
 
 GROUP_MISSING: Final = Message(
-    codes.NO_GROUP, "PodGroup {group} does not exist; create it, or take {annotation} off the pods"
+    codes.NO_GROUP, "PodGroup {group} does not exist; create it, or remove {annotation} from the pods"
 )
 GROUP_IN_OTHER_SHARD: Final = Message(
     codes.NO_GROUP,
@@ -32,21 +32,20 @@ NAMESPACE_ENDS: Final = Message(codes.NO_NAMESPACE, "namespace {namespace} is be
 ALL_GATED: Final = Message(codes.GATED, "all its pending pods carry scheduling gates; remove the gates to go on")
 SOME_GATED: Final = Message(
     codes.GATED,
-    "{gated} of {pods} pods carry scheduling gates, {ungated} of the {minimum} needed do not; remove the gates to go "
-    "on",
+    "{gated} of {pods} pods carry scheduling gates, and the gang needs {minimum} without; remove the gates to go on",
     "other pods of its gang carry scheduling gates; remove the gates to go on",
 )
 AT_QUEUE_GATE: Final = Message(codes.GATED, "its pods keep the queue allocation gate until queue {queue} can hold them")
 
 PODS_DELETED: Final = Message(
     codes.INCOMPLETE,
-    "{leaving} of its pods are being deleted, and {pods} of the {minimum} it needs are left; it goes on with new ones",
+    "it has {pods} of the {minimum} pods that it needs, with {leaving} being deleted; it goes on with new ones",
     "pods of its gang are being deleted; it goes on with new ones",
 )
 PODS_FAILED: Final = Message(
     codes.INCOMPLETE,
-    "{pods} of {minimum} pods of the gang exist, {failed} have failed; it goes on only if they are replaced",
-    "pods of its gang have failed; it goes on only if they are replaced",
+    "{pods} of {minimum} pods of the gang exist, and {failed} failed; it goes on only with replacements",
+    "pods of its gang have failed; it goes on only with replacements",
 )
 PODS_MISSING: Final = Message(
     codes.INCOMPLETE,

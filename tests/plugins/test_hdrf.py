@@ -8,6 +8,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.plugins.asking import tasks
+from vcsched.framework.orders import queue_less, queue_of_queues
 from vcsched.framework.session import Session
 from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.tree import ShareTree
@@ -181,6 +182,51 @@ def test_the_kept_tree_equals_a_fresh_one_after_any_doing_and_undoing_and_over_s
         gone = rng.choice([pod for pod in world.of("Pod") if pod["status"]["phase"] == "Running"])
         world.delete(world.remove("Pod", gone["metadata"]["name"]))
     assert_equal(kept, fresh(world.open()), world.open())
+
+
+@pytest.mark.parametrize("compat", ["{}", "{innerSharesStand: true}"])
+@pytest.mark.parametrize("is_blocked", [False, True])
+def test_skipping_a_blocked_job_does_not_give_its_department_a_second_turn(compat: str, is_blocked: bool) -> None:
+    world = world_of(compat=compat)
+    world.node("n", cpu=2)
+    for queue in ("a1", "a2", "b1"):
+        place(world, queue, f"root/{queue[0]}/{queue}")
+    world.gang("big", pods=1, cpu=3, queue="a2")
+    if is_blocked:
+        world.session()
+    for queue in ("a1", "a2", "b1"):
+        world.gang(f"in-{queue}", pods=2, min_member=1, cpu=1, queue=queue)
+
+    world.session()
+
+    assert [world.bound(gang) for gang in ("in-a1", "in-a2", "in-b1")] == [1, 0, 1]
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_no_waiting_queue_comes_before_the_one_that_is_popped(seed: int) -> None:
+    rng = random.Random(seed)
+    world = world_of()
+    world.node("n", cpu=30, memory="30Gi")
+    names = [f"q{number}" for number in range(10)]
+    for name in names:
+        place(world, name, "/".join(["root", *rng.choices("abc", k=3)]), f"1/{rng.randint(1, 3)}/{rng.randint(1, 3)}")
+        world.gang(name, pods=6, on=["n"], min_member=0, queue=name, cpu=rng.randint(0, 2), memory="512Mi")
+    ssn = world.open()
+    running = [task for name in names for task in world.job(name).tasks.values() if task.node is not None]
+    left = [ssn.queues[name] for name in names]
+    waiting = queue_of_queues(ssn, left)
+
+    while left:
+        queue = waiting.pop()
+        assert not any(queue_less(ssn, other, queue) for other in left)
+        if running and rng.random() < 0.2:
+            ssn.statement().evict(running.pop(), "test")
+        if pending := list(world.job(queue.name).pending.values()):
+            ssn.statement().pipeline(pending[0], ssn.nodes["n"])
+            waiting.push(queue)
+        else:
+            left.remove(queue)
+    assert not waiting
 
 
 def fresh(ssn: Session) -> ShareTree:

@@ -204,7 +204,9 @@ class Compatibility:
         False,
         True,
         "In a tree, queues take turns by what they and their ancestors currently hold. With `true`, the usage of "
-        "ancestors is fixed at the start of the session, so one department can fill an empty cluster.",
+        "ancestors is fixed at the start of the session, so one department can fill an empty cluster. Under "
+        "hierarchical drf, `true` lets a queue keep its position after a sibling's turn, and tries all admitted jobs "
+        "again after every change, which is slow with a long backlog.",
     )
     later_queues_lose: bool = _switch(
         "laterQueuesLose",

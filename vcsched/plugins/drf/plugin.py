@@ -10,13 +10,16 @@ much it holds, and who has lost a pod is the next to take one. For `reclaim` que
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
+from vcsched.columns.live import LiveQueue
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT, Plugin, compare
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.plugins.drf.claims import Claims
 from vcsched.plugins.drf.parts import Parts
+from vcsched.plugins.drf.queue_order import HierarchyQueue
 from vcsched.plugins.drf.share import Amounts, Shares
 from vcsched.plugins.drf.tree import ShareTree
 
@@ -41,6 +44,7 @@ class Drf(Plugin):
         super().__init__(args)
         self._tree = ShareTree()
         self._parts = Parts()
+        self._changes = 0  # of the cluster state, when blocked jobs were last unblocked
 
     def open(self, ssn: Session) -> None:
         ssn.usable.refresh()
@@ -53,7 +57,7 @@ class Drf(Plugin):
         if ssn.configuration.is_hierarchical(self.name):
             self._tree.begin(ssn)
             ssn.ledgers.add(self, self._tree)
-            ssn.queue_order.add(self, self._tree.compare, waiting=self._tree.waiting)
+            self._order_queues(ssn)
             if ssn.compat.later_queues_lose:
                 ssn.reclaimable.add(self, self.of_later_queues, TRAITS._replace(weighs_queues=True))
             elif not {"reclaim", "gangreclaim"}.isdisjoint(ssn.configuration.actions):
@@ -62,6 +66,18 @@ class Drf(Plugin):
                 ssn.ledgers.add(self, claims)
                 ssn.preemptive.add(self, claims.may_reclaim)
                 ssn.reclaimable.add(self, claims.victims, claims.traits)
+
+    def _order_queues(self, ssn: Session) -> None:
+        tree = self._tree
+        if not ssn.compat.inner_shares_stand:
+            ssn.queue_order.add(self, tree.compare, waiting=partial(HierarchyQueue, tree))
+            return
+        ssn.queue_order.add(self, tree.compare, waiting=partial(LiveQueue, tree.is_before))
+        # In Volcano's single heap, a failed turn can change the order of other queues, so no job may skip its turn.
+        if self._changes != ssn.cluster_state.changes:
+            self._changes = ssn.cluster_state.changes
+            for job in [job for _, line in ssn.blocked_jobs.lines() for job in line if not job.pending_phase]:
+                ssn.blocked_jobs.lift(job)
 
     def close(self, ssn: Session) -> None:
         self._parts.smallest.end(ssn)

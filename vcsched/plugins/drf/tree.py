@@ -9,13 +9,12 @@ are added in the order of rows, so that equal shares are equal to the last bit, 
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from vcsched.columns.live import LiveQueue
 from vcsched.framework.plugin import EVICT, Ledger, Op
 from vcsched.framework.queues.others import usable_total
 from vcsched.model.amounts.algebra import tolerance
@@ -23,7 +22,6 @@ from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.lacking import Lacking
 
 if TYPE_CHECKING:
-    from vcsched.columns.live import Waiting
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -129,16 +127,13 @@ class ShareTree(Ledger):
                     return 1 if share > rival else -1
         return 0
 
-    def waiting(self, queues: Collection[Queue]) -> Waiting[Queue]:
-        """These queues in the order that they have when one is popped, else the older one first."""
-        return LiveQueue(self._is_before, queues)
-
-    def _is_before(self, a: Queue, b: Queue) -> bool:
+    def is_before(self, a: Queue, b: Queue) -> bool:
+        """Return whether queue a comes before b: by `compare`, then by age and name."""
         answer = self.compare(a, b)
         return answer < 0 if answer else (a.created, a.name) < (b.created, b.name)
 
     def compare_after(self, a: Queue, b: Queue, trial: Trial) -> int:
-        """The same if these tasks were placed or evicted."""
+        """Compare two queues as if these tasks were placed or evicted."""
         self._try(trial, 1.0)
         self._trial = trial
         try:

@@ -1,0 +1,81 @@
+"""A priority queue of the queues of a hierarchy.
+
+A queue's turn changes the shares of its ancestors, and so the position of its siblings. One heap of all queues would
+not notice that, and would pop in an order that depends on failed turns, which blocked jobs skip (spec 04 §13 no. 3).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+from vcsched.columns.live import LiveQueue
+
+if TYPE_CHECKING:
+    from vcsched.model.queue import Queue
+    from vcsched.plugins.drf.tree import ShareTree
+
+
+class HierarchyQueue:
+    """Pops the queue that is first by the current shares, or else the oldest.
+
+    Each node has a heap of its own queues and of the first queue below each child. The ancestors of the last popped
+    queue are missing from their parents' heaps until the next pop, so their shares may change. If any other share
+    changes, as when a resource runs out, all heaps are rebuilt.
+    """
+
+    def __init__(self, tree: ShareTree, queues: Collection[Queue]) -> None:
+        self._tree = tree
+        self._queues = dict.fromkeys(queues)
+        self._heaps: dict[int, LiveQueue[Queue]] = {}  # by node; empty if they must be rebuilt
+        self._path: tuple[int, ...] = ()  # of the last popped queue
+        self._share: list[float] = []  # the tree's values by which the heaps are ordered
+        self._saturated: list[bool] = []
+
+    def __len__(self) -> int:
+        return len(self._queues)
+
+    def __bool__(self) -> bool:
+        return len(self) > 0
+
+    def push(self, queue: Queue) -> None:
+        self._queues[queue] = None
+        hierarchy = self._tree.hierarchy
+        if self._heaps and hierarchy.paths[queue.name] == self._path:
+            self._add(hierarchy.node_of(queue), queue)
+        else:
+            self._heaps = {}
+
+    def pop(self) -> Queue:
+        """Remove and return the first queue; IndexError when empty."""
+        tree = self._tree
+        tree.refresh()
+        for node in self._path:
+            self._share[node], self._saturated[node] = tree.share[node], tree.saturated[node]
+        if self._heaps and self._share == tree.share and self._saturated == tree.saturated:
+            self._promote(self._path)
+        else:
+            self._rebuild()
+        queue = self._heaps[0].pop()
+        self._path = tree.hierarchy.paths[queue.name]
+        del self._queues[queue]
+        return queue
+
+    def _rebuild(self) -> None:
+        tree = self._tree
+        self._share, self._saturated = tree.share.copy(), tree.saturated.copy()
+        self._heaps = {0: LiveQueue(tree.is_before)}
+        for queue in self._queues:
+            self._add(tree.hierarchy.node_of(queue), queue)
+        self._promote({node for queue in self._queues for node in tree.hierarchy.paths[queue.name]})
+
+    def _promote(self, nodes: Collection[int]) -> None:
+        """Move the first queue of each node to its parent's heap, from the bottom up."""
+        for node in sorted(nodes, reverse=True):
+            if heap := self._heaps[node]:
+                self._add(self._tree.hierarchy.parent[node], heap.pop())
+
+    def _add(self, node: int, queue: Queue) -> None:
+        if node not in self._heaps:
+            self._heaps[node] = LiveQueue(self._tree.is_before)
+        self._heaps[node].push(queue)

@@ -12,7 +12,7 @@ from tests.cases.outcome import Outcome
 from tests.cases.tables import report
 from tests.oracle import run as oracle
 
-SEEDS = 24  # tried before an outcome is called wrong
+SEEDS = 48  # tried before an outcome is called wrong
 FAILURES = Path(__file__).parent / "failures"
 
 

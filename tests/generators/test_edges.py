@@ -8,9 +8,10 @@ import pytest
 
 from tests.cases import product
 from tests.cases.loader import Case
+from tests.oracle import run as oracle
 
 from .families import FAMILIES
-from .judge import check
+from .judge import check, verdict
 from .situations import Draw, Situation
 
 Object = dict[str, Any]
@@ -95,3 +96,29 @@ def test_preempt_looks_again_at_nodes_that_refused_only_another_pod_of_the_role(
 
     check(case, outcome, "role")
     assert outcome.pipelined == {"team/new": ["node", "node"]}
+
+
+def equal_racks(count: int) -> Case:
+    """Racks of one node, and as many jobs that each fill one."""
+    case = overdrawn_node(["allocate"], {})
+    queue, node = case.objects[:2]
+    objects = [queue]
+    for name in map(str, range(count)):
+        job = group(name, "Inqueue")
+        job["spec"]["networkTopology"] = {"mode": "hard", "highestTierAllowed": 1}
+        members = [{"type": "Node", "selector": {"exactMatch": {"name": name}}}]
+        rack = {"kind": "HyperNode", "metadata": {"name": f"rack-{name}"}, "spec": {"tier": 1, "members": members}}
+        objects += [node | {"metadata": {"name": name, "uid": name}}, rack, job, pod(name, name, {"cpu": "2"})]
+    situation = Situation(Draw.again([]), PREEMPT)
+    tiers = [{"plugins": [situation.entry(name) for name in ("gang", "predicates", "network-topology-aware")]}]
+    return Case("made/racks", "racks", case.data | {"objects": objects}, tiers)
+
+
+def test_the_judge_permits_any_choice_among_equal_racks_but_no_full_rack() -> None:
+    case = equal_racks(7)
+    outcome = oracle.run(case.data, case.tiers, seed=1000)  # one of 5,040
+
+    assert len(outcome.binds) == 7
+    assert not verdict(case, outcome)[0]
+    outcome.binds["team/0"] = outcome.placements["team/0"] = outcome.binds["team/1"]
+    assert verdict(case, outcome)[0]

@@ -11,6 +11,8 @@ import random
 from collections.abc import Mapping
 from typing import TypeVar
 
+from .statement import Operation
+
 Item = TypeVar("Item")
 
 
@@ -31,6 +33,14 @@ class Choices:
         if wanted in names:
             return str(wanted)
         return self.one(names)
+
+    def domain(self, plans: Mapping[str, list[Operation]]) -> str:
+        """One of the HyperNodes that are equally good, given what each would place.
+
+        Odd seeds ignore the guide, which says nothing about the choices within a trial that is discarded.
+        """
+        guided = [name for name, plan in plans.items() if all(self.guide.get(op.task.key) == op.node for op in plan)]
+        return self.one(guided if guided and self.seed % 2 == 0 else list(plans))
 
     def one(self, items: list[Item]) -> Item:
         return items[0] if self.seed == 0 else self.random.choice(items)

@@ -44,7 +44,7 @@ def allocate_in_domains(session: Session, job: Job, work: WorkList) -> Solution 
                 trials[domain] = trial
         if trials:
             names = best({name: trial.score for name, trial in trials.items()})
-            chosen = trials[session.choices.one(names)]
+            chosen = trials[session.choices.domain({name: trials[name].plan for name in names})]
             statement = Statement(session)
             statement.replay(chosen.plan)
             work.adopt(chosen.work)
@@ -94,7 +94,7 @@ def place_sub_job(session: Session, job: Job, sub_job: SubJob, trial: Trial) -> 
                 statement.discard()
         if found:
             scores = hyper_node_scores(session, sub_job, list(found))
-            name = session.choices.one(best(scores))
+            name = session.choices.domain({name: found[name][0] for name in best(scores)})
             plan, tasks = found[name]
             statement = Statement(session)
             statement.replay(plan)

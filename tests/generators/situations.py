@@ -53,6 +53,11 @@ class Draw:
         self.drawn: list[int] = []
 
     @classmethod
+    def of(cls, data: st.DataObject) -> Draw:
+        """Draw the same numbers as `data.draw`, which copies the global random state twice for each of them."""
+        return cls(data.conjecture_data.draw)
+
+    @classmethod
     def again(cls, drawn: Iterable[int]) -> Draw:
         """The plainest choices follow where a story now goes on for longer than it did."""
         numbers = iter(drawn)

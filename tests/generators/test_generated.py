@@ -89,7 +89,7 @@ def compare_crossed(with_settings: Callable[[Any], Any], name: str) -> None:
     @with_settings
     @given(st.data())
     def permitted(data: st.DataObject) -> None:
-        case = crossed(Draw(data.draw))
+        case = crossed(Draw.of(data))
         check(case, product.run(case, profile="reference"), name)
 
     permitted()
@@ -111,7 +111,7 @@ def tell_stories(family: Family, with_settings: Callable[[Any], Any], name: str)
     @with_settings
     @given(st.data())
     def permitted(data: st.DataObject) -> None:
-        tell(Draw(data.draw), family, name)
+        tell(Draw.of(data), family, name)
 
     permitted()
 

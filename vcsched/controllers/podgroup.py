@@ -116,6 +116,10 @@ def resized(group: Obj, owner: Obj) -> Obj:
     return group | {"spec": group["spec"] | {"minMember": new, "minResources": quota.quantities(resources)}}
 
 
+def _group_key(owner: Obj) -> str:
+    return f"{namespace_of(owner)}/{_PREFIX}{uid_of(owner)}"
+
+
 def _has_scaled_owner(obj: Obj) -> bool:
     return any(refers_to(controller_of(obj), resource) for resource in _SCALED)
 
@@ -148,6 +152,7 @@ class PodGroupController:
         self._groups = cluster.stores[kinds.POD_GROUP]
         self._work = WorkQueue("podgroup", self._reconcile)
         self._ungrouped: dict[str, dict[str, Obj]] = {}  # key of the group -> pods to annotate, by UID
+        self._moved: dict[str, Obj] = {}  # key of the group -> its Job, which has named another queue
         self._needs_owners = asyncio.Event()
         self._needs_jobs = asyncio.Event()
         self._outlines = {
@@ -157,6 +162,8 @@ class PodGroupController:
         }
         for one in self._outlines.values():
             one.store.subscribe(self._owner_changed)
+        if settings.inherit_owner_annotations:
+            self._outlines[kinds.BATCH_JOB].store.subscribe(self._job_changed)
         self._groups.subscribe(self._group_changed)
         pods.on_ungrouped = self._pod_seen
 
@@ -183,10 +190,14 @@ class PodGroupController:
             self._work.add(key_of(new))
 
     def _owner_changed(self, old: Obj | None, new: Obj | None) -> None:
-        if new is not None and _followed(old) != _followed(new):
-            key = f"{namespace_of(new)}/{_PREFIX}{uid_of(new)}"
-            if self._groups.get(key) is not None:
-                self._work.add(key)
+        if new is not None and _followed(old) != _followed(new) and self._groups.get(_group_key(new)) is not None:
+            self._work.add(_group_key(new))
+
+    def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
+        """Note an edit of a Job's queue. A mere difference is none: somebody may have moved the group itself."""
+        if old and new and annotations_of(old).get(keys.QUEUE_NAME) != annotations_of(new).get(keys.QUEUE_NAME):
+            self._moved[_group_key(new)] = new
+            self._work.add(_group_key(new))
 
     def _pod_seen(self, raw: bytes) -> None:
         pod = decode(raw)
@@ -207,6 +218,27 @@ class PodGroupController:
                 await self._update(group, resized(group, owner), owner)
         if (group := self._groups.get(key)) and (patch := self._min_runtime_changes(group)):
             await self._cluster.patch(kinds.POD_GROUP, group, patch)
+        if job := self._moved.get(key):
+            if group is not None:
+                await self._move(group, job)
+            if self._moved[key] is job:
+                del self._moved[key]
+
+    async def _move(self, group: Obj, job: Obj) -> None:
+        """Put a Job's group into the queue that the Job names, unless its pods name one."""
+        # A pod is read, not only the template: a webhook may have chosen its queue.
+        query = {"labelSelector": f"{keys.BATCH_CONTROLLER_UID}={uid_of(job)}", "limit": "1"}
+        pods = decode(await self._cluster.client.get(kinds.POD.path(namespace_of(job)), query)).get("items")
+        sample = pods[0] if pods else at(await self._owner_of(group), "spec", "template")
+        if annotations_of(sample).get(keys.QUEUE_NAME):
+            return
+        queue = annotations_of(job).get(keys.QUEUE_NAME) or await self._cluster.namespace_queue(job) or "default"
+        try:
+            await self._cluster.patch(kinds.POD_GROUP, group, {"spec": {"queue": queue}})
+        except ApiError as error:
+            if error.worth_a_retry:
+                raise
+            self._cluster.record(kinds.BATCH_JOB, job, Note("PodGroupError", error.message))
 
     def _min_runtime_changes(self, group: Obj) -> Obj:
         """Return the merge patch that gives a generated group the minimum run time of its watched owner."""

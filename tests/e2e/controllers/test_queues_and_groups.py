@@ -134,6 +134,29 @@ def test_the_group_of_a_job_is_in_the_queue_of_its_pods_or_else_of_the_job(user,
     assert group_of(user, "p")["spec"]["queue"] == expected
 
 
+@pytest.mark.parametrize("of_pod", [{}, {keys.QUEUE_NAME: "default"}])
+def test_the_group_of_a_job_moves_with_it_unless_its_pods_name_a_queue(user, of_pod):
+    name = f"moved-{len(of_pod)}"
+    user.create(queue(name))
+    state_becomes(user, name, "Open")
+    owner = batch_job(user, {})
+    plain_pod(user, "p", owner, kinds.BATCH_JOB, of_pod)
+    user.patch(kinds.POD, "p", {"metadata": {"labels": {keys.BATCH_CONTROLLER_UID: owner["metadata"]["uid"]}}})
+    group = group_of(user, "p")["metadata"]["name"]
+
+    def annotate(key, text):
+        user.patch(kinds.BATCH_JOB, owner["metadata"]["name"], {"metadata": {"annotations": {key: text}}})
+
+    def queue_after(text):
+        annotate(keys.QUEUE_NAME, text)
+        for mark in ("1h", "2h"):  # the second shows that the controller is done with the edit
+            annotate(keys.MIN_RUNTIME, mark)
+            wait(lambda: user.field(kinds.POD_GROUP, group, "metadata", "annotations", keys.MIN_RUNTIME), mark)
+        return user.field(kinds.POD_GROUP, group, "spec", "queue")
+
+    assert [queue_after(text) for text in (None, name, None)] == ["default", "default" if of_pod else name, "default"]
+
+
 @pytest.mark.parametrize("resource", [kinds.JOB, kinds.BATCH_JOB, kinds.STATEFUL_SET], ids=lambda one: one.full_name)
 def test_a_group_follows_the_minimum_run_time_of_its_owner(user, resource):
     if resource == kinds.JOB:

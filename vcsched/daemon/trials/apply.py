@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
+import msgspec
 from msgspec.structs import replace
 
 from vcsched.conf.findings import did_you_mean
@@ -15,12 +16,16 @@ from vcsched.daemon.trials.life import upserts
 from vcsched.daemon.trials.workloads import LATE, why_no_pods
 from vcsched.kube.keys import GROUP_NAME, LWS_GROUP_INDEX, QUEUE_NAME, TOPOLOGY_ANNOTATIONS, TOPOLOGY_REQUIRED
 from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, Workload, key_of
-from vcsched.kube.workloads.kinds import OWNERS
+from vcsched.kube.workloads.kinds import BY_KIND, OWNERS, read
+from vcsched.kube.workloads.outline import mapping
+from vcsched.kube.workloads.queues import queue_of
 from vcsched.kube.workloads.references import has_podgroup
 from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.namespace_queues import queue_name
 from vcsched.model.status import SUCCEEDED, TERMINATED
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.daemon.trials.life import Life
     from vcsched.daemon.trials.manifest import Entry
@@ -47,7 +52,7 @@ def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) ->
         if entry.kind != "Pod" and not entry.is_workload:
             continue
         tasks = existing.get((entry.given["apiVersion"], entry.kind, entry.namespace, entry.name), [])
-        objects = _missing(entry, tasks) if tasks else _in_namespace_queue(state, entry)
+        objects = _missing(entry, tasks) if tasks else _in_queue(life.cache, entry)
         if has_podgroup_controller and not tasks:
             objects = with_generated_group(life.cache, entry, objects)
         tasks = [task for task in tasks if task.status not in TERMINATED]
@@ -61,7 +66,8 @@ def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) ->
             names[task.job_key] = name if _is_vcjob(entry) else ""
         if not tasks:
             why = why_no_pods(entry.given) or "it exists and has ended, or has no pods to run"
-            idle.append(Planned(False, False, 0, [], [], Reason("no pods", why), job=name, queue=_queue(entry)))
+            queue = queue_name(_queue(life.cache, entry), entry.namespace)
+            idle.append(Planned(False, False, 0, [], [], Reason("no pods", why), job=name, queue=queue))
     if not names and not idle:
         raise ManifestError("it makes no pods: no pods, PodGroups or jobs are in it")
     return names, idle
@@ -71,20 +77,35 @@ def _is_vcjob(entry: Entry) -> bool:
     return entry.kind == "Job" and entry.given["apiVersion"] != "batch/v1"
 
 
-def _in_namespace_queue(state: ClusterState, entry: Entry) -> list[Object]:
-    """Return the objects of a new workload. A vcjob without a queue gets its namespace's, as from its controller."""
-    namespace = state.namespaces.get(entry.namespace)
-    queue = namespace.metadata.annotations.get(QUEUE_NAME) if namespace is not None else None
-    if not queue or not _is_vcjob(entry) or entry.given["spec"].get("queue"):
+def _in_queue(cache: SchedulerCache, entry: Entry) -> list[Object]:
+    """Return the objects of a new workload. The PodGroup of a vcjob gets its queue, as from its controller."""
+    if not _is_vcjob(entry):
         return entry.objects
+    queue = _queue(cache, entry)
     return [
         replace(obj, spec=replace(obj.spec, queue=queue)) if isinstance(obj, PodGroup) else obj for obj in entry.objects
     ]
 
 
-def _queue(entry: Entry) -> str:
-    annotations = entry.given["spec"].get("template", {}).get("metadata", {}).get("annotations", {})
-    return str(entry.given["spec"].get("queue") or annotations.get(QUEUE_NAME, ""))
+def _queue(cache: SchedulerCache, entry: Entry) -> str:
+    """Return the queue that a workload asks for, whether or not it has pods."""
+    given = entry.given
+    if _is_vcjob(entry):  # its controller decides, whatever the scheduler's flags are
+        namespace = cache.cluster_state.namespaces.get(entry.namespace)
+        of_namespace = namespace.metadata.annotations.get(QUEUE_NAME) if namespace is not None else None
+        return str(given["spec"].get("queue") or of_namespace or "default")
+    template = mapping(given, "spec.template") or mapping(given, "spec.jobTemplate.spec.template")
+    of_pods = str(mapping(given if entry.kind == "Pod" else template, "metadata.annotations").get(QUEUE_NAME, ""))
+    chain: list[Workload] = []
+    source = BY_KIND.get((given["apiVersion"], "ReplicaSet" if entry.kind == "Deployment" else entry.kind))
+    if source is not None and OWNERS in cache.options.gangs_from:
+        try:
+            chain = [read(source, given["apiVersion"], msgspec.json.encode(given))]
+        except (msgspec.DecodeError, TypeError) as error:
+            raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
+        if chain[0].summary is not None:
+            of_pods = of_pods or chain[0].summary.queue
+    return queue_of([of_pods], chain, cache.groups.default_queue(entry.namespace))
 
 
 def _existing_pods(state: ClusterState, namespaces: set[str]) -> dict[tuple[str, str, str, str], list[Task]]:

@@ -218,6 +218,23 @@ def test_many_pods_that_end_close_together_share_a_session(
     assert 40 <= ask(world, "wide")["seconds"] <= 55
 
 
+@pytest.mark.parametrize("shortest_s", [20, 600])
+def test_shared_sessions_do_not_add_up_to_a_later_start(
+    world: SessionWorld, monkeypatch: pytest.MonkeyPatch, shortest_s: int
+) -> None:
+    lengths = [round(shortest_s * 8 ** (number * 0.618 % 1)) for number in range(210)]
+    ends = lengths[:10]
+    full(world, **{f"n{number}": length for number, length in enumerate(ends)})
+    for number, length in enumerate(lengths[10:]):
+        world.gang(f"job-{number:03}", cpu=1, spec={"activeDeadlineSeconds": length}, min_resources=None)
+        ends[ends.index(min(ends))] += length
+    world.gang("last", cpu=1, min_resources=None)
+    world.session()
+    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 10)
+
+    assert ask(world, "last")["seconds"] == pytest.approx(min(ends), rel=0.05)
+
+
 def test_a_simulation_that_runs_out_of_time_says_so(world: SessionWorld, monkeypatch: pytest.MonkeyPatch) -> None:
     full(world, a=100)
     world.gang("waits", cpu=1, min_resources=None)

@@ -52,12 +52,12 @@ STEP_S, STEP = 15.0, 0.1
 no pod ends has a session too: plugins also act on time alone, as when a gang has waited long enough for a
 reservation."""
 MANY_PODS = 1_000
-"""With so many pods on nodes, those that end within a step share a session, or the sessions would be too many. That
-makes starts somewhat later, since a short job holds its node for a whole step."""
+"""With so many pods on nodes, those that end within a step share a session, or the sessions would be too many. It
+runs at the mean of their ends: at the last one, each job in a row on a node would add half a step to the estimate."""
 EVICTING_SESSIONS = 10
 """The most sessions at one moment."""
 GRAIN = 0.05
-"""Pods that end within this part of the time that has passed end together."""
+"""With fewer than `MANY_PODS`, those that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
 _UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None}
@@ -154,7 +154,7 @@ class Future:
         self.expired: set[Job] = set()
         self._life, self._pace, self._deadlines = life, pace, deadlines
         self._began, steady = cache.clock(), cache.steady()
-        self._passed = self._last_end = 0.0
+        self._passed = 0.0
         self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
@@ -199,16 +199,18 @@ class Future:
     def _next_to_end(self) -> Iterator[Pod]:
         """Yield the pods that end before the next session, and move the clock to it."""
         self._passed = max(self._passed, self._ends[0][0])
-        step, seen = _step_after(self._last_end) if self._is_large else 0.0, set()
-        while self._ends and self._ends[0][0] <= max(step, self._passed * (1 + GRAIN)):
+        last = _step_after(self._passed) if self._is_large else self._passed * (1 + GRAIN)
+        before, seen = self.ended, set()
+        while self._ends and self._ends[0][0] <= last:
             at, uid, is_known = heapq.heappop(self._ends)
             task = self._life.cache.cluster_state.tasks.get(uid)
             if task is None or uid in seen:
                 continue
             seen.add(uid)
             if task.status in ON_NODES:
-                self._passed = self._last_end = max(self._passed, at) if at <= step else self._passed
                 self.ended += 1
+                if self._is_large:
+                    self._passed += (max(at, self._passed) - self._passed) / (self.ended - before)  # a running mean
                 self.known += is_known
                 phase = "Failed" if _awaits_its_gang(task) else "Succeeded"
                 yield replace(task.pod, status=replace(task.pod.status, phase=phase))

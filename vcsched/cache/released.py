@@ -45,7 +45,8 @@ class IdleResourceHolds:
     def against(self, task: Task) -> IdleResourceHold | None:
         """Return a hold of another job without which a node would have the resources for a pending task, or None."""
         withheld, items = self._cache.withheld, task.request.items
-        unused, left = withheld.unused(), withheld.available()
+        unused = withheld.unused()
+        left = withheld.available(unused)
         for key, hold in withheld.table().of_job.items():
             for row in hold.rows if key != task.job_key else ():
                 would_fit = all(unused[column, row] >= amount for column, amount in items)

@@ -108,6 +108,6 @@ class Withheld:
         np.maximum(unused, 0.0, out=unused)
         return unused
 
-    def available(self) -> FloatArray:
-        """Return the part of `unused` that is not withheld."""
-        return self.table().without(self.unused(), (-inf, _NO_JOB, inf))
+    def available(self, unused: FloatArray) -> FloatArray:
+        """Return the part of the result of `unused()` that is not withheld."""
+        return self.table().without(unused, (-inf, _NO_JOB, inf))

@@ -33,7 +33,7 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     def summed(table: Any, rows: list[int]) -> dict[str, str]:
         return {name: resources.human(name, float(table[index[name], rows].clip(min=0).sum())) for name in shown}
 
-    used, held, main = alloc - free, free - cache.withheld.available(), index[shown[0]]
+    used, held, main = alloc - free, free - cache.withheld.available(free), index[shown[0]]
     found = []
     for (gpu_type, domain), nodes in sorted(groups.items()):
         rows = [node.row for node in nodes]

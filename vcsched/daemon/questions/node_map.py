@@ -42,7 +42,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     found = sorted(domains, key=lambda node: (not domains[node], domains[node], node.name))
     rows, table = [node.row for node in found], state.nodes
     column, cpu, unit = state.space.index[resource], state.space.index[resources.CPU], UNITS.get(resource, 1000.0)
-    outages, free = [outage_of(node) for node in found], cache.withheld.unused()[column, rows]
+    outages, free = [outage_of(node) for node in found], cache.withheld.unused()
     return {
         "resource": resource,
         "resources": offered,
@@ -53,8 +53,8 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         "zone": [node.labels.get(ZONE, "") for node in found],
         "kind": [node.labels.get(GPU_PRODUCT, "") for node in found],
         "has": [round(float(value) / unit, 2) for value in table.alloc[column, rows]],
-        "free": [round(float(value) / unit, 2) for value in free],
-        "held": [round(float(value) / unit, 2) for value in free - cache.withheld.available()[column, rows]],
+        "free": [round(float(value) / unit, 2) for value in free[column, rows]],
+        "held": [round(float(value) / unit, 2) for value in (free - cache.withheld.available(free))[column, rows]],
         "cpus": [round(float(value) / 1000, 1) for value in table.alloc[cpu, rows]],
         "cpusFree": [round(float(value) / 1000, 1) for value in table.idle[cpu, rows]],
         "pods": [len(node.tasks) for node in found],

@@ -23,6 +23,7 @@ from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
+from vcsched.model.podflags import is_daemon
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.node_affinity import rule_of
 from vcsched.model.rules.taints import untolerated
@@ -249,7 +250,7 @@ def copies_of(node: Node, count: int) -> list[Object]:
     """Return nodes like this one, each with the DaemonSet pods and static pods that a new node would get."""
     copies: list[Object] = []
     meta = node.obj.metadata
-    pods = [task.pod for task in node.tasks.values() if _is_on_every_node(task)]
+    pods = [task.pod for task in node.tasks.values() if is_daemon(task.pod)]
     for number in range(count):
         name = f"{node.name}-more-{number}"
         labels = {**meta.labels, HOSTNAME: name} if HOSTNAME in meta.labels else meta.labels
@@ -258,10 +259,6 @@ def copies_of(node: Node, count: int) -> list[Object]:
             own = replace(pod.metadata, name=f"{pod.metadata.name}-{name}", uid=f"{pod.metadata.uid}-{name}")
             copies.append(replace(pod, metadata=own, spec=replace(pod.spec, node_name=name)))
     return copies
-
-
-def _is_on_every_node(task: Task) -> bool:
-    return any(owner.kind in ("DaemonSet", "Node") for owner in task.pod.metadata.owner_references)
 
 
 def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidden: Container[str]) -> Iterator[Idea]:

@@ -27,7 +27,7 @@ def explain(world, monkeypatch):
     world.session()
     known = answers("")
     link = SimpleNamespace(put=lambda asked: asked.reply(known[asked.name](world.cache, world.scheduler, asked.args)))
-    asker = Asker(SimpleNamespace(runs_sessions=True, link=link))
+    asker = Asker(SimpleNamespace(runs_sessions=True, news=lambda: (0, 0.0), link=link))
     routes = question_routes(asker.ask, asker.see)
 
     def run(words, between=lambda path, query: None):

@@ -68,7 +68,7 @@ def test_a_trial_is_ended_at_its_cpu_limit(monkeypatch: pytest.MonkeyPatch) -> N
 
 def served(link: Link) -> Any:
     """The daemon's routes, before a session thread that takes no question off the link."""
-    asker = Asker(SimpleNamespace(runs_sessions=True, link=link))  # type: ignore[arg-type]
+    asker = Asker(SimpleNamespace(runs_sessions=True, news=lambda: (0, 0.0), link=link))  # type: ignore[arg-type]
     routes = {**health_routes(list), **question_routes(asker.ask, asker.see), **metrics_routes(bytes)}
     return serve(routes, "127.0.0.1:0")
 

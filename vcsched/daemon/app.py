@@ -133,7 +133,7 @@ async def _serve_all(
         stack.push_async_callback(server.close)
     if options.page_address:
         try:
-            page = page_routes(_ask(options, scheduling, asker), asker.see, scheduling.news)
+            page = page_routes(_ask(options, scheduling, asker), asker.see, asker.shown.news)
             server = await serve({**page, **history.routes("/api")}, options.page_address)
         except (OSError, ValueError) as error:
             raise StartError(f"--page-address {options.page_address}: {error}") from error

@@ -24,7 +24,7 @@ from vcsched.daemon.http.server import BusyError
 )
 def test_who_runs_no_sessions_says_why(missing: list[str], is_leading: bool, says: str) -> None:
     io = SimpleNamespace(stats=lambda: SimpleNamespace(leader="other", leading=is_leading))
-    scheduling: Any = SimpleNamespace(runs_sessions=False, lacking=lambda: missing, io=io)
+    scheduling: Any = SimpleNamespace(runs_sessions=False, news=lambda: (0, 0.0), lacking=lambda: missing, io=io)
 
     with pytest.raises(TimeoutError, match=says):
         asyncio.run(Asker(scheduling).ask("waiting", {}))
@@ -34,7 +34,7 @@ async def behind_two_when() -> tuple[Asker, list[asyncio.Task[Any]]]:
     """Return an asker whose session thread answers with the arguments, but never to `when`, and two such questions."""
     link = SimpleNamespace(put=lambda asked: asked.name == "when" or asked.reply(asked.args))
     io = SimpleNamespace(stats=lambda: SimpleNamespace(has_podgroup_controller=True))
-    asker = Asker(SimpleNamespace(runs_sessions=True, link=link, io=io))  # type: ignore[arg-type]
+    asker = Asker(SimpleNamespace(runs_sessions=True, news=lambda: (0, 0.0), link=link, io=io))  # type: ignore[arg-type]
     others = [asyncio.create_task(asker.ask("when", {})) for _ in range(2)]
     await asyncio.sleep(0)
     return asker, others
@@ -54,7 +54,7 @@ def test_jobs_and_plan_do_not_wait_for_when() -> None:
 def test_a_command_waits_for_one_open_page_at_most() -> None:
     order: list[str] = []
     link = SimpleNamespace(put=lambda asked: asked.reply(order.append(asked.name)))
-    asker = Asker(SimpleNamespace(runs_sessions=True, link=link))  # type: ignore[arg-type]
+    asker = Asker(SimpleNamespace(runs_sessions=True, news=lambda: (0, 0.0), link=link))  # type: ignore[arg-type]
 
     async def play() -> None:
         await asyncio.gather(*(asker.ask(question, {}) for question in ("overview", "nodes", "jobs", "ahead")))

@@ -1,0 +1,67 @@
+"""Answers about the whole cluster, which are cached because clients ask for them again and again.
+
+Most of them come from a fork, and after any fork the next session is slower: each memory page that it writes causes a
+fault. So the views of all open pages expire together. Their forks then come close together, and most sessions follow
+none.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Hashable, Mapping
+from contextlib import nullcontext
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from vcsched.daemon.questions.answers import OF_PAGES
+
+if TYPE_CHECKING:
+    from vcsched.daemon.http.page.routes import News
+    from vcsched.daemon.http.questions import Ask
+
+RARELY, FRESH_S, OLDEST_S = 5.0, 1.0, 30.0
+"""Answers are cached for so many times as long as they took together, within these bounds."""
+
+_PAGES = "pages"
+
+
+@dataclass
+class _Batch:
+    """Answers that expire together. `changes` is the number of changes to the cluster before the first of them."""
+
+    began: float
+    changes: int
+    took_s: float = 0.0
+    answers: dict[Hashable, Any] = field(default_factory=dict)
+
+    def is_fresh(self, now: float) -> bool:
+        return now < self.began + min(max(FRESH_S, RARELY * self.took_s), OLDEST_S)
+
+
+class Shown:
+    """Answers by question and arguments: one batch for all pages, and one for each question of a command."""
+
+    def __init__(self, ask: Ask, news: News, clock: Callable[[], float] = time.monotonic) -> None:
+        self._ask, self._news, self._clock = ask, news, clock
+        self._one_question = asyncio.Lock()
+        self._one_page = asyncio.Lock()  # taken first, so that a command waits for one page at most
+        self._batches: dict[Hashable, _Batch] = {}
+
+    async def answer(self, question: str, args: Mapping[str, Any]) -> Any:
+        """Return the cached answer, or else ask."""
+        key, is_of_page = (question, tuple(sorted(args.items()))), question in OF_PAGES
+        async with self._one_page if is_of_page else nullcontext(), self._one_question:
+            began = self._clock()
+            self._batches = {name: each for name, each in self._batches.items() if each.is_fresh(began)}
+            batch = self._batches.setdefault(_PAGES if is_of_page else key, _Batch(began, self._news()[0]))
+            if key not in batch.answers:
+                batch.answers[key] = await self._ask(question, args)
+                batch.took_s += self._clock() - began
+            return batch.answers[key]
+
+    def news(self) -> tuple[int, float]:
+        """Return the `News` for pages, without the changes that cached views lack. A page asks once for each change
+        that it hears of, so it would otherwise keep an outdated view."""
+        (changes, ms), batch = self._news(), self._batches.get(_PAGES)
+        return batch.changes if batch is not None and batch.is_fresh(self._clock()) else changes, ms

@@ -32,18 +32,25 @@ def test_a_job_that_was_refused_is_not_due_again_because_its_status_was_written(
 def test_sessions_keep_apart_the_more_the_longer_they_take(world: SessionWorld) -> None:
     world.gang("whole", pods=2, cpu=1)
     clock = AtOnce()
-    clock.ran(10.0, 10.001)
+    clock.ran(10.0, 10.001, cpu_s=0.001)
     assert due(world, clock, 10.001) == 10.0 + APART_S
-    clock.ran(10.0, 11.0)
+    clock.ran(10.0, 11.0, cpu_s=1.0)
     assert due(world, clock, 11.0) == 11.0 + REST
+
+
+def test_a_session_that_waited_for_a_core_does_not_lengthen_the_rest(world: SessionWorld) -> None:
+    world.gang("whole", pods=2, cpu=1)
+    clock = AtOnce()
+    clock.ran(10.0, 11.0, cpu_s=0.1)
+    assert due(world, clock, 11.0) == 11.0 + REST * 0.1
 
 
 def test_a_lone_pod_waits_only_for_the_rest_after_the_last_session(world: SessionWorld) -> None:
     world.pod("lone", cpu=1)
     clock = AtOnce()
-    clock.ran(9.99, 9.991)
+    clock.ran(9.99, 9.991, cpu_s=0.001)
     assert due(world, clock, 10.0) == 10.0
-    clock.ran(10.0, 11.0)
+    clock.ran(10.0, 11.0, cpu_s=1.0)
     assert due(world, clock, 11.0) == 11.0 + REST
 
 

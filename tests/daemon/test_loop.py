@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.daemon.at_once import AtOnce
 from vcsched.daemon.loop import Loop
 from vcsched.daemon.questions.questions import Failed, Questions, ask
 from vcsched.daemon.reload import InForce
@@ -127,7 +128,7 @@ def test_a_stopped_loop_ends_its_pause(world: SessionWorld) -> None:
     assert not thread.is_alive()
 
 
-def test_a_due_session_does_not_wait_for_all_questions_nor_the_rest_for_the_next_one(world: SessionWorld) -> None:
+def test_a_due_session_waits_for_no_question_and_no_question_for_the_next_session(world: SessionWorld) -> None:
     world.nodes(1, cpu=1)
     world.gang("new", cpu=1)
     world.sync()
@@ -139,9 +140,24 @@ def test_a_due_session_does_not_wait_for_all_questions_nor_the_rest_for_the_next
         world.cache.link.put(Question("bound", {}, reply))
 
     loop.once()
+    assert answers == [1]
     loop._rest()
 
-    assert answers == [0, 1]
+    assert answers == [1, 1]
+
+
+def test_a_pod_that_ends_the_pause_is_bound_before_an_earlier_question_is_answered(world: SessionWorld) -> None:
+    world.nodes(1, cpu=1)
+    loop, answers = loop_of(world, answers={"bound": lambda cache, *_: cache.binder.sent}), list[int]()
+    loop._period_s, loop._at_once = 60.0, AtOnce()
+    world.cache.link.put(Question("bound", {}, answers.append))
+    world.pod("new", cpu=1)
+    world.sync()
+
+    loop._rest()
+    loop.once()
+
+    assert answers == [1]
 
 
 def test_who_asks_gets_the_answer_or_why_there_is_none(world: SessionWorld, caplog: pytest.LogCaptureFixture) -> None:

@@ -20,28 +20,27 @@ if TYPE_CHECKING:
 GATHER_S = 0.05
 APART_S = 0.1  # between the begins of two sessions
 IDLE_S = 0.25  # without a job that could start, after which a pod is not taken for part of a burst
-REST = 4.0  # times what the last session took
+REST = 4.0  # times the last session's CPU time; its waits for a core, as beside a trial, would count five times over
 
 
 class AtOnce:
     """Knows the last session, and when the next one may begin. Times are monotonic."""
 
     def __init__(self) -> None:
-        self._began = self._ended = self._arrived = 0.0
+        self._began = self._rested = self._arrived = 0.0
 
-    def ran(self, began: float, ended: float) -> None:
+    def ran(self, began: float, ended: float, cpu_s: float) -> None:
         """A session has run."""
-        self._began, self._ended = began, ended
+        self._began, self._rested = began, ended + REST * cpu_s
 
     def due(self, jobs: Collection[Job], now: float) -> float | None:
         """When to begin for the sake of these jobs, which have come or changed; None if none could start."""
         if not any(map(could_start, jobs)):
             return None
         was_idle, self._arrived = now - self._arrived >= IDLE_S, now
-        rested = self._ended + REST * (self._ended - self._began)
         if was_idle and _is_lone_pod(jobs):
-            return max(now, rested)
-        return max(now + GATHER_S, self._began + APART_S, rested)
+            return max(now, self._rested)
+        return max(now + GATHER_S, self._began + APART_S, self._rested)
 
 
 def _is_lone_pod(jobs: Collection[Job]) -> bool:

@@ -1,4 +1,4 @@
-"""The loop of the session thread: take in events, answer questions, run a session, pause.
+"""The loop of the session thread: take in events, run a session, answer questions, pause.
 
 One session starts `--schedule-period` after the end of the last (spec 02 §7), or earlier (`at_once`). During the pause
 the thread takes in events and answers questions, so that these do not wait for a whole period. An error in a session is
@@ -85,15 +85,20 @@ class Loop:
             self._gc.stop()
 
     def once(self) -> None:
-        """One turn: reload, drain, questions, session, metrics."""
+        """One turn: a session, and then questions, so that they neither delay it nor count as a part of it."""
+        self._session()
+        self._questions.answer_some(self._cache, self._scheduler)
+
+    def _session(self) -> None:
+        """Reload, take in events, run a session and update the metrics."""
         cache, scheduler = self._cache, self._scheduler
         self._watchdog.work()
-        began = time.monotonic()
+        began, cpu_before = time.monotonic(), time.thread_time()
         try:
             if self._in_force.refresh():
                 scheduler.configure(self._in_force.configuration)
                 self._on_reload()
-            self._take_in()
+            cache.drain()
             if cache.unwatched:  # with an outdated cluster state a session would overfill nodes
                 self.last_end = time.monotonic()
                 return
@@ -115,11 +120,7 @@ class Loop:
             log.exception("a session failed; the next one starts as usual")
         self.last_end = time.monotonic()
         if self._at_once is not None:
-            self._at_once.ran(began, self.last_end)
-
-    def _take_in(self) -> None:
-        self._cache.drain()
-        self._questions.answer_some(self._cache, self._scheduler)
+            self._at_once.ran(began, self.last_end, time.thread_time() - cpu_before)
 
     def _rest(self) -> None:
         """Sleep a period, taking in what arrives meanwhile; less if a session is due at once."""
@@ -137,11 +138,13 @@ class Loop:
             self._stopped.wait(min(taken + _GATHER_S, until) - arrived)
             self._watchdog.work()
             try:
-                self._take_in()
+                self._cache.drain()
                 if at_once is not None:
                     due = at_once.due(self._cache.cluster_state.untried, arrived)
                     if due is not None:
                         until, at_once = min(until, due), None
+                if time.monotonic() < until:
+                    self._questions.answer_some(self._cache, self._scheduler)
             except Exception:
                 log.exception("incoming events could not be processed; the next session starts as usual")
             taken = time.monotonic()

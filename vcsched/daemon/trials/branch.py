@@ -29,7 +29,8 @@ MEMORY_BYTES = 512 << 20
 """What a branch may allocate beyond what it inherits."""
 CPU_S = 30
 NICENESS = 5
-"""Added to that of the session thread, so that a session that shares a core with a branch gets three quarters of it."""
+"""Added to that of the thread that forks. A session gets three quarters of a core that it shares with a branch, and
+nine tenths beside a branch of a branch, where the long simulations of `when` and `helps` run."""
 
 _END_WITH_PARENT = 1  # PR_SET_PDEATHSIG
 _PIPE = 3
@@ -116,9 +117,8 @@ def _run(work: Callable[[], Any], pipe: int) -> NoReturn:
     """The life of a branch."""
     global _is_branch
     try:
-        if not _is_branch:
-            with suppress(OSError):
-                os.nice(NICENESS)
+        with suppress(OSError):
+            os.nice(NICENESS)
         _is_branch = True
         if sys.platform == "linux":
             ctypes.CDLL(None).prctl(_END_WITH_PARENT, signal.SIGKILL)

@@ -1,7 +1,7 @@
 """The daemon on the cloud's objects, on the embedded API server. `BENCH_NODES` sets the size.
 
 Its `--session-timeout` is short, to stand for a first session that is longer than the default. The ratios are of
-wall-clock times, so they need an idle machine.
+wall-clock times, so each compares the two halves of one round. They are still noisy on a busy machine.
 """
 
 from __future__ import annotations
@@ -12,13 +12,14 @@ import re
 import tempfile
 import time
 from collections.abc import Awaitable, Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from pathlib import Path
-from statistics import mean, median
+from statistics import mean
 from typing import Any
 
 import aiohttp
+import psutil
 
 from benchmarks.cloud import cluster, jobs, scene
 from benchmarks.cloud.play import SEED
@@ -30,7 +31,7 @@ from tests.workloads.operators import definition
 from vcsched.simulator.cluster import Settings, Simulation, kubeconfig
 from vcsched.simulator.world import World
 
-TIMES, PROBES = 5, 3
+ROUNDS, PROBES = 5, 8
 TIMEOUT_S = 5 * max(1, NODES // 1000)
 VIEWS = [["queues"]] * 3 + [["nodes?resource=&by="]] * 2
 VIEWS += [[f"jobs?queue={team}", f"jobs?queue={team}&state=runs&after="] for team in cluster.TEAMS[:5]]
@@ -61,28 +62,32 @@ async def _live(config: Path) -> list[Figure]:
 
 async def _figures(users: _Users) -> list[Figure]:
     first_s = await users.settle()
-    pending = (await users.ask("/jobs?state=Pending"))["jobs"]
-    when = partial(users.ask, f"/when?key={max(pending, key=lambda job: job['pods'])['podGroup']}")
-    listed, bound = await _repeated(users.jobs_s), await _repeated(users.bind_s)
-    async with asyncio.TaskGroup() as group:
-        others = [group.create_task(_forever(when)) for _ in range(2)]
-        await asyncio.sleep(0.5)
-        listed_behind = await _repeated(users.jobs_s)
-        others += [group.create_task(_forever(partial(users.draw, paths))) for paths in VIEWS]
-        bound_beside = await _repeated(users.bind_s)
-        for task in others:
-            task.cancel()
+    pending = [job for job in (await users.ask("/jobs?state=Pending"))["jobs"] if job["requests"] != "0"]
+    largest = max((job for job in pending if not job.get("trouble")), key=lambda job: job["pods"])
+    rounds = [await _round(users, largest["podGroup"]) for _ in range(ROUNDS)]
+    listed, bound, listed_ratios, bound_ratios = zip(*rounds, strict=True)
     return [
         amount("first session", "s", [first_s], note=f"not ended by a timeout of {TIMEOUT_S} s"),
         amount("jobs alone", "s", listed),
-        ratio("jobs behind two when, to alone", [each / median(listed) for each in listed_behind], at_most=3),
+        ratio("jobs behind two when, to alone", listed_ratios, at_most=3),
         amount("bind without questions", "s", bound),
-        ratio("bind beside questions, to without", [each / median(bound) for each in bound_beside], at_most=1.5),
+        ratio("bind beside questions, to without", bound_ratios, at_most=1.5),
     ]
 
 
-async def _repeated(measure: Callable[[], Awaitable[float]]) -> list[float]:
-    return [await measure() for _ in range(TIMES)]
+async def _round(users: _Users, key: str) -> tuple[float, float, float, float]:
+    """Return the seconds of `jobs` and of a bind alone, and then the ratio of each beside questions."""
+    bound, listed = await users.bind_s(), await users.jobs_s()
+    async with asyncio.TaskGroup() as group:
+        others = [group.create_task(_forever(partial(users.when, key))) for _ in range(2)]
+        await asyncio.sleep(0.5)
+        listed_behind = await users.jobs_s()
+        others += [group.create_task(_forever(partial(users.draw, paths))) for paths in VIEWS]
+        bound_beside = await users.bind_s()
+        for task in others:
+            task.cancel()
+    await users.end_trials()
+    return listed, bound, listed_behind / listed, bound_beside / bound
 
 
 async def _forever(work: Callable[[], Awaitable[object]]) -> None:
@@ -114,6 +119,18 @@ class _Users:
     async def ask(self, path: str) -> Any:
         return await self._get(self._daemon.healthz + path)
 
+    async def when(self, key: str) -> None:
+        """Ask when a job starts, and check that this took a simulation."""
+        if not (answer := await self.ask(f"/when?key={key}")).get("between"):
+            raise RuntimeError(f"nothing was simulated for {key}: {answer}")
+
+    async def end_trials(self) -> None:
+        """End the daemon's forks, which go on after their client has left. Its oldest child is the I/O process."""
+        while forks := sorted(psutil.Process(self._daemon.pid).children(), key=psutil.Process.create_time)[1:]:
+            with suppress(psutil.NoSuchProcess):
+                forks[0].kill()
+            await asyncio.sleep(1)
+
     async def jobs_s(self) -> float:
         """Return how long `vcsched jobs` takes for one namespace."""
         began = time.monotonic()
@@ -126,11 +143,11 @@ class _Users:
         await asyncio.sleep(1)
 
     async def bind_s(self) -> float:
-        """Return the mean time from the creation of a small pod to its bind."""
-        return mean([await self._probe_s() for _ in range(PROBES)])
+        """Return the mean time from the creation of a small pod to its bind. Pods arrive evenly over the period."""
+        return mean([await self._probe_s(1 + (number + 0.5) / PROBES) for number in range(PROBES)])
 
-    async def _probe_s(self) -> float:
-        await asyncio.sleep(1.3)
+    async def _probe_s(self, after_s: float) -> float:
+        await asyncio.sleep(after_s)
         name, began = f"probe-{time.monotonic_ns()}", time.monotonic()
         pod = World().pod(name, cpu=0.01, memory="1Mi", tolerations=[jobs.GPU], priority_class="high")
         (await self._http.post(self._pods, json=pod)).release()

@@ -1,7 +1,7 @@
 """Whether `explain` and `when` have an answer in an aged cloud with reclaim. `BENCH_NODES` sets its size.
 
-A trial counts as finished if its CPU time is within the limit on its duration, as it would be on an idle core. So the
-counts do not depend on what else the machine does.
+The limits on the duration of trials are applied to their CPU time, as on an idle core. So the counts do not depend on
+what else the machine does. `BENCH_SAMPLES` sets for how many gangs, and how many other jobs, `explain` is asked.
 """
 
 from __future__ import annotations
@@ -10,6 +10,8 @@ import os
 import time
 from contextlib import closing
 from functools import partial
+from types import SimpleNamespace
+from typing import Any
 
 import psutil
 
@@ -18,13 +20,13 @@ from benchmarks.cloud.scene import Cloud
 from benchmarks.figures import Figure, amount, ratio
 from benchmarks.worlds.scenes import STEP_S
 from vcsched.daemon.trials import outcome
-from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.when import COURSE_S, Future
 from vcsched.model.job import Job
 
 NODES = int(os.environ.get("BENCH_NODES", "1000"))
-SAMPLES = 5
+SAMPLES = int(os.environ.get("BENCH_SAMPLES", "5"))
 PATIENCE_S = 600.0
 
 
@@ -35,7 +37,7 @@ def with_reclaim() -> str:
 
 
 def questions() -> list[Figure]:
-    """The advice of `explain` for five gangs and five other jobs, and the expected start of every waiting gang."""
+    """The advice of `explain` for some gangs and other jobs, and the expected start of every waiting gang."""
     with closing(Play(NODES, with_reclaim())) as play:
         for change in [(Cloud.nothing,)] * 3 + [(Cloud.step, AGEING_STEP_S)] * 8 + [(Cloud.step, STEP_S)] * 10:
             play.session(*change)
@@ -47,9 +49,10 @@ def _figures(play: Play) -> list[Figure]:
     gangs = [job for job in waiting if job.min_available > 1]
     asked = _sample(gangs) + _sample([job for job in waiting if job.min_available <= 1])
     advice = [Branch(partial(_advice, play, job)).answer(PATIENCE_S) for job in asked]
-    finished = sum(not helps["untried"] and cpu_s <= outcome.ALL_S for helps, cpu_s in advice)
+    finished = sum(not helps["untried"] for helps, _ in advice)
     starts, copied_mb = Branch(partial(_starts, play, gangs)).answer(PATIENCE_S)
     return [
+        amount("waiting", "jobs", [len(waiting)], note=f"{len(play.cache.cluster_state.tasks):,} pods in all"),
         ratio("explain: trials finish", [finished / len(asked)], at_least=0.9, note=f"{len(asked)} jobs"),
         amount("explain: has advice", "jobs", [sum(bool(helps["found"]) for helps, _ in advice)], more_is_better=True),
         amount("explain: CPU time", "s", [cpu_s for _, cpu_s in advice]),
@@ -65,8 +68,23 @@ def _sample(jobs: list[Job]) -> list[Job]:
 
 def _advice(play: Play, job: Job) -> tuple[object, float]:
     """In a branch: return what helps a job, and the CPU time of all its trials."""
-    outcome.ALL_S = PATIENCE_S - 2 * outcome.TRIAL_S
-    return outcome.what_helps(play.cache, play.scheduler, {"key": job.key}), sum(os.times()[:4])
+    vars(outcome).update(time=SimpleNamespace(monotonic=_cpu_s), Branch=_BranchByCpuTime)
+    return outcome.what_helps(play.cache, play.scheduler, {"key": job.key}), _cpu_s()
+
+
+def _cpu_s() -> float:
+    """Return the CPU time of this process and of its children that have ended."""
+    return sum(os.times()[:4])
+
+
+class _BranchByCpuTime(Branch):
+    """A branch whose answer is dropped if it took more CPU time than the limit."""
+
+    def answer(self, limit_s: float, on_progress: Any = None) -> Any:
+        until, found = _cpu_s() + limit_s, super().answer(PATIENCE_S, on_progress)
+        if _cpu_s() > until:
+            raise TookTooLongError
+        return found
 
 
 def _starts(play: Play, gangs: list[Job]) -> tuple[list[float], float]:

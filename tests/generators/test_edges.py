@@ -122,3 +122,21 @@ def test_the_judge_permits_any_choice_among_equal_racks_but_no_full_rack() -> No
     assert not verdict(case, outcome)[0]
     outcome.binds["team/0"] = outcome.placements["team/0"] = outcome.binds["team/1"]
     assert verdict(case, outcome)[0]
+
+
+@pytest.mark.parametrize("phase", ["Succeeded", "Failed"])
+@pytest.mark.parametrize("node", ["0", "1"])
+def test_an_ended_pod_breaks_the_tie_between_equal_racks(phase: str, node: str) -> None:
+    """The bonus counts the tasks of a sub-job in any status (spec 07 §5.3, §5.4)."""
+    case = equal_racks(2)
+    case.objects[-1] = pod("ended", "0", {"cpu": "2"}, node) | {"status": {"phase": phase}}
+    spec = case.of_kind("PodGroup")[0]["spec"]
+    part = {"name": "part", "matchLabelKeys": ["part"], "subGroupSize": 1}
+    spec["subGroupPolicy"] = [part | {"networkTopology": spec.pop("networkTopology")}]
+    for each in case.of_kind("Pod"):
+        each["metadata"]["labels"] = {"part": "a"}
+
+    outcome = product.run(case, profile="reference")
+
+    check(case, outcome, "ended")
+    assert outcome.binds == {"team/0": node}

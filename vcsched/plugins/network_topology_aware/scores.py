@@ -124,6 +124,9 @@ class DomainScores:
         """Break a tie between the best scores by the fraction of the sub-job's pods in each domain; -1 is no domain."""
         best = scores == scores.max()
         rows = [task.node.row for task in sub.tasks.values() if task.node is not None]
+        if self._ssn.compat.volcano_topology:  # Volcano also counts ended pods where they ran
+            ran_on = [task.pod.spec.node_name for task in sub.tasks.values() if task.node is None]
+            rows += [node.row for name in ran_on if (node := self._ssn.nodes.get(name)) is not None]
         if np.count_nonzero(best) < 2 or not rows:
             return scores
         tree = self._ssn.topology.tree

@@ -78,7 +78,7 @@ def test_the_decisive_resource_is_counted_on_the_nodes_that_the_job_can_use(used
     [
         ({"unschedulable": True}, 1, "the nodes that could run it are cordoned or not ready"),
         ({"taints": ["team=a:NoSchedule"]}, 1, "the nodes that could run it have the taint team=a, which it does not"),
-        ({"unschedulable": True}, 2, f"together have {GPU} 8 (others are cordoned or not ready); this gang needs 16"),
+        ({"unschedulable": True}, 2, f"together have {GPU} 8 (others are cordoned); this gang needs 16"),
     ],
 )
 def test_what_excludes_the_nodes_is_named_although_they_are_also_full(spec, pods, sentence):
@@ -89,6 +89,19 @@ def test_what_excludes_the_nodes_is_named_although_they_are_also_full(spec, pods
     submit(world, gpus=8, pods=pods)
 
     assert sentence in world.why("job")
+
+
+def test_free_and_used_amounts_add_up_beside_a_hold():
+    world = cluster((0, 6), (0, 6), (0, 6))
+    world.storage_class("standard")
+    world.claim("data")
+    world.answer = lambda: None  # the provisioner does not answer
+    submit(world, "volume", claims=["data"])
+
+    world.gang("job", pods=50, cpu=1)
+    world.play(2)
+
+    assert re.match(r"46 of 64 CPUs free: \d jobs use 18 of 64", world.why("job"))
 
 
 def test_a_hold_is_not_named_to_a_job_that_would_not_fit_without_it():

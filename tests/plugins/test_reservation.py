@@ -116,7 +116,7 @@ def test_others_run_there_if_they_are_known_to_end_before() -> None:
     world.session()
 
     assert set(world.binds()) == {"default/in-time-0", "default/deadline-0"}
-    assert world.why("unknown") == f"{HELD}, until about 00:10 UTC"
+    assert world.why("unknown") == f"{HELD} and is expected to start at 00:10 UTC"
 
 
 def test_a_refusal_is_explained_after_the_nodes_were_planned_anew() -> None:
@@ -127,7 +127,7 @@ def test_a_refusal_is_explained_after_the_nodes_were_planned_anew() -> None:
 
     world.session()
 
-    assert world.why("brief") == f"{HELD}, until about 00:20 UTC"
+    assert world.why("brief") == f"{HELD} and is expected to start at 00:20 UTC"
 
 
 def test_a_vcjob_says_how_long_its_pods_run() -> None:

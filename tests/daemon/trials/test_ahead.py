@@ -24,7 +24,7 @@ def test_a_gang_hears_who_is_ahead_and_who_has_passed_it(world: SessionWorld) ->
     assert world.bound("small") == 2
     assert told(world, "large") == [
         "ahead  1 in this queue, first first",
-        "       passed by small: younger, but it fitted",
+        "       passed by small: younger, but running",
     ]
     assert told(world, "first")[0] == "ahead  nothing in this queue"
     assert told(world, "small") == []

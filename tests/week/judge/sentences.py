@@ -29,7 +29,7 @@ _TOLD = {
 """Labels for a sentence that names the wrong cause; the first match counts."""
 
 _USED = re.compile(r"([\d.]+) of (\d+) used or promised")
-_FREE_AT = re.compile(r"(?:expected to be free at|until about) (\d\d:\d\d) UTC(?: on ([\d-]+))?")
+_FREE_AT = re.compile(r"(?:expected to (?:be free|start) at|until about) (\d\d:\d\d) UTC(?: on ([\d-]+))?")
 _FREE_GPUS = re.compile(r"no GPU is free|(\d+) of \d+ GPUs free")
 _CAPABILITY = re.compile(rf"may use {GPU} (\d+)(?: \((\d+) taken\))?;")
 _LIMIT = re.compile(rf"has a capability of {GPU} (\d+)")

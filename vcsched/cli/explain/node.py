@@ -9,7 +9,9 @@ from vcsched.cli.explain import words
 
 def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
     """The answer as a person reads it."""
-    against = ["cordoned"] if answer["cordoned"] else []
+    outage = answer.get("outage", "")
+    against = [outage] if outage == "not ready" else []
+    against += ["cordoned"] if answer["cordoned"] else []
     against += [f"taint {taint}" for taint in answer["taints"]]
     against += ["the API server refuses binds to it"] if answer["refusesBinds"] else []
     against += [f"held for {key}" for key in answer["keptFor"]]
@@ -18,7 +20,11 @@ def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
         words.row("takes", f"not every pod: {' · '.join(against)}" if against else "any pod that fits"),
     ]
     for number, each in enumerate(answer["resources"]):
-        shown.append(words.row("" if number else "free", f"{each['resource']} {each['free']} of {each['of']}"))
+        shown.append(
+            words.row(
+                "" if number else "unused" if outage else "free", f"{each['resource']} {each['free']} of {each['of']}"
+            )
+        )
     for number, card in enumerate(answer.get("cards", ())):
         use = "{containers} containers, memory {memoryUsed} of {memory}, cores {coresUsed} of {cores}".format(**card)
         shown.append(

@@ -13,7 +13,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """The answer as a person reads it. A wide one has every node that is kept, and where each change would lead."""
     _, _, name = answer["name"].partition("/")
     head = f"{name}  queue {answer['queue']}  priority {answer['priority']}"
-    head += f"  {answer['state']}" if answer.get("trouble") else f"  phase {answer['phase']}"
+    head += f"  {answer.get('state') or answer['phase']}" + (f"  phase {answer['phase']}" if wide else "")
     if answer["ageSeconds"] is not None:
         head += f"  since {words.age(answer['ageSeconds'])}"
     shown = [

@@ -92,7 +92,7 @@ def ahead(found: dict[str, Any] | None) -> list[str]:
         lines.append(row("", f"queues whose turn comes first: {counted(found['queues'], QUEUES)}"))
     if found["passed"]:
         more = f" and {found['passed'] - 1:,} more" if found["passed"] > 1 else ""
-        lines.append(row("", f"passed by {found['last']}{more}: younger, but it fitted"))
+        lines.append(row("", f"passed by {found['last']}{more}: younger, but running"))
     return lines
 
 

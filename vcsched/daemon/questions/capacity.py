@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.schema import Capacity, NodeGroup
-from vcsched.kube.keys import GPU_PRODUCT, POD_READY, TAINTS_OF_DOWN_NODES, ZONE
+from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
+from vcsched.model.outages import outage_of
 from vcsched.model.rules.selectors import compile_label_selector
 
 if TYPE_CHECKING:
@@ -42,11 +43,3 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
         found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), idle, *amounts))
     return Capacity(by, shown, found)
-
-
-def outage_of(node: Node) -> str:
-    """Return "not ready" or "cordoned" for a node that is out of service, otherwise ""."""
-    is_down = any(each.type == POD_READY and each.status != "True" for each in node.obj.status.conditions)
-    if is_down or any(taint.key in TAINTS_OF_DOWN_NODES for taint in node.obj.spec.taints):
-        return "not ready"
-    return "cordoned" if node.obj.spec.unschedulable else ""

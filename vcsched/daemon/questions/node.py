@@ -11,6 +11,7 @@ from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
+from vcsched.model.outages import outage_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -52,4 +53,5 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
             for kind, name, card, use in cards_of(cache.cluster_state.shared, found)
         ],
         card_problems=cache.cluster_state.shared.flaws(found),
+        outage=outage_of(found),
     )

@@ -7,11 +7,11 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.questions.board import UNITS, resources_shown
-from vcsched.daemon.questions.capacity import outage_of
 from vcsched.daemon.questions.domains import name_of, network_of
 from vcsched.daemon.questions.names import shown
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, GPU_PRODUCT, IMPLICIT_DEVICE_PREFIX, ZONE
 from vcsched.model.amounts import resources
+from vcsched.model.outages import outage_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache

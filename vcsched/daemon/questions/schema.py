@@ -271,6 +271,7 @@ class AboutNode(Versioned):
     jobs: list[Holder]
     cards: list[SharedCard] = msgspec.field(default_factory=list)
     card_problems: list[str] = msgspec.field(default_factory=list)
+    outage: str = ""
 
 
 # ------------------------------------------------------------------ who holds what

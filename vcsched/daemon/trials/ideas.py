@@ -17,7 +17,8 @@ from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
-from vcsched.kube.keys import HOSTNAME, TAINT_UNSCHEDULABLE
+from vcsched.framework.reporting.needs import needed_tasks
+from vcsched.kube.keys import COMPLETION_INDEX, HOSTNAME, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
@@ -82,8 +83,7 @@ def ideas_of_capacity(cluster_state: ClusterState, job: Job, hidden: Container[s
 
 def needed_by(job: Job) -> list[Task]:
     """The pods that still lack a node and that the job cannot start without."""
-    missing = max(1, job.min_available - readiness.ready(job.counts))
-    return [task for task in job.pending.values() if not task.gated][:missing]
+    return [task for task in needed_tasks(job) if not task.gated]
 
 
 def _sum(tasks: list[Task]) -> dict[str, float]:
@@ -98,8 +98,10 @@ def _sum(tasks: list[Task]) -> dict[str, float]:
 
 def any_number(job: Job) -> list[Inbound]:
     """Let the job start with whichever of its pods find room, which shows how many do; nothing if its user said more
-    about them than a number."""
+    about them than a number, or if they are ranks that need each other."""
     if job.obj is None or job.derived is not None or job.role_minimum or job.min_available < 2:
+        return []
+    if job.whole_with or any(COMPLETION_INDEX in task.pod.metadata.annotations for task in job.tasks.values()):
         return []
     spec = replace(job.obj.spec, min_member=1, min_resources=None)
     return upserts([replace(job.obj, spec=spec)])

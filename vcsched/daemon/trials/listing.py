@@ -23,6 +23,7 @@ from vcsched.daemon.trials.estimates import ENOUGH
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.when import COURSE_S, NEVER, Future, is_same_start
 from vcsched.framework import orders
+from vcsched.framework.statement import dismiss_expected
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
@@ -80,7 +81,9 @@ def _all(cache: SchedulerCache, args: Mapping[str, Any]) -> list[Job]:
 def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:
     """Whether a job is not over and in the wanted state. `Running` stands for all states after the start."""
     state = state_of(cache, job)
-    if not readiness.holding(job.counts) and (state in ENDED or (state == PENDING and job.tasks and not job.pending)):
+    if not readiness.holding(job.counts) and (
+        state in ENDED or (state == PENDING and job.tasks and not job.is_waiting())
+    ):
         return False
     is_wanted = wanted in ("", state if state in (PENDING, SUSPENDED) else RUNNING)
     return is_wanted and (job.obj is not None or job.bare or bool(job.pending))
@@ -110,6 +113,7 @@ def _positions(life: Life, queues: set[str]) -> dict[Job, int]:
         for job in jobs:
             order.push(job)
         positions |= {order.pop(): place + 1 for place in range(len(jobs))}
+    dismiss_expected(ssn)  # or they would be listed as pods
     return positions
 
 
@@ -118,6 +122,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
     existing = job.counts_of_existing()
     awaits_pods = existing != job.counts or cache.placeholders.warning(job)
     kind, name = kind_and_name(job)
+    least = 0.0 if job.has_started() else (job.min_resources or {}).get(main, 0.0)
     return ListedJob(
         pod_group=job.key,
         namespace=job.namespace,
@@ -128,7 +133,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         priority=job.priority,
         placed=readiness.holding(existing),
         pods=max(len(tasks), 0 if job.has_started() else job.min_available),
-        requests=resources.human(main, sum(task.request.get(main) for task in tasks)),
+        requests=resources.human(main, max(least, sum(task.request.get(main) for task in tasks))),
         age_seconds=age(cache, job.created),
         position=position,
         why=reason(obstacle(scheduler, job)) if job.is_waiting() or awaits_pods or job.denial else None,

@@ -26,6 +26,7 @@ from vcsched.daemon.trials.ahead import ahead_of
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
+from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.kube.objects import Pod
 from vcsched.model.job_names import called
 from vcsched.model.lengths import never_ends
@@ -78,6 +79,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if (trouble := trouble_of(cache, job)) is not None:
         return Estimate(called(job), started=job.has_started(), why=Reason(trouble.stage, trouble.sentence))
+    if job.tasks and (missing := incomplete(cache, job)) is not None:  # a simulation creates no pods
+        return Estimate(called(job), started=False, why=Reason(missing.stage, missing.sentence))
     if not job.tasks:
         why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from vcsched.framework.reporting.domains import in_best_domain
 from vcsched.framework.reporting.limits import held_for_admitted
 from vcsched.model.waiting import messages
-from vcsched.model.waiting.words import as_holder, until_text
+from vcsched.model.waiting.words import as_holder, time_text
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -57,4 +57,6 @@ def held_in_sums(cache: SchedulerCache, job: Job, refusal: Why) -> Why:
 def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:
     """Return the facts of a hold, for a message to a namespace."""
     holder = "a pod" if hold.job is None else as_holder(hold.job, namespace)
-    return {"holder": holder, "purpose": hold.purpose, "until": until_text(hold.until, now)}
+    lead = " and is expected to start at" if hold.due == hold.until else ", until about"
+    until = f"{lead} {time_text(hold.until, now)}" if now < hold.until < inf else ""
+    return {"holder": holder, "purpose": hold.purpose, "until": until}

@@ -8,6 +8,7 @@ from vcsched.framework.queues.usable import left_by_daemons
 from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES
 from vcsched.model.amounts.resources import dearest_first, human, in_order
+from vcsched.model.outages import CORDONED, NOT_READY
 from vcsched.model.rules.taints import UNSCHEDULABLE
 from vcsched.model.status import HOLDING
 from vcsched.model.waiting import messages
@@ -126,7 +127,9 @@ def _others(supply: Supply, job: Job, task: Task) -> str:
     taint = supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
     if taint is None or taint.key == TAINT_CONTROL_PLANE:
         return ""
-    return " (others are cordoned or not ready)" if _is_of_state(taint) else f" (others have the taint {_text(taint)})"
+    if _is_of_state(taint):
+        return f" (others are {CORDONED if taint.key == UNSCHEDULABLE.key else NOT_READY})"
+    return f" (others have the taint {_text(taint)})"
 
 
 def _is_of_state(taint: Taint) -> bool:

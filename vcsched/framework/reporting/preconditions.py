@@ -6,10 +6,9 @@ from typing import TYPE_CHECKING
 
 from vcsched.framework.queue_gates import waits_at_gate
 from vcsched.framework.reporting.limits import closed
+from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.kube.keys import GROUP_NAME
 from vcsched.model import readiness
-from vcsched.model.job_names import kind_and_name
-from vcsched.model.status import FAILED, RELEASING
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
 
@@ -41,7 +40,7 @@ def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queu
     if not job.gated_count:
         return is_closed
     if cache.options.gate_removals and waits_at_gate(job):
-        return is_closed or job.refusal or incomplete(job) or messages.AT_QUEUE_GATE(queue=queue.name)
+        return is_closed or job.refusal or incomplete(cache, job) or messages.AT_QUEUE_GATE(queue=queue.name)
     gated, pods = job.gated_count, readiness.valid(job.counts)
     if gated != len(job.pending) and not pods - gated < job.min_available <= pods:
         return is_closed
@@ -51,24 +50,3 @@ def gated_or_closed(cache: SchedulerCache, compat: Compatibility, job: Job, queu
     if gated == len(job.pending):
         return messages.ALL_GATED()
     return messages.SOME_GATED(gated=gated, pods=len(job.tasks), minimum=job.min_available)
-
-
-def incomplete(job: Job) -> Why | None:
-    """Return the reason of a gang that has too few pods in total, of a role, or of a sub-group; otherwise None."""
-    pods, minimum = readiness.valid(job.counts), job.min_available
-    if pods < minimum:
-        if job.counts[RELEASING]:
-            return messages.PODS_DELETED(leaving=job.counts[RELEASING], pods=pods, minimum=minimum)
-        if job.counts[FAILED]:
-            return messages.PODS_FAILED(failed=job.counts[FAILED], pods=pods, minimum=minimum)
-        kind, name = kind_and_name(job)
-        advice = "create them" if kind == "PodGroup" else f"see the status and events of {kind.lower()}/{name}"
-        advice = "create the others" if pods else advice
-        return messages.PODS_MISSING(pods=pods, minimum=minimum, part="the gang", advice=advice)
-    if job.invalid is None:
-        return None
-    for role, minimum in job.role_minimum.items():
-        pods = readiness.valid(job.role_counts[role]) if role in job.role_counts else 0
-        if pods < minimum:
-            return messages.PODS_MISSING(pods=pods, minimum=minimum, part=f"role {role}", advice="create the others")
-    return Why(codes.INCOMPLETE, job.invalid.message)

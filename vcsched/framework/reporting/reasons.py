@@ -22,8 +22,10 @@ from vcsched.framework.reporting.domains import recounted
 from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.misfits import misfit, too_few_nodes
+from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.framework.reporting.shortages import shortage
 from vcsched.framework.reporting.supply import JobDemand, Supply
+from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import Why
@@ -78,8 +80,11 @@ class Diagnoser:
             return why
         if refusal is not None and refusal.stage not in OF_RESOURCES:
             return refusal
+        # Operators that create a PodGroup create its pods after admission. The controller of Jobs does not wait.
         awaits_admission = refusal is not None and job.pending_phase
-        return None if awaits_admission else preconditions.incomplete(job)
+        if awaits_admission and (job.pending or (job.derived is None and kind_and_name(job)[0] != "Job")):
+            return None
+        return incomplete(cache, job)
 
     def _of_resources(self, job: Job, is_brief: bool) -> Diagnosis:
         demand = self.supply.demand_of(job)

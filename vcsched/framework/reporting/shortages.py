@@ -34,8 +34,9 @@ def shortage(supply: Supply, demand: JobDemand) -> Why | None:
 
 def _in_sum(supply: Supply, demand: JobDemand, name: str) -> Why:
     facts, needs = _facts(supply, demand.nodes, name), demand.needs
-    users = "" if facts["where"] else f": {_users(supply.cache.usage, demand.job, name)} of {facts['total']}"
-    message = messages.TOO_FEW_FREE if supply.free(demand.nodes, name) > 0 else messages.NONE_FREE
+    free = supply.free(demand.nodes, name)
+    users = "" if facts["where"] else f": {_users(supply.cache.usage, demand.job, name, free)} of {facts['total']}"
+    message = messages.TOO_FEW_FREE if free > 0 else messages.NONE_FREE
     return message(**facts, unit=unit(name), users=users, who=needs.who, needs=human(name, needs.amounts[name]))
 
 
@@ -69,12 +70,12 @@ def _facts(supply: Supply, nodes: UsableNodes, name: str) -> dict[str, str]:
     return {"resource": name, "units": units(name), "free": free, "total": human(name, total), "where": where}
 
 
-def _users(usage: ResourceUsage, job: Job, name: str) -> str:
+def _users(usage: ResourceUsage, job: Job, name: str, free: float) -> str:
     """Say who uses how much of a resource: the job with at least half of what is used, or else the number of jobs."""
     users = usage.users(name)
     if users.largest is not None and 2 * users.most >= users.used:
         return f"{named(users.largest, job.namespace)} uses {human(name, users.most)}"
-    used = human(name, min(users.used, usage.total(name)))
+    used = human(name, usage.total(name) - free)
     if users.jobs:
         return f"1 job uses {used}" if users.jobs == 1 else f"{users.jobs:,} jobs use {used}"
     if terminating := usage.terminating(name):

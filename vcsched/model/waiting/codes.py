@@ -47,7 +47,11 @@ UNMET: Final[str] = _code("unmet need", "Create or correct what the pod refers t
 UNFIT: Final[str] = _code(
     "does not fit", "Check the pods' requests, selectors, tolerations, affinity and volumes.", nodes_help=True
 )
-QUOTA: Final[str] = _code("quota", "Wait for jobs of the namespace to end, or raise its ResourceQuota.")
+QUOTA: Final[str] = _code(
+    "quota",
+    "Wait for jobs of the namespace to end, or raise its ResourceQuota. Without the plugin `resourcequota`, "
+    "such a job has `no pods` or `gang incomplete`.",
+)
 LIMIT: Final[str] = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
 NO_ROOM: Final[str] = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)
 RESERVED: Final[str] = _code("reserved", "Wait. Nodes are being drained for this job.", nodes_help=True)

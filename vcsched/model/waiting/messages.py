@@ -2,7 +2,7 @@
 stale. Calling it with its facts gives a `Why`.
 
 `who` is "this gang", "this pod" or "one more pod". `where` is "" or " on the 4 nodes that it can use". `until` is "" or
-", until about 02:05 UTC".
+a clause such as ", until about 02:05 UTC".
 """
 
 from __future__ import annotations
@@ -42,6 +42,12 @@ PODS_DELETED: Final = Message(
     "it has {pods} of the {minimum} pods that it needs, with {leaving} being deleted; it goes on with new ones",
     "pods of its gang are being deleted; it goes on with new ones",
 )
+POD_STUCK: Final = Message(
+    codes.INCOMPLETE,
+    "pod {pod} cannot terminate, because node {node} is not ready; if that node is off, give it the taint "
+    "node.kubernetes.io/out-of-service:NoExecute",
+)
+EVICTED: Final = Message(codes.INCOMPLETE, "it was evicted{whom}, and its pods are not replaced yet")
 PODS_FAILED: Final = Message(
     codes.INCOMPLETE,
     "{pods} of {minimum} pods of the gang exist, and {failed} failed; it goes on only with replacements",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import UTC, datetime
-from math import ceil, inf
+from math import ceil
 from typing import TYPE_CHECKING, Final
 
 from vcsched.model.amounts.resources import CPU
@@ -29,11 +29,6 @@ def time_text(at: float, now: float) -> str:
     """Return a unix time as "02:05 UTC", with its date unless that is today's."""
     is_today = at // 86_400 == now // 86_400
     return as_datetime(at).strftime("%H:%M UTC" if is_today else "%H:%M UTC on %Y-%m-%d")
-
-
-def until_text(at: float, now: float) -> str:
-    """Return ", until about 02:05 UTC", or "" for a time that is infinite or has passed."""
-    return f", until about {time_text(at, now)}" if now < at < inf else ""
 
 
 def wait_text(seconds: float) -> str:

@@ -166,7 +166,7 @@ function estimate(when) {
   if (!when || when === "asking") return html`<p class="soft">${when ? "The cluster lives on in a copy…" : ""}</p>`;
   if (typeof when === "string") return html`<p>${when}</p>`;
   if (when.started) return html`<p>It has started.</p>`;
-  if (when.why?.stage === "no pods") return html`<p>No estimate: ${when.why.sentence}</p>`;
+  if (["no pods", "pod failed", "gang incomplete"].includes(when.why?.stage)) return html`<p>No estimate: ${when.why.sentence}</p>`;
   if (when.stoppedAtSeconds !== null)
     return html`<p>No estimate: the simulation ran out of time, and it had not started after ${age(when.stoppedAtSeconds)}.</p>`;
   if (when.seconds === null || !when.reliable)

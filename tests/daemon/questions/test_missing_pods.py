@@ -1,0 +1,118 @@
+"""A gang that lacks pods is listed, and every answer gives the same cause."""
+
+from functools import partial
+
+import msgspec
+import pytest
+
+from tests.actions.situations import SHIPPED
+from tests.daemon.questions.test_states import explained
+from tests.daemon.trials.test_helps import helps
+from tests.workloads.conftest import WorkloadWorld
+from tests.workloads.operators import everything, indexed, made
+from vcsched.cli.explain import node
+from vcsched.cli.when import _lines
+from vcsched.daemon.questions.explain import explain
+from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.when import when
+from vcsched.kube import keys
+from vcsched.kube.link import Evict, Wrote
+from vcsched.simulator.minting import owner_reference
+from vcsched.simulator.storage.registry import stamp_of
+
+
+@pytest.fixture
+def world():
+    world = WorkloadWorld(SHIPPED)
+    world.nodes(2, cpu=1)
+    return world
+
+
+def submitted():
+    """A Job with its own PodGroup, as `submit` creates them, and its two pods."""
+    job, *pods = everything(made("batch/v1", "Job", "a", indexed(2)))
+    group = made(keys.SCHEDULING_API, "PodGroup", "a", {"minMember": 2, "minResources": {"cpu": "2"}})
+    group["metadata"]["ownerReferences"] = [owner_reference(job)]
+    for rank, pod in enumerate(pods):
+        pod["metadata"]["annotations"] |= {keys.GROUP_NAME: "a", keys.COMPLETION_INDEX: str(rank)}
+    return job, group, *pods
+
+
+def ask(world, question, **args):
+    return Branch(partial(question, world.cache, world.scheduler, args)).answer(60.0)
+
+
+def assert_all_say(world, sentence):
+    (row,) = [job for job in ask(world, listing)["jobs"] if job["name"] == "a"]
+    assert (row["state"], row["pods"], row["requests"], row["why"]["sentence"]) == ("Pending", 2, "2", sentence)
+    assert f"why    {sentence}" in explained(world, "job")
+    assert next(_lines(ask(world, when, key="default/a"), False)) == f"default/a: no estimate; {sentence}"
+
+
+def delete(world, pod):
+    pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+
+
+def test_a_preempted_job_is_told_for_whom_until_its_pods_are_replaced(world):
+    job, group, *pods = submitted()
+    world.create(job, group, *pods)
+    world.priority_class("high", 10)
+    world.gang("urgent", pods=2, cpu=1, priority_class="high")
+    world.session(3)
+    for eviction in world.of_type(Evict):
+        world.cache.link.put(Wrote(eviction.no, True, 200))
+
+    for pod in pods:
+        delete(world, pod)
+        evicted = {"type": keys.DISRUPTION_TARGET, "status": "True", "reason": keys.REASON_PREEMPTION}
+        pod["status"] = {"phase": "Failed", "conditions": [evicted]}
+    world.create(*pods)
+
+    assert_all_say(world, "it was evicted for urgent, and its pods are not replaced yet")
+    for pod in pods:
+        world.delete(pod)
+    world.session(2)
+    assert "it was evicted for urgent" in explained(world, "job")
+
+
+def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
+    *others, pod = submitted()
+    world.create(*others, pod)
+    name, down = pod["metadata"]["name"], pod["spec"]["nodeName"]
+    world.get("Node", down)["status"]["conditions"] = [{"type": "Ready", "status": "Unknown"}]
+    pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+    world.create(world.get("Node", down), pod)
+    assert f"pod {name} is on node {down}, which is not ready" in explained(world, "job")
+    lines = node.lines(msgspec.to_builtins(explain(world.cache, world.scheduler, {"kind": "node", "key": down})))
+    assert (lines[1], lines[2].split()[0]) == ("takes  not every pod: not ready", "unused")
+
+    delete(world, pod)
+    world.create(pod)
+
+    cure = "if that node is off, give it the taint node.kubernetes.io/out-of-service:NoExecute"
+    assert_all_say(world, f"pod {name} cannot terminate, because node {down} is not ready; {cure}")
+
+
+@pytest.mark.parametrize(
+    ("hard", "said"),
+    [
+        ("1", "ResourceQuota q has too little requests.cpu left for another"),
+        ("2", "see the status and events of job/a"),
+    ],
+)
+def test_a_quota_that_refuses_the_other_pods_is_named(world, hard, said):
+    world.quota("q", {"requests.cpu": hard})["status"] = {"hard": {"requests.cpu": hard}, "used": {"requests.cpu": "1"}}
+    *first, last = submitted()
+
+    world.create(*first)
+
+    assert_all_say(world, f"1 of 2 pods of the gang exist; {said}")
+    assert world.create(last) == 2
+
+
+def test_ranks_are_not_advised_to_start_without_each_other(world):
+    world.running("runs", on="n-0", cpu=1)
+    world.create(*submitted())
+
+    assert helps(world, "a") == ["one more node like n-0"]

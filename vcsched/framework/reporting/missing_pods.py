@@ -1,0 +1,86 @@
+"""Why a gang has too few pods."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.successors import MOST_JOB_PAUSE_S
+from vcsched.cache.writes.evictions import DELETED
+from vcsched.model import podflags, readiness
+from vcsched.model.job_names import kind_and_name
+from vcsched.model.outages import NOT_READY, outage_of
+from vcsched.model.rules import quota as rules
+from vcsched.model.status import FAILED, RELEASING
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.words import named
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.model.job import Job
+
+
+def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
+    """Return the reason of a gang that has too few pods in total, of a role, or of a sub-group; otherwise None."""
+    pods, minimum = readiness.valid(job.counts), job.min_available
+    if pods < minimum:
+        if lost := _stuck(job) or _evicted(cache, job):
+            return lost
+        if job.counts[RELEASING]:
+            return messages.PODS_DELETED(leaving=job.counts[RELEASING], pods=pods, minimum=minimum)
+        if job.counts[FAILED]:
+            return messages.PODS_FAILED(failed=job.counts[FAILED], pods=pods, minimum=minimum)
+        advice = _full_quota(cache, job) or _advice(job)
+        return messages.PODS_MISSING(pods=pods, minimum=minimum, part="the gang", advice=advice)
+    if job.invalid is None:
+        return None
+    for role, minimum in job.role_minimum.items():
+        pods = readiness.valid(job.role_counts[role]) if role in job.role_counts else 0
+        if pods < minimum:
+            return messages.PODS_MISSING(pods=pods, minimum=minimum, part=f"role {role}", advice=_advice(job))
+    return Why(codes.INCOMPLETE, job.invalid.message)
+
+
+def _advice(job: Job) -> str:
+    kind, name = kind_and_name(job)
+    if kind in ("PodGroup", "Pod"):
+        return "create the others" if job.tasks else "create them"
+    return f"see the status and events of {kind.lower()}/{name}"
+
+
+def _stuck(job: Job) -> Why | None:
+    """Return the reason of a gang with a deleted pod that no kubelet ends, or None."""
+    for task in job.tasks.values() if job.counts[RELEASING] else ():
+        if task.status == RELEASING and task.node is not None and outage_of(task.node) == NOT_READY:
+            return messages.POD_STUCK(pod=task.name, node=task.node.name)
+    return None
+
+
+def _evicted(cache: SchedulerCache, job: Job) -> Why | None:
+    """Return the reason of a gang whose controller has yet to replace evicted pods, or None."""
+    has_lost = job.counts[RELEASING] or job.counts[FAILED]
+    if job.tasks and not (has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())):
+        return None
+    since = max(job.created, cache.clock() - MOST_JOB_PAUSE_S)
+    for entry in reversed(cache.evictor.ledger.latest):
+        if entry.at < since:
+            break
+        if entry.job == job.key and entry.outcome == DELETED:
+            winner = cache.cluster_state.jobs.get(entry.beneficiary)
+            return messages.EVICTED(whom="" if winner is None else f" for {named(winner, job.namespace)}")
+    return messages.EVICTED(whom="") if job.tasks else None
+
+
+def _full_quota(cache: SchedulerCache, job: Job) -> str:
+    """Name a ResourceQuota under which the API server refuses one more of a gang's equal pods; "" if there is none."""
+    quotas = cache.cluster_state.quotas.get(job.namespace)
+    if not quotas or not job.tasks or len(job.role_minimum) > 1:
+        return ""
+    spec = next(reversed(job.tasks.values())).pod.spec
+    usage, traits = rules.pod_usage(spec), rules.traits_of(spec)
+    for name, quota in quotas.items():
+        used = rules.read(quota.status.used)
+        for entry, hard in rules.read(quota.status.hard).items() if rules.applies(quota, traits) else ():
+            if (asked := usage.get(rules.charged_as(entry))) and used.get(entry, rules.NONE) + asked > hard:
+                return f"ResourceQuota {name} has too little {entry} left for another"
+    return ""

@@ -89,6 +89,21 @@ def test_that_controller_lowers_a_minimum_to_the_replicas(
     assert (web["pods"], web["starts"]) == (pods, starts)
 
 
+@pytest.mark.parametrize(("minimum", "used", "starts"), [(2, "2", True), (2, "3", False), (1, "3", True)])
+def test_a_gang_does_not_start_if_a_quota_refuses_its_pods(world, minimum, used, starts):
+    world.nodes(1, cpu=4)
+    world.quota("q", {"cpu": 4})["status"] = {"hard": {"cpu": "4"}, "used": {"cpu": used}}
+    world.session()
+
+    (web,) = ask(world, manifest=REPLICAS % ("Deployment", minimum), has_podgroup_controller=True)
+
+    assert web["starts"] == starts
+    assert starts or web["why"] == {
+        "stage": "quota",
+        "sentence": "ResourceQuota q has too little cpu left for its pods",
+    }
+
+
 def test_a_pod_without_requests_waits_where_no_node_takes_it(world: SessionWorld) -> None:
     world.nodes(2, cpu=2, taints=["dedicated=infer:NoSchedule"])
     world.session()

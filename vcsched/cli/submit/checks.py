@@ -68,7 +68,7 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
             for each in ask(wanted["daemon"], wanted["token"], "/jobs", query)["jobs"]:
                 if each["placed"] or each["startsInSeconds"] == 0:
                     return "expected start: now"
-                if at(each, "why.stage") not in (None, "gang incomplete"):
+                if at(each, "why.stage") not in (None, "gang incomplete", "no pods"):
                     row = each
     when = f"in about {age(row['startsInSeconds'])}" if row.get("startsInSeconds") else "unknown"
     return f"expected start: {when}" + (f"; {row['why']['sentence']}" if row["why"] else "")

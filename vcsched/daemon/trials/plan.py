@@ -23,10 +23,13 @@ from vcsched.daemon.trials.manifest import ManifestError, read_manifest
 from vcsched.daemon.trials.never import never
 from vcsched.daemon.trials.outcome import outcome, unfinished
 from vcsched.daemon.trials.workloads import caveat
+from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.job_names import called
+from vcsched.model.rules.quota import shortfall
+from vcsched.model.waiting.codes import QUOTA
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -62,6 +65,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
     cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
+    charged = set(cluster_state.tasks) if cluster_state.quotas else set()
     try:
         entries = read_manifest(args["manifest"], namespace, schedulers, cluster_state.priority_classes)
         for entry in entries:
@@ -88,8 +92,17 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
         life.turn_of(cluster_state.jobs[key])
         life.evicted.clear()
         life.victims.clear()
-        planned.append(told(key, _outcome(life, key)))
+        planned.append(told(key, _over_quota(life, key, charged) or _outcome(life, key)))
     return planned + idle
+
+
+def _over_quota(life: Life, key: str, charged: set[str]) -> Prediction | None:
+    """The outcome of a job if a quota refuses pods that it needs. `charged` are the uids of the existing pods."""
+    job = life.cache.cluster_state.jobs[key]
+    if job.has_started() or not (quotas := life.cache.cluster_state.quotas.get(job.namespace)):
+        return None
+    short = shortfall(quotas, [task.pod.spec for task in needed_tasks(job) if task.uid not in charged])
+    return Prediction(False, False, len(job.tasks), [], [], Reason(QUOTA, f"{short} for its pods")) if short else None
 
 
 def _outcome(life: Life, key: str) -> Prediction:

@@ -9,7 +9,7 @@ from vcsched.cache.writes.evictions import DELETED
 from vcsched.model import podflags, readiness
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.outages import NOT_READY, outage_of
-from vcsched.model.rules import quota as rules
+from vcsched.model.rules.quota import shortfall
 from vcsched.model.status import FAILED, RELEASING
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
@@ -76,11 +76,5 @@ def _full_quota(cache: SchedulerCache, job: Job) -> str:
     quotas = cache.cluster_state.quotas.get(job.namespace)
     if not quotas or not job.tasks or len(job.role_minimum) > 1:
         return ""
-    spec = next(reversed(job.tasks.values())).pod.spec
-    usage, traits = rules.pod_usage(spec), rules.traits_of(spec)
-    for name, quota in quotas.items():
-        used = rules.read(quota.status.used)
-        for entry, hard in rules.read(quota.status.hard).items() if rules.applies(quota, traits) else ():
-            if (asked := usage.get(rules.charged_as(entry))) and used.get(entry, rules.NONE) + asked > hard:
-                return f"ResourceQuota {name} has too little {entry} left for another"
-    return ""
+    short = shortfall(quotas, [next(reversed(job.tasks.values())).pod.spec])
+    return short and f"{short} for another"

@@ -118,6 +118,18 @@ def applies(quota: ResourceQuota, traits: Traits) -> bool:
     )
 
 
+def shortfall(quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]) -> str:
+    """Say which quota has too little left for the API server to create these pods; "" if none."""
+    pods = [(traits_of(spec), pod_usage(spec)) for spec in specs]
+    for name, quota in quotas.items():
+        used, usages = read(quota.status.used), [usage for traits, usage in pods if applies(quota, traits)]
+        for entry, hard in read(quota.status.hard).items():
+            asked = sum([usage.get(charged_as(entry), NONE) for usage in usages], NONE)
+            if asked and used.get(entry, NONE) + asked > hard:
+                return f"ResourceQuota {name} has too little {entry} left"
+    return ""
+
+
 def _matches(scope: str, operator: str, values: Iterable[str], traits: Traits) -> bool:
     if scope == "PriorityClass":
         name = traits.priority_class

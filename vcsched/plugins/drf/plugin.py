@@ -74,8 +74,8 @@ class Drf(Plugin):
             return
         ssn.queue_order.add(self, tree.compare, waiting=partial(LiveQueue, tree.is_before))
         # In Volcano's single heap, a failed turn can change the order of other queues, so no job may skip its turn.
-        if self._changes != ssn.cluster_state.changes:
-            self._changes = ssn.cluster_state.changes
+        if self._changes != ssn.cluster.changes:
+            self._changes = ssn.cluster.changes
             for job in [job for _, line in ssn.blocked_jobs.lines() for job in line if not job.pending_phase]:
                 ssn.blocked_jobs.lift(job)
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.week.clock import HOUR, MINUTE
-from tests.week.faults.marks import faulty, known_fault, require
+from tests.week.faults.marks import known_fault, require
 
 
 @known_fault("each gang reserves the other's node")
@@ -31,7 +31,7 @@ def test_a_gang_moves_from_a_drained_rack_to_an_empty_one(cluster_of):
     assert cluster.starts(gang, 2 * HOUR), cluster.why(gang)
 
 
-@pytest.mark.parametrize("failure_policy", [False, faulty(True, reason="it waits for the Terminating pod in silence")])
+@pytest.mark.parametrize("failure_policy", [False, True])
 def test_a_gang_on_a_dead_node_runs_again_or_releases_its_gpus_or_names_the_node(cluster_of, failure_policy):
     cluster = cluster_of("shipped", h100=6)
     gang = cluster.submit("train", "a", size=4, gpus=8, annotated=True, failure_policy=failure_policy)

@@ -12,7 +12,7 @@ from tests.actions.situations import SHIPPED
 from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.framework.reporting.review import BATCH
 from vcsched.kube.keys import NVIDIA_GPU as GPU
-from vcsched.kube.keys import RUNNING_ESTIMATE, TOPOLOGY_REQUIRED
+from vcsched.kube.keys import RUNNING_ESTIMATE, TASK_SPEC, TOPOLOGY_REQUIRED
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Message
@@ -89,6 +89,20 @@ def test_what_excludes_the_nodes_is_named_although_they_are_also_full(spec, pods
     submit(world, gpus=8, pods=pods)
 
     assert sentence in world.why("job")
+
+
+def test_the_needs_of_a_gang_are_those_of_its_roles_and_not_of_its_oldest_pods():
+    world = cluster((8, 1))
+    group = world.gang("job", pods=3, min_member=2, cpu=1, annotations={TASK_SPEC: "worker"}, min_resources=None).group
+    world.pod("job-chief", gang="job", requests={GPU: 4}, node_selector=H100, annotations={TASK_SPEC: "chief"})
+    group["spec"]["minTaskMember"] = {"worker": 1, "chief": 1}
+
+    world.play(2)
+
+    assert world.why("job").startswith("0 of 8 GPUs free on the only node that it can use")
+    world.finish("old0-0")
+    world.play(2)
+    assert world.placed("job") == 4
 
 
 def test_free_and_used_amounts_add_up_beside_a_hold():
@@ -226,8 +240,8 @@ def test_the_podgroup_of_a_failed_gang_gets_no_reason_to_wait():
     assert [each["type"] for each in conditions if each["status"] == "True"] == ["Scheduled"]
 
 
-def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
-    world, names = cluster((8, 1)), [f"job{number}" for number in range(3 * BATCH)]
+def cordoned_with_backlog(jobs):
+    world, names = cluster((8, 1)), [f"job{number}" for number in range(jobs)]
     for name in names:
         world.gang(name, requests={GPU: 8}, node_selector=H100, min_resources=None)
     wait(world)
@@ -235,6 +249,12 @@ def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
     node = world.get("Node", "h0")
     node["spec"]["unschedulable"] = True
     world.show(node)
+    return world, names
+
+
+def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
+    world, names = cordoned_with_backlog(3 * BATCH)
+
     end = world.now + 2 * HOLDS_S + 4
     while world.now < end:
         world.now += 1
@@ -272,14 +292,8 @@ def test_the_numbers_of_a_blocked_gang_are_current_and_cost_no_write():
 
 
 def test_all_of_a_backlog_hears_of_a_change_in_batches_and_then_nothing_is_written():
-    world, names = cluster((8, 1)), [f"job{number}" for number in range(BATCH + 10)]
-    for name in names:
-        world.gang(name, requests={GPU: 8}, node_selector=H100, min_resources=None)
-    wait(world)
+    world, names = cordoned_with_backlog(BATCH + 10)
 
-    node = world.get("Node", "h0")
-    node["spec"]["unschedulable"] = True
-    world.show(node)
     wait(world, 5)
 
     assert {on_pod(world, f"{name}-0")[1] for name in names} == {

@@ -210,6 +210,21 @@ def test_a_gang_that_is_held_out_of_its_only_rack_asks_for_no_node_in_another():
     assert on_pod(world)[0] == "Held"
 
 
+def test_a_gang_that_runs_in_one_rack_is_not_told_of_a_hold_in_another():
+    world = cluster((0, 1), (4, 1))
+    world.storage_class("standard")
+    world.claim("data")
+    world.answer = lambda: None  # the provisioner does not answer
+    submit(world, "volume", gpus=8, claims=["data"])
+    options = {"requests": {GPU: 4}, "node_selector": H100, "annotations": {TOPOLOGY_REQUIRED: "rack"}}
+    world.running("job", on="h1", **options)
+    world.pod("job-1", gang="job", **options)
+
+    world.play(2)
+
+    assert "r1, where its other pods run" in world.why("job")
+
+
 def test_a_pod_that_never_fits_beside_daemons_is_told_how_much_does():
     world = cluster((0, 1), (0, 1))
     daemon_set = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "logs", "uid": "logs"}}

@@ -29,6 +29,13 @@ def in_best_domain(state: ClusterState, need: DomainNeed | None, slots: Slots) -
     return best.label, Slots(inside, float(inside.sum()))
 
 
+def is_confined(why: Why | None) -> bool:
+    """Return whether a refusal leaves a gang no choice of a domain, as when its other pods run in one."""
+    if why is None or why.stage != codes.TOPOLOGY:
+        return False
+    return why.message not in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
+
+
 def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool) -> Why:
     """Return a reason about domains with current numbers. Its code asks autoscalers for nodes only if the whole cluster
     `lacks_nodes`, because they cannot choose the domain of a new node."""
@@ -37,5 +44,4 @@ def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool)
         label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))
         if label and slots.total < kind.count:
             why = messages.NO_DOMAIN(**why.facts | {"domain": label, "fitting": int(slots.total), "uncounted": ""})
-    is_unplaced = why.message in (messages.NO_DOMAIN, messages.DOMAINS_REFUSE)
-    return replace(why, stage=codes.NO_ROOM) if lacks_nodes and is_unplaced else why
+    return replace(why, stage=codes.NO_ROOM) if lacks_nodes and not is_confined(why) else why

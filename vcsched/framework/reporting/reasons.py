@@ -18,7 +18,7 @@ from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
 from vcsched.framework.queues.capabilities import Capabilities
 from vcsched.framework.reporting import preconditions, progress
 from vcsched.framework.reporting.capability import over_capability, would_get_a_raise
-from vcsched.framework.reporting.domains import recounted
+from vcsched.framework.reporting.domains import is_confined, recounted
 from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.misfits import misfit, too_few_nodes
@@ -129,7 +129,8 @@ class Diagnoser:
     ) -> list[Why]:
         """Return the causes of a job that would fit its nodes if they were empty."""
         job, refusal = demand.job, demand.job.refusal
-        held = None if short else held_on_nodes(self.supply, demand, None if refusal is None else refusal.domain)
+        domain = None if refusal is None else refusal.domain
+        held = None if short or is_confined(refusal) else held_on_nodes(self.supply, demand, domain)
         if refusal is not None and refusal.stage == codes.TOPOLOGY and not held:
             short = recounted(self.supply, demand, refusal, lacks_nodes=short is not None)
         elif refusal is None and not (short or held or limits):

@@ -9,6 +9,7 @@ import pytest
 import vcsched
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
+from tests.plugins.test_reservation import START
 from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.framework.reporting.review import BATCH
 from vcsched.kube.keys import NVIDIA_GPU as GPU
@@ -18,6 +19,7 @@ from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Message
 
 H100 = {"model": "h100"}
+RESERVING = SHIPPED.replace("preempt, reclaim, ", "") + "  - {name: reservation, arguments: {after: 1m}}\n"
 
 
 def cluster(*used, conf=SHIPPED):
@@ -183,7 +185,7 @@ def test_advice_that_no_longer_works_leaves_the_podgroup_and_costs_no_write_of_a
 
 @pytest.mark.parametrize("seconds", [60, 10**9])
 def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
-    world = cluster((4, 1), (4, 1), conf=SHIPPED.replace("preempt, reclaim, ", "") + "  - name: reservation\n")
+    world = cluster((4, 1), (4, 1), conf=RESERVING)
     submit(world, "large", gpus=8, pods=2, min_resources=None)
     wait(world)
     queue = world.queue("q", capability={GPU: 2})
@@ -195,6 +197,21 @@ def test_a_reservation_is_not_named_to_a_job_that_would_end_before_it(seconds):
     world.play(3)
 
     assert is_named == (not world.placed("job")) == (seconds > 60)
+
+
+def test_a_blocked_job_hears_of_a_reservation_that_begins_in_an_unchanged_cluster():
+    world = cluster((4, 1), (4, 1), conf=RESERVING)
+    world.queue("q", capability={GPU: 2})
+    world.now = START
+    submit(world, queue="q")
+    submit(world, "large", gpus=8, pods=2, min_resources=None)
+    wait(world)
+    assert "held" not in on_pod(world)[1]
+
+    world.now += 60
+    wait(world)
+
+    assert "held for default/large" in on_pod(world)[1]
 
 
 def test_a_gang_that_is_held_out_of_its_only_rack_asks_for_no_node_in_another():

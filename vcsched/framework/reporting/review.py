@@ -30,19 +30,23 @@ class Review:
         self._left: list[Job] = []
         self._changes = self._nodes = -1
         self._is_outdated = False  # the cluster has changed since the pass began
+        self._holds: list[object] = []  # as they were then
         self._urgent = 0  # how many jobs have yet to be diagnosed after a change of a node
         self._last_at = -inf
 
     def advance(self, ssn: Session) -> None:
         """Diagnose the next jobs, and set a reminder for each that has another reason."""
         state = ssn.cluster_state
-        if ssn.touched or self._changes != state.changes:
+        if self._changes != state.changes:
             self._changes, self._is_outdated = state.changes, True
+        elif ssn.touched and not self._is_outdated:  # holds also begin and end with time alone
+            self._is_outdated = _holds(ssn) != self._holds
         passed_s = ssn.steady - self._last_at
         if passed_s < HOLDS_S or not (self._left or self._is_outdated):
             return
         if not self._left:
             self._left, self._is_outdated = list(state.pending_jobs().values()), False
+            self._holds = _holds(ssn) if self._left else []
         if self._nodes != state.node_log.position:
             next_pass = len(state.pending_jobs()) if self._is_outdated else 0
             self._urgent = 0 if self._nodes < 0 else len(self._left) + next_pass  # the first session tries all jobs
@@ -61,3 +65,7 @@ class Review:
                     has_lasted(ssn, job, job.verdict, found)
                     if self._urgent:
                         self._last_at = ssn.steady - HOLDS_S
+
+
+def _holds(ssn: Session) -> list[object]:
+    return [(hold.job.key if hold.job else "", hold.purpose, hold.rows) for hold in ssn.cache.withheld.table().holds]

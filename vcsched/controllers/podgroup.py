@@ -194,7 +194,7 @@ class PodGroupController:
             self._work.add(_group_key(new))
 
     def _job_changed(self, old: Obj | None, new: Obj | None) -> None:
-        """Note an edit of a Job's queue. A mere difference is none: somebody may have moved the group itself."""
+        """Record an edit of a Job's queue annotation. Only edits count, so a direct edit of the PodGroup stays."""
         if old and new and annotations_of(old).get(keys.QUEUE_NAME) != annotations_of(new).get(keys.QUEUE_NAME):
             self._moved[_group_key(new)] = new
             self._work.add(_group_key(new))

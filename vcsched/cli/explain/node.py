@@ -19,12 +19,9 @@ def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
         answer["node"],
         words.row("takes", f"not every pod: {' · '.join(against)}" if against else "any pod that fits"),
     ]
+    label = "unused" if outage else "free"
     for number, each in enumerate(answer["resources"]):
-        shown.append(
-            words.row(
-                "" if number else "unused" if outage else "free", f"{each['resource']} {each['free']} of {each['of']}"
-            )
-        )
+        shown.append(words.row("" if number else label, f"{each['resource']} {each['free']} of {each['of']}"))
     for number, card in enumerate(answer.get("cards", ())):
         use = "{containers} containers, memory {memoryUsed} of {memory}, cores {coresUsed} of {cores}".format(**card)
         shown.append(

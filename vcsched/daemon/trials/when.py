@@ -79,11 +79,11 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         return Estimate(called(job), started=True, domain=domain_of(scheduler, job))
     if (trouble := trouble_of(cache, job)) is not None:
         return Estimate(called(job), started=job.has_started(), why=Reason(trouble.stage, trouble.sentence))
-    if job.tasks and (missing := incomplete(cache, job)) is not None:  # a simulation creates no pods
-        return Estimate(called(job), started=False, why=Reason(missing.stage, missing.sentence))
     if not job.tasks:
         why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
+    if (missing := incomplete(cache, job)) is not None:  # a simulation creates no pods
+        return Estimate(called(job), started=False, why=Reason(missing.stage, missing.sentence))
     life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
     def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:

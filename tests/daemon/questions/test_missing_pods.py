@@ -76,6 +76,21 @@ def test_a_preempted_job_is_told_for_whom_until_its_pods_are_replaced(world):
     assert "it was evicted for urgent" in explained(world, "job")
 
 
+def test_after_a_restart_the_victims_own_pods_name_the_preemptor(world):
+    job, group, *pods = submitted()
+    world.gang("urgent", pods=2, cpu=1)
+    evicted = {"type": keys.DISRUPTION_TARGET, "status": "True", "reason": keys.REASON_PREEMPTION}
+    winner = {"type": keys.EVICTED_FOR, "status": "True", "message": world.get("Pod", "urgent-0")["metadata"]["uid"]}
+    for pod in pods:
+        delete(world, pod)
+        pod["status"] = {"phase": "Failed", "conditions": [evicted, winner]}
+
+    world.create(job, group, *pods)
+    world.session()
+
+    assert "it was evicted for urgent" in explained(world, "job")
+
+
 def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
     *others, pod = submitted()
     world.create(*others, pod)

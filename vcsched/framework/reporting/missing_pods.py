@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.successors import MOST_JOB_PAUSE_S
 from vcsched.cache.writes.evictions import DELETED
+from vcsched.kube.keys import EVICTED_FOR
 from vcsched.model import podflags, readiness
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.outages import NOT_READY, outage_of
@@ -61,14 +62,21 @@ def _evicted(cache: SchedulerCache, job: Job) -> Why | None:
     has_lost = job.counts[RELEASING] or job.counts[FAILED]
     if job.tasks and not (has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())):
         return None
-    since = max(job.created, cache.clock() - MOST_JOB_PAUSE_S)
+    state, since = cache.cluster_state, max(job.created, cache.clock() - MOST_JOB_PAUSE_S)
     for entry in reversed(cache.evictor.ledger.latest):
         if entry.at < since:
             break
         if entry.job == job.key and entry.outcome == DELETED:
-            winner = cache.cluster_state.jobs.get(entry.beneficiary)
-            return messages.EVICTED(whom="" if winner is None else f" for {named(winner, job.namespace)}")
-    return messages.EVICTED(whom="") if job.tasks else None
+            return _evicted_for(state.jobs.get(entry.beneficiary), job)
+    for task in job.tasks.values():  # after a restart, the ledger is empty
+        for said in task.pod.status.conditions:
+            if said.type == EVICTED_FOR and said.message in state.tasks:
+                return _evicted_for(state.tasks[said.message].job, job)
+    return _evicted_for(None, job) if job.tasks else None
+
+
+def _evicted_for(winner: Job | None, job: Job) -> Why:
+    return messages.EVICTED(whom="" if winner is None else f" for {named(winner, job.namespace)}")
 
 
 def _full_quota(cache: SchedulerCache, job: Job) -> str:

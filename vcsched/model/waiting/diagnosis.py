@@ -13,14 +13,15 @@ if TYPE_CHECKING:
 class Diagnosis:
     """`causes` must all be removed before the job starts; the most lasting one is first, and gives the code. `scopes`
     say what they refer to, and `notes` add pauses and whatever stops an eviction. Without causes, nothing is known
-    against the job."""
+    against the job. `key` and `sentence` are built on first use, so the lists must be complete by then."""
 
-    __slots__ = ("causes", "notes", "scopes")
+    __slots__ = ("_key", "_sentence", "causes", "notes", "scopes")
 
     def __init__(self, causes: list[Why]) -> None:
         self.causes = causes
         self.scopes: list[Why] = []
         self.notes: list[Why] = []
+        self._key = self._sentence = ""
 
     @property
     def code(self) -> str:
@@ -29,7 +30,8 @@ class Diagnosis:
     @property
     def sentence(self) -> str:
         """The text with current numbers, for answers, events and the condition of a PodGroup."""
-        return self._written(is_brief=False)
+        self._sentence = self._sentence or self._written(is_brief=False)
+        return self._sentence
 
     @property
     def brief(self) -> str:
@@ -39,7 +41,9 @@ class Diagnosis:
     @property
     def key(self) -> str:
         """A value that changes when pods have to be told again."""
-        return "; ".join([part.obstacle for part in self.causes + self.scopes + self.notes if part.brief])
+        if not self._key:
+            self._key = "; ".join([part.obstacle for part in self.causes + self.scopes + self.notes if part.brief])
+        return self._key
 
     @property
     def context(self) -> str:

@@ -1,0 +1,63 @@
+"""Groups the waiting jobs whose reasons are likely to change together. The groups decide only how soon a job is
+diagnosed again, never what it is told."""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Hashable, Mapping
+from math import inf
+from typing import TYPE_CHECKING
+
+from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.rules.node_affinity import rule_of
+
+if TYPE_CHECKING:
+    from vcsched.model.form import Form
+    from vcsched.model.job import Job
+
+
+class Group:
+    """`versions` has by job key the version of the cluster at the job's last diagnosis, oldest first. Each job that was
+    examined since the time `differs_since` had a new reason."""
+
+    def __init__(self) -> None:
+        self.versions: OrderedDict[str, int] = OrderedDict()
+        self.differs_since = inf
+
+
+class SimilarJobs:
+    """The `groups` by signature, and the `signatures` by job key."""
+
+    def __init__(self) -> None:
+        self.groups: dict[Hashable, Group] = {}
+        self.signatures: dict[str, Hashable] = {}
+
+    def add(self, key: str, signature: Hashable, version: int) -> None:
+        if signature not in self.groups:
+            self.groups[signature] = Group()
+        self.groups[signature].versions[key] = version
+        self.signatures[key] = signature
+
+    def discard(self, key: str) -> None:
+        if (signature := self.signatures.pop(key, None)) is not None:
+            versions = self.groups[signature].versions
+            del versions[key]
+            if not versions:
+                del self.groups[signature]
+
+
+def signature_of(job: Job, code: str, *, has_capability: bool) -> Hashable:
+    """Return what similar jobs share: the reported code, that of their refusal, a capability, the choice of nodes, and
+    their size within a factor of two."""
+    task = next(iter(job.pending.values()), None)
+    size = _magnitude(job.min_resources or {}) if task is None else task.form.compiled(_of_form)
+    refusal = "" if job.refusal is None else job.refusal.stage
+    return code, refusal, job.queue_name if has_capability else "", size, job.min_available.bit_length()
+
+
+def _of_form(form: Form) -> int:
+    return hash((rule_of(form), _magnitude(form.request.by_name)))
+
+
+def _magnitude(amounts: Mapping[str, float]) -> Hashable:
+    return next(((name, int(amounts[name]).bit_length()) for name in dearest_first(amounts)), None)

@@ -10,6 +10,8 @@ import vcsched
 from tests.actions.playing import LiveWorld
 from tests.actions.situations import SHIPPED
 from tests.plugins.test_reservation import START
+from vcsched.framework.api import Needs
+from vcsched.framework.reporting import review
 from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.framework.reporting.review import BATCH
 from vcsched.kube.keys import NVIDIA_GPU as GPU
@@ -294,6 +296,99 @@ def test_a_large_backlog_hears_of_a_cordon_at_one_batch_a_session():
 
     marks = world.marks()
     assert all("cordoned" in marks[f"default/{name}-0"].conditions[0].message for name in names)
+
+
+def keep_busy(world, seconds):
+    """Run a session a second, while pods start on a node that the waiting jobs cannot use."""
+    for _ in range(int(seconds)):
+        world.running(f"noise{world.now:.0f}", on="a100", cpu="1m")
+        world.now += 1
+        world.session()
+
+
+def limited_backlog(team, others):
+    """Jobs that lack H100s: some of a queue with a capability of 8 GPUs, among those of another queue."""
+    world, names = cluster((8, 1)), []
+    world.queue("team", capability={GPU: 8})
+    for number, queue in enumerate(["default"] * (others // 2) + ["team"] * team + ["default"] * (others // 2)):
+        world.gang(f"job{number}", queue=queue, cpu=1, requests={GPU: 2}, node_selector=H100, min_resources=None)
+        names += [f"default/job{number}"] if queue == "team" else []
+    wait(world)
+    return world, names
+
+
+def told_of(words, world, names):
+    marks = world.marks()
+    return sum(words in marks[f"{name}-0"].conditions[0].message for name in names)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("team", "others"), [(3, 360), (360, 0)])
+def test_a_new_code_reaches_a_large_backlog_within_seconds_when_only_pods_change(team, others):
+    world, names = limited_backlog(team, others)
+    assert told_of("capability", world, names) == 0
+
+    world.running("fills-the-queue", on="a100", queue="team", requests={GPU: 8})
+    keep_busy(world, 2 * HOLDS_S + 4)
+
+    assert told_of("capability", world, names) == team
+
+
+@pytest.mark.slow
+@pytest.mark.inside
+def test_without_credit_a_backlog_is_told_at_the_steady_rate_until_all_know(monkeypatch):
+    monkeypatch.setattr(review, "BURST", 10)
+    world, names = limited_backlog(200, 0)
+
+    world.running("fills-the-queue", on="a100", queue="team", requests={GPU: 8})
+    keep_busy(world, 15)
+
+    assert 0 < told_of("capability", world, names) <= 10 + 2 * review.JOBS_PER_S * 15
+    wait(world, 20)
+    assert told_of("capability", world, names) == 200
+
+
+@pytest.mark.slow
+def test_a_backlog_hears_of_a_change_within_its_code_slowly_at_first_and_whole_once_it_has_lasted():
+    world, names = limited_backlog(500, 0)
+
+    world.finish("old0-0")
+    world.running("takes-the-cpus", on="h0", cpu=16)
+    wait(world, 4)
+
+    assert 0 < told_of("lack free CPUs", world, names) <= review.JOBS_PER_S * 4 * HOLDS_S
+    wait(world, 9)
+    keep_busy(world, 2 * HOLDS_S)
+    assert told_of("lack free CPUs", world, names) == 500
+
+
+def test_a_shortage_counts_the_nodes_that_are_down_if_the_job_could_use_them():
+    world = cluster((8, 1))
+    down = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
+    world.node("dead", cpu=16, resources={GPU: 8}, labels=H100, taints=[down])
+    world.node("other-type", cpu=16, resources={GPU: 8}, taints=[down])
+    world.node("dedicated", cpu=16, resources={GPU: 8}, labels=H100, taints=[down, down | {"key": "serving"}])
+
+    submit(world)
+
+    assert world.why("job") == (
+        "no GPU is free on the only node that it can use; this pod needs 4; 1 more node is cordoned or not ready"
+    )
+    world.delete(world.get("Node", "dead"))
+    world.play()
+    assert world.why("job").endswith("this pod needs 4")
+
+
+def test_a_plugin_that_asks_for_the_limit_of_a_job_is_told_of_its_capability():
+    world = cluster((0, 1))
+    world.queue("team", capability={GPU: 2})
+    submit(world, queue="team")
+
+    ssn = world.scheduler.open_session()
+    job = ssn.jobs["default/job"]
+
+    assert ssn.limited(job, Needs("it", {GPU: 4000.0})).stage == job.refusal.stage == codes.LIMIT
+    assert ssn.limited(job, Needs("it", {GPU: 2000.0})) is None
 
 
 def test_a_pod_asks_for_nodes_within_seconds_once_the_last_node_has_gone():

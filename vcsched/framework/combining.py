@@ -264,6 +264,21 @@ class FirstFailure(Point[Callable[..., Any]]):
         return None
 
 
+class FirstLimit(FirstFailure):
+    """The first exceeded capability, or else the first answer of a plugin."""
+
+    def __init__(self, turn: Turn) -> None:
+        super().__init__(turn)
+        self.over_capabilities: Callable[..., list[Why]] | None = None
+
+    def __call__(self, *args: Any) -> Any:
+        exceeded = [] if self.over_capabilities is None else self.over_capabilities(*args)
+        return exceeded[0] if exceeded else self.of_plugins(*args)
+
+    def of_plugins(self, *args: Any) -> Any:
+        return super().__call__(*args)
+
+
 class FirstFlaw(Point[Callable[[T], Any]], Generic[T]):
     """The first answer about one job or task that is not None. It avoids the `*args` of `FirstFailure`, which cost more
     than most answers."""

@@ -23,7 +23,7 @@ A plugin entry whose switch for a point is off is not heard there. Ways to combi
 | job_valid | Job -> Invalid or None | FirstFailure | none |
 | job_enqueueable | Job -> vote | Vote | enableJobEnqueued |
 | job_enqueued | Job -> None | Each | enableJobEnqueued |
-| limited | (Job, Needs) -> Why or None | FirstFailure | none |
+| limited | (Job, Needs) -> Why or None | FirstLimit | none |
 | job_ready / sub_job_ready | Job / SubJob -> bool | All | per point |
 | job_pipelined / sub_job_pipelined | Job / SubJob -> vote | Vote | per point |
 | job_starving | Job -> bool | TierAll | enableJobStarving |
@@ -61,6 +61,7 @@ from vcsched.framework.combining import (
     FirstAnswer,
     FirstFailure,
     FirstFlaw,
+    FirstLimit,
     TierAll,
     Turn,
     Vote,
@@ -100,7 +101,7 @@ class Points:
         self.job_valid: FirstFlaw[Job] = FirstFlaw(turn)
         self.job_enqueueable: Vote[Job] = Vote(turn, "enableJobEnqueued")
         self.job_enqueued = Each(turn, "enableJobEnqueued")
-        self.limited = FirstFailure(turn)
+        self.limited = FirstLimit(turn)
         self.overused = AnyOf(turn, "enabledOverused")
         self.allocatable = All(turn, "enabledAllocatable")
         self.pre_predicate: FirstFlaw[Task] = FirstFlaw(turn, "enablePredicate")

@@ -137,6 +137,7 @@ class Session(SessionAliases):
         self.admitted_jobs = admitted_jobs
         self.node_requests = node_requests
         self.diagnoser = diagnoser
+        self.limited.over_capabilities = diagnoser.over_capabilities
         self.review = review
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes

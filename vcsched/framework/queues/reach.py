@@ -13,7 +13,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import BoolArray, FloatArray, IntArray
-from vcsched.kube.keys import NODE_GROUP, TAINT_CONTROL_PLANE, TAINTS_OF_NODE_STATE
+from vcsched.kube.keys import NODE_GROUP, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES, TAINTS_OF_NODE_STATE
 from vcsched.kube.objects import Taint, Toleration
 from vcsched.model.rules.node_affinity import NodeRule, evaluate, rule_of
 from vcsched.model.rules.taints import NO_EXECUTE, NO_SCHEDULE, UNSCHEDULABLE, untolerated
@@ -124,6 +124,13 @@ class NodePools:
                 lost[taint] = lost.get(taint, 0.0) + count
         return max(lost, key=lambda taint: (taint.key != TAINT_CONTROL_PLANE, lost[taint])) if lost else None
 
+    def down(self, form: Form | None, groups: Groups | None) -> IntArray:
+        """Return the rows that pods of a form, or any pods, cannot use only because they are cordoned or not ready."""
+        tolerations = () if form is None else form.spec.tolerations
+        is_down = np.array([_only_outage_excludes(taints, tolerations) for taints in self._taints])
+        rows: IntArray = self.tainted[is_down[self.pool_of]]
+        return rows if form is None or not len(rows) else rows[self.selected(form, groups)[rows]]
+
     def _allowed_for(self, form: Form, groups: Groups | None) -> BoolArray:
         tolerations, rule = form.spec.tolerations, rule_of(form)
         allowed = self._allowed.get((tolerations, rule, groups))
@@ -141,6 +148,16 @@ class NodePools:
 
 def _is_out_of_service(taints: tuple[Taint, ...]) -> bool:
     return any(taint.key == TAINT_CONTROL_PLANE or taint.key.startswith(TAINTS_OF_NODE_STATE) for taint in taints)
+
+
+def is_of_outage(taint: Taint) -> bool:
+    """Return whether a taint says that its node is cordoned or not ready."""
+    return taint.key == UNSCHEDULABLE.key or taint.key in TAINTS_OF_DOWN_NODES
+
+
+def _only_outage_excludes(taints: tuple[Taint, ...], tolerations: tuple[Toleration, ...]) -> bool:
+    lasting = tuple([taint for taint in taints if not is_of_outage(taint)])
+    return untolerated(taints, tolerations) is not None and untolerated(lasting, tolerations) is None
 
 
 def _cordon(node: Node) -> tuple[Taint, ...]:

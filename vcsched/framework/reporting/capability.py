@@ -13,23 +13,24 @@ from vcsched.model.amounts.limits import Excess
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.queues.capabilities import Capability
+    from vcsched.framework.reporting.needs import Needs
     from vcsched.framework.reporting.supply import JobDemand
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.notes import Why
 
 
-def over_capability(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> Why | None:
+def over_capability(cache: SchedulerCache, job: Job, needs: Needs, capability: Capability) -> Why | None:
     """Return why a job exceeds a capability beside the bound pods, or None. Holds of other jobs do not count."""
-    state, job, found = cache.cluster_state, demand.job, []
-    for name, asked in demand.needs.amounts.items():
+    state, found = cache.cluster_state, []
+    for name, asked in needs.amounts.items():
         if asked > 0 and (column := state.space.index.get(name)) is not None:
             charged, most = state.queue_table.cells.charged[column], capability.most[column]
             taken = sum([charged[row] for row in capability.members.values()], 0.0)
             if taken + asked > most and (bound := taken - _withheld(cache, job, capability, name)) + asked > most:
                 found.append(Excess(name, bound, most, asked))
     above = "" if capability.queue == job.queue_name else f" (above {job.queue_name})"
-    return over_limit(capability.queue + above, found, demand.needs) if found else None
+    return over_limit(capability.queue + above, found, needs) if found else None
 
 
 def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str) -> float:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.framework.queues.reach import is_of_outage
 from vcsched.framework.queues.usable import left_by_daemons
 from vcsched.framework.reporting.filters import refused_by_filters
-from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE, TAINTS_OF_DOWN_NODES
+from vcsched.kube.keys import PODS, TAINT_CONTROL_PLANE
 from vcsched.model.amounts.resources import dearest_first, human, in_order
 from vcsched.model.outages import CORDONED, NOT_READY
 from vcsched.model.rules.taints import UNSCHEDULABLE
@@ -103,7 +104,7 @@ def _unreachable(supply: Supply, job: Job, task: Task) -> Why:
         rules += ["node affinity"] if spec.affinity is not None and spec.affinity.node_affinity is not None else []
         return messages.NO_MATCH(rule=" and ".join(rules))
     if (taint := pools.main_taint(task.form, supply.usable.groups_of(job))) is not None:
-        return messages.OUT_OF_SERVICE() if _is_of_state(taint) else messages.TAINTED(taint=_text(taint))
+        return messages.OUT_OF_SERVICE() if is_of_outage(taint) else messages.TAINTED(taint=_text(taint))
     return _too_large(supply, task, selected) or messages.NO_NODE_GROUP(queue=job.queue_name)
 
 
@@ -127,13 +128,9 @@ def _others(supply: Supply, job: Job, task: Task) -> str:
     taint = supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
     if taint is None or taint.key == TAINT_CONTROL_PLANE:
         return ""
-    if _is_of_state(taint):
+    if is_of_outage(taint):
         return f" (others are {CORDONED if taint.key == UNSCHEDULABLE.key else NOT_READY})"
     return f" (others have the taint {_text(taint)})"
-
-
-def _is_of_state(taint: Taint) -> bool:
-    return taint.key == UNSCHEDULABLE.key or taint.key in TAINTS_OF_DOWN_NODES
 
 
 def _text(taint: Taint) -> str:

@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from vcsched.conf.configuration import Configuration
     from vcsched.framework.queues.usable import Usable
     from vcsched.framework.reporting.borrowers import Borrowers
+    from vcsched.framework.reporting.needs import Needs
     from vcsched.model.job import Job
     from vcsched.model.task import Task
     from vcsched.model.waiting.fit_errors import FitRecord
@@ -70,6 +71,11 @@ class Diagnoser:
             found.notes += self._pauses(job)
         return found
 
+    def over_capabilities(self, job: Job, needs: Needs) -> list[Why]:
+        """Return a reason for each capability that a job with these needs would exceed."""
+        capabilities = self.capabilities.by_queue().get(job.queue_name, [])
+        return [why for each in capabilities if (why := over_capability(self._cache, job, needs, each)) is not None]
+
     def _apart_from_resources(self, job: Job) -> Why | None:
         cache, queue, refusal = self._cache, job.queue, job.refusal
         if (why := preconditions.flaw_of_objects(cache, job)) is not None or queue is None:
@@ -99,12 +105,20 @@ class Diagnoser:
             short = shortage(self.supply, demand)
             found = Diagnosis(self._passing_causes(demand, limits, short, fit))
         self._add_context(found, demand, task)
-        if short is not None and not (is_brief or limits) and self.borrowers is not None and job.queue is not None:
-            name = str(short.facts["resource"])
-            found.notes += self.borrowers.notes(job.queue, name, demand.needs.amounts.get(name, 0.0))
+        if short is not None and not (is_brief or limits):
+            found.notes += self._whereabouts(demand, str(short.facts["resource"]))
         if job.deferral is not None and job.deferral.holds(self._cache.clock()):
             found.notes.append(job.deferral.note)
         return found
+
+    def _whereabouts(self, demand: JobDemand, name: str) -> list[Why]:
+        """Return notes on where the rest of a short resource is: on nodes that are down, or with borrowers."""
+        queue, notes = demand.job.queue, []
+        if count := self.supply.down(demand, name):
+            notes.append(messages.NODES_DOWN(nodes=counted(count, "more node"), verb="is" if count == 1 else "are"))
+        if self.borrowers is not None and queue is not None:
+            notes += self.borrowers.notes(queue, name, demand.needs.amounts.get(name, 0.0))
+        return notes
 
     def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:
         """Return what is wrong with the job's later pods, with a pod's parts of cards or with its claims, or None."""
@@ -118,8 +132,7 @@ class Diagnoser:
 
     def _limits(self, demand: JobDemand) -> list[Why]:
         """Return the capabilities and other limits that free resources would not lift."""
-        refusal, capabilities = demand.job.refusal, self.capabilities.by_queue().get(demand.job.queue_name, [])
-        limits = [why for each in capabilities if (why := over_capability(self._cache, demand, each)) is not None]
+        refusal, limits = demand.job.refusal, self.over_capabilities(demand.job, demand.needs)
         if refusal is None or refusal.message is messages.OVER_CAPABILITY:
             return limits
         return [*limits, refusal] if refusal.stage in (codes.LIMIT, codes.QUOTA) else limits

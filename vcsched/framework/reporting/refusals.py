@@ -120,7 +120,7 @@ class Refusals:
             return
         if refusal is not None and refusal.stage not in OF_RESOURCES:
             return
-        said: Why | str | None = self._ssn.limited(job, needs_of(job)) if self._ssn.limited else None
+        said: Why | str | None = self._ssn.limited.of_plugins(job, needs_of(job)) if self._ssn.limited else None
         if said is None and refusal is not None and (why := self._whys.get(job.key)) is not None:
             said = why()
         if said:

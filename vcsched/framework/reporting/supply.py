@@ -41,6 +41,7 @@ class UsableNodes:
         self.total: list[float] = allocatable.sum(axis=1, where=mask).tolist()
         self._allocatable = allocatable
         self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms of which that is known
+        self.down: dict[str, int] = {}  # the results of `Supply.down`
         self._offering: dict[int, int] = {}
 
     def offering(self, column: int) -> int:
@@ -133,6 +134,16 @@ class Supply:
             self._free[nodes, column] = float(self.unused()[column] @ nodes.mask)
         free = self._free[nodes, column]
         return min(free, max(0.0, self.cache.usage.free(name))) if name in self.state.overcounted else free
+
+    def down(self, demand: JobDemand, name: str) -> int:
+        """Return how many more nodes with a resource the job could use if they were in service. It is 0
+        where that is unknown, as for pods whose volumes exclude nodes."""
+        kind = next((kind for kind in demand.kinds if kind.task.request.get(name)), None)
+        nodes = demand.nodes if kind is None else kind.nodes
+        if name not in nodes.down and (kind is None or not kind.is_narrowed):
+            rows = self.usable.pools().down(None if kind is None else kind.task.form, self.usable.groups_of(demand.job))
+            nodes.down[name] = int(np.count_nonzero(self.allocatable()[self.state.space.index[name], rows]))
+        return nodes.down.get(name, 0)
 
     def slots(self, kind: PodKind, beside: HoldScope | None = None) -> Slots:
         """Return how many such pods fit `unused(beside)`."""

@@ -81,8 +81,8 @@ class FitRecord:
 
     @property
     def clause(self) -> str:
-        """Volcano's message without the reasons and the number of nodes, which go stale."""
-        return self.base or "all nodes are unavailable"
+        """The words of Volcano's message that tools match on, without its numbers, which go stale."""
+        return self.base or "suitable nodes are unavailable"
 
     @property
     def text(self) -> str:

@@ -232,6 +232,7 @@ WITH_LATER_PODS: Final = Message("", "with {pods} that its operator creates late
 
 CLAIMS: Final = Message("", "{claims}{nodes}", "{claims}")
 EXCLUDED: Final = Message("", "other nodes are ruled out: {reasons}")
+NODES_DOWN: Final = Message("", "{nodes} {verb} cordoned or not ready", "")
 BORROWED: Final = Message("", "queue {queue} is below its share, which others have borrowed: {borrowers}", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")

@@ -34,10 +34,13 @@ if TYPE_CHECKING:
 _ANOTHER_NAME = "an update of running pods cannot be tried; give it another name to try it as a new one"
 
 
-def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) -> tuple[dict[str, str], list[Planned]]:
+def apply(
+    life: Life, entries: list[Entry], *, has_podgroup_controller: bool
+) -> tuple[dict[str, str], list[Planned], set[str]]:
     """Apply a manifest to the cluster state of a trial. Raises `ManifestError`.
 
-    Returns the keys of its jobs, each with the name to show or "", and the answers for workloads without pods.
+    Returns the keys of its jobs, each with the name to show or "", the answers for workloads without pods, and the
+    uids of the pods that it has created.
     """
     state = life.cache.cluster_state
     existing = _existing_pods(state, {entry.namespace for entry in entries})
@@ -46,6 +49,7 @@ def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) ->
     claims = {f"{entry.namespace}/{entry.name}" for entry in entries if entry.kind == "PersistentVolumeClaim"}
     names: dict[str, str] = {}
     idle: list[Planned] = []
+    created: set[str] = set()
     for entry in entries:
         if entry.kind == "PodGroup" and isinstance(entry.objects[0], PodGroup):
             names.setdefault(key_of(entry.objects[0]), "")
@@ -58,7 +62,9 @@ def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) ->
         tasks = [task for task in tasks if task.status not in TERMINATED]
         _check_claims(state, entry, objects, claims)
         _check_topology(entry, reads_owners=OWNERS in life.cache.options.gangs_from)
-        tasks += _create(life, entry, objects)
+        new = _create(life, entry, objects)
+        created.update(task.uid for task in new)
+        tasks += new
         name = f"{entry.namespace}/{entry.name}"
         for task in tasks:
             if not task.job_key:
@@ -70,7 +76,7 @@ def apply(life: Life, entries: list[Entry], *, has_podgroup_controller: bool) ->
             idle.append(Planned(False, False, 0, [], [], Reason("no pods", why), job=name, queue=queue))
     if not names and not idle:
         raise ManifestError("it makes no pods: no pods, PodGroups or jobs are in it")
-    return names, idle
+    return names, idle, created
 
 
 def _is_vcjob(entry: Entry) -> bool:

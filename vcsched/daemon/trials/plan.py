@@ -65,13 +65,12 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     """The outcome of each job in a manifest, one after the other, as far as there is time."""
     cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
-    charged = set(cluster_state.tasks) if cluster_state.quotas else set()
     try:
         entries = read_manifest(args["manifest"], namespace, schedulers, cluster_state.priority_classes)
         for entry in entries:
             if (own := entry.namespace) and own in life.hidden:
                 raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")
-        names, idle = apply(life, entries, has_podgroup_controller=args.get("has_podgroup_controller", False))
+        names, idle, created = apply(life, entries, has_podgroup_controller=args.get("has_podgroup_controller", False))
     except ManifestError as error:
         raise UnusableError(str(error)) from None
     keys = list(names)
@@ -92,16 +91,18 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
         life.turn_of(cluster_state.jobs[key])
         life.evicted.clear()
         life.victims.clear()
-        planned.append(told(key, _over_quota(life, key, charged) or _outcome(life, key)))
+        planned.append(told(key, _over_quota(life, key, created) or _outcome(life, key)))
     return planned + idle
 
 
-def _over_quota(life: Life, key: str, charged: set[str]) -> Prediction | None:
-    """The outcome of a job if a quota refuses pods that it needs. `charged` are the uids of the existing pods."""
+def _over_quota(life: Life, key: str, created: set[str]) -> Prediction | None:
+    """The outcome of a job if a quota refuses pods that it needs. `created` are the uids of the manifest's new pods."""
     job = life.cache.cluster_state.jobs[key]
     if job.has_started() or not (quotas := life.cache.cluster_state.quotas.get(job.namespace)):
         return None
-    short = shortfall(quotas, [task.pod.spec for task in needed_tasks(job) if task.uid not in charged])
+    short = shortfall(
+        quotas, [each.pod.spec for each in needed_tasks(job) if each.uid in created or each.is_placeholder]
+    )
     return Prediction(False, False, len(job.tasks), [], [], Reason(QUOTA, f"{short} for its pods")) if short else None
 
 

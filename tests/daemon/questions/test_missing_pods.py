@@ -131,3 +131,15 @@ def test_ranks_are_not_advised_to_start_without_each_other(world):
     world.create(*submitted())
 
     assert helps(world, "a") == ["one more node like n-0"]
+
+
+def test_when_and_explain_both_name_the_closed_queue_of_an_incomplete_gang(world):
+    job, group, pod, _ = submitted()
+    world.queue("shut")["status"] = {"state": "Closed"}
+    group["spec"]["queue"] = "shut"
+    world.create(job, group, pod)
+
+    sentence = next(_lines(ask(world, when, key="default/a"), False)).partition("unless something changes: ")[2]
+
+    assert "queue shut" in sentence
+    assert f"why    {sentence}" in explained(world, "job")

@@ -82,8 +82,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     if not job.tasks:
         why = Reason("no pods", "it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
-    if (missing := incomplete(cache, job)) is not None:  # a simulation creates no pods
-        return Estimate(called(job), started=False, why=Reason(missing.stage, missing.sentence))
+    if incomplete(cache, job) is not None:  # a simulation creates no pods
+        return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
     life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
     def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:

@@ -197,4 +197,5 @@ def test_a_plugin_reads_usage_holds_and_reasons_by_their_older_names():
     assert cache.holds.against(world.task("volume-0")) is None
     assert (cache.holdings.largest_node("cpu"), cache.holdings.held("cpu").jobs) == (16_000, 2)
     assert cache.holdings.is_offered(task.request)
+    assert cache.holdings is cache.usage
     assert task.job.fit_errors[task.uid].summary[0] == "Insufficient nvidia.com/gpu"

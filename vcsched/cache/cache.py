@@ -97,7 +97,8 @@ class SchedulerCache:
             self.cluster_state, self.options.ignored_provisioners, scores_capacity=self.options.scores_capacity
         )
         self.shapes = Shapes(self.cluster_state)
-        self.usage = ResourceUsage(self.cluster_state)
+        self._holdings = Holdings(self.cluster_state)
+        self.usage: ResourceUsage = self._holdings
         self.withheld = Withheld(self.cluster_state)
         self.accounting = Accounting(self.cluster_state)
         self.cluster_state.devices = Devices(self.accounting, steady)
@@ -150,7 +151,7 @@ class SchedulerCache:
     @property
     def holdings(self) -> Holdings:
         """`usage`, with the methods of 0.3.0."""
-        return Holdings(self.cluster_state)
+        return self._holdings
 
     @property
     def holds(self) -> IdleResourceHolds:

@@ -78,12 +78,6 @@ class Devices:
             fits = self._fits[need] = Fits(self._cluster_state, self.inventory)
         return fits
 
-    def lacks_class(self, task: Task) -> bool:
-        """Return whether a claim of the pod names a device class that does not exist."""
-        specs = [claim.spec for claim in task.devices.claims if claim.spec] if task.devices is not None else []
-        names = {option.class_name for spec in specs for option in spec.options if option.class_name}
-        return not names <= self.inventory.classes.keys()
-
     def defers(self, task: Task, need: DeviceNeed) -> bool:
         """Return whether a pod waits for the next session, because its need is new and its namespace's turn is over."""
         return self.turns.is_over(task.namespace) and need not in self._fits and not self.is_simulated

@@ -54,8 +54,10 @@ class Needs:
             problem = f'waiting for the ResourceClaim of "{own.unresolved}" to be created from its template'
         need = self._interned(problem, tuple(specs), tuple(reaches), own.backed)
         if need.problem and not problem:
-            flawed = next(claim for claim in own.claims if claim.spec in specs and self._flaw(claim.spec))
-            return self._interned(f"resource claim {flawed.key}: {need.problem}", (), (), ())
+            flawed = next(claim for claim in own.claims if claim.spec in specs and self._flaw(claim.spec)[0])
+            flaw, lacks_class = self._flaw(flawed.spec)
+            need = self._interned(f"resource claim {flawed.key}: {flaw}", (), (), ())
+            need.lacks_class = lacks_class
         return need
 
     def _interned(
@@ -64,7 +66,7 @@ class Needs:
         key = problem or (specs, reaches, backed, self._inventory.classes_version)
         need = self._needs.get(key)
         if need is None:
-            problem = problem or next(filter(None, map(self._flaw, specs)), "")
+            problem = problem or next(filter(None, [self._flaw(spec)[0] for spec in specs]), "")
             need = self._needs[key] = (
                 DeviceNeed(problem, (), (), ()) if problem else DeviceNeed("", specs, reaches, backed)
             )
@@ -75,16 +77,17 @@ class Needs:
     def _freed(self) -> int:
         return self._inventory.freed
 
-    def _flaw(self, spec: Spec | None) -> str:
+    def _flaw(self, spec: Spec | None) -> tuple[str, bool]:
+        """Return why a claim cannot be allocated, or "", and whether that is a missing device class."""
         if spec is None:
-            return ""
+            return "", False
         for option in spec.options:
             of = self._inventory.classes.get(option.class_name)
             if of is None and option.class_name:
-                return f"request {option.name}: device class {option.class_name} does not exist"
+                return f"request {option.name}: device class {option.class_name} does not exist", True
             if of is not None and of.flaw:
-                return f"request {option.name}: class {of.name}: {of.flaw}"
-        return spec.flaw
+                return f"request {option.name}: class {of.name}: {of.flaw}", False
+        return spec.flaw, False
 
     def _problem(self, task: Task, claim: ResourceClaim) -> str:
         """Return why a claim keeps its pod from every node, or ""."""

@@ -147,7 +147,7 @@ class Predicates(Plugin):
             devices = self._ask(task).shape.devices
             if devices is not None and devices.problem:
                 # A missing device class asks for nodes, as in kube-scheduler.
-                code = codes.UNFIT if self._claims.lacks_class(task) else codes.UNMET
+                code = codes.UNFIT if devices.lacks_class else codes.UNMET
                 return self._failed("DynamicResources", devices.problem, code)._replace(
                     stands=not task.devices.is_shared
                 )

@@ -123,7 +123,17 @@ class DeviceNeed:
     `changed()` grows when such devices may have become free.
     """
 
-    __slots__ = ("__weakref__", "backed", "changed", "has_alternatives", "is_wide", "problem", "reaches", "specs")
+    __slots__ = (
+        "__weakref__",
+        "backed",
+        "changed",
+        "has_alternatives",
+        "is_wide",
+        "lacks_class",
+        "problem",
+        "reaches",
+        "specs",
+    )
 
     def __init__(
         self, problem: str, specs: tuple[Spec, ...], reaches: tuple[NodeRule, ...], backed: tuple[Backed, ...]
@@ -133,6 +143,7 @@ class DeviceNeed:
         self.reaches = reaches
         self.backed = backed
         self.has_alternatives = any(option.score for spec in specs for option in spec.options)
+        self.lacks_class = False  # the problem is a device class that does not exist
         self.is_wide = False
         self.changed: Callable[[], int] = int
 

@@ -15,7 +15,7 @@ from vcsched.daemon.http.questions import question_routes
 from vcsched.daemon.http.server import Asked
 from vcsched.daemon.questions.answers import answers
 
-ADVICE = "helps  one more node like n-0\n       default/runs gone\n"
+ADVICE = "helps  one more node like n-0\n       wait for default/runs to end\n"
 
 
 @pytest.fixture

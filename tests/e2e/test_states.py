@@ -63,7 +63,7 @@ def test_no_answer_or_event_has_a_generated_name_and_commands_still_take_it(user
     user.apply(waits := job("next", 1))
     user.expect_waiting("next")
 
-    expect(user, "explain job/next", "next queue", "full uses 32 of 32", "/full gone")
+    expect(user, "explain job/next", "next queue", "full uses 32 of 32", "/full to end")
     pod = user.pods("next")[0]["metadata"]["name"]
     for line in ("jobs -o wide", "explain", f"explain pod/{pod}", "explain node/n0", "explain q/default", "when next"):
         assert "podgroup-" not in said(user, line)

@@ -166,7 +166,7 @@ def test_a_reason_is_compared_with_the_cluster(busy, options, sentence, fault):
     [
         ("one more node like h0", advice.STARTS),
         ("2 more nodes like a0", advice.FAILS),
-        ("b/full gone", advice.STARTS),
+        ("wait for b/full to end", advice.STARTS),
         (f"raise its capability by {GPU} 8", advice.FAILS),
         ("a higher priority", advice.NOT_FOLLOWED),
     ],

@@ -109,7 +109,7 @@ def test_advice_does_not_name_them(caller: Caller, world: SessionWorld) -> None:
 
     _, told = caller("/explain", kind="podgroup", key="research/urgent", helps="yes")
 
-    assert "another job gone" in [each["change"] for each in told["helps"]["found"]]
+    assert "wait for another job to end" in [each["change"] for each in told["helps"]["found"]]
 
 
 def test_no_answer_names_them(caller: Caller) -> None:

@@ -29,7 +29,7 @@ def test_advice_is_about_the_rack_that_lacks_least():
     assert helps(world, "train") == [
         "minMember 2 instead of 4",
         "2 more nodes like B0 in rack B",
-        "default/on-b1, default/on-b2 gone from rack B",
+        "wait for default/on-b1, default/on-b2 to end in rack B",
     ]
 
 

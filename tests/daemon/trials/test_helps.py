@@ -29,7 +29,11 @@ def test_fewer_pods_another_node_or_the_end_of_somebody_else(world: SessionWorld
     world.gang("wide", pods=2, cpu=4, min_resources=None)
     world.session()
 
-    assert helps(world, "wide") == ["minMember 1 instead of 2", "one more node like n-0", "default/runs gone"]
+    assert helps(world, "wide") == [
+        "minMember 1 instead of 2",
+        "one more node like n-0",
+        "wait for default/runs to end",
+    ]
     assert not world.job("wide").is_ready()
 
 
@@ -43,7 +47,7 @@ def test_a_queue_with_more_room(world: SessionWorld) -> None:
     world.gang("second", pods=1, cpu=3, queue="small")
     world.session()
 
-    assert helps(world, "second") == ["raise the capability of queue small by cpu 2", "default/first gone"]
+    assert helps(world, "second") == ["raise the capability of queue small by cpu 2", "wait for default/first to end"]
 
 
 def test_what_keeps_the_pods_off_the_nodes(world: SessionWorld) -> None:

@@ -49,7 +49,7 @@ def _take_step(cluster, view, job, step):
             cluster.nodes.add(f"new-{number}", labels.get(MODEL, ""), labels[RACK], *view.size[said[2]])
     elif said := re.fullmatch(r"uncordon node (\S+)", step):
         cluster.nodes.uncordon(said[1])
-    elif step.endswith(" gone"):
+    elif re.fullmatch(r"wait for .+ to end", step):
         for name in re.findall(r"/([\w-]+)", step):
             cluster.cancel(cluster.jobs[name])
     else:

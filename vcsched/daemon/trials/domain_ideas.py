@@ -59,7 +59,7 @@ class DomainIdeas:
         found = [(jobs, each) for each in self._domains[: ALTERNATIVES**2] if (jobs := self._in_the_way(each))]
         for jobs, domain in sorted(found, key=lambda pair: len(pair[0]))[:ALTERNATIVES]:
             idea = ended(jobs, hidden)
-            yield idea._replace(text=f"{idea.text} from {self._constraint.name_of(domain)}")
+            yield idea._replace(text=f"{idea.text} in {self._constraint.name_of(domain)}")
 
     def _slots(self, idle: FloatArray) -> FloatArray:
         slots = np.full(idle.shape[1], float(len(self._needed)))

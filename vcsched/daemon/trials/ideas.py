@@ -281,4 +281,4 @@ def ended(jobs: list[Job], hidden: Container[str]) -> Idea:
     """Return the idea that these jobs are deleted."""
     gone: list[Inbound] = [Deleted(Pod, task.key, task.uid) for job in jobs for task in job.tasks.values()]
     gone += [Deleted(PodGroup, job.key, job.uid) for job in jobs if job.obj is not None and job.derived is None]
-    return Idea(f"{', '.join(shown(called(job), hidden) for job in jobs)} gone", gone, "room")
+    return Idea(f"wait for {', '.join(shown(called(job), hidden) for job in jobs)} to end", gone, "room")

@@ -143,3 +143,17 @@ def test_when_and_explain_both_name_the_closed_queue_of_an_incomplete_gang(world
 
     assert "queue shut" in sentence
     assert f"why    {sentence}" in explained(world, "job")
+
+
+@pytest.mark.parametrize(
+    ("labels", "until"), [({keys.KUEUE_QUEUE: "team"}, "Kueue admits it"), ({}, "`vcsched resume job/a`")]
+)
+def test_only_a_suspended_job_of_kueue_is_told_of_kueue(world, labels, until):
+    job = made("batch/v1", "Job", "a", indexed(2) | {"suspend": True})
+    job["metadata"]["labels"] = labels
+    world.create(job)
+
+    said = explained(world, "job")
+
+    assert f"it is suspended until {until}" in said
+    assert ("Kueue" in said) == bool(labels)

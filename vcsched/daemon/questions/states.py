@@ -76,7 +76,10 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
     state, summary = state_of(cache, job), _summary(cache, job)
     name = "/".join(kind_and_name(job)).lower()
     if state == SUSPENDED:
-        return Trouble("suspended", f"it is suspended until `vcsched resume {name}`, or until Kueue admits it")
+        until = f"`vcsched resume {name}`"
+        if summary.is_managed_by_kueue:  # only its Workload, which is not watched, shows a deactivation
+            until = f"Kueue admits it; if it was deactivated, as by `vcsched suspend`, run {until} first"
+        return Trouble("suspended", f"it is suspended until {until}")
     if state in _ENDINGS:
         return Trouble(state.lower(), _ENDINGS[state])
     if state in (FAILED, FAILING):

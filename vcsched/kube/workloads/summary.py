@@ -26,6 +26,7 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
         ended=status.ended,
         progress=_progress(obj),
         exit_code=number_in(mapping(obj, "metadata.annotations").get(keys.EXIT_CODE)),
+        is_managed_by_kueue=keys.KUEUE_QUEUE in mapping(obj, "metadata.labels"),
     )
 
 

@@ -47,8 +47,8 @@ def jobs(
 ) -> None:
     """List pending, running and suspended jobs of any kind. --since, --until, --user and an ended state imply --all.
 
-    POS is a pending job's place in its queue. START is when it is expected to start, or ? where the run times of the
-    jobs before it are not known.
+    POS is a pending job's place in its queue. START is when it is expected to start: "in 2h" follows from stated run
+    times and deadlines, "in ~2h" is a guess from how long other jobs ran, and ? means that too little is known.
     """
     query["namespace"] = "" if all_namespaces else namespace_or_default(query["namespace"], daemon)
     query["state"] = (state or "").title()
@@ -80,7 +80,8 @@ def _lines(namespace: str, answer: dict[str, Any], wide: bool) -> list[str]:
 
 def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
     seconds, why = job["startsInSeconds"], job.get("trouble") or job["why"]
-    start = "?" if seconds is None else f"in {age(seconds)}" if seconds else "now"
+    mark = "~" if job.get("startIsGuessed") else ""
+    start = "?" if seconds is None else f"in {mark}{age(seconds)}" if seconds else "now"
     return (
         job["namespace"],
         f"{job['kind'].lower()}/{job['name']}",

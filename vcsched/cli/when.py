@@ -22,7 +22,7 @@ def when(
     words: tuple[str, ...], namespace: str, all_namespaces: bool, selector: str, daemon: str, token: str, output: str
 ) -> None:
     """Estimate when a waiting job of any kind, a PodGroup or a pod starts. Without a name, or for a queue, list the
-    pending jobs with their expected starts.
+    pending jobs with their expected starts, where ~ marks a guess from how long other jobs ran.
 
     The scheduler simulates the cluster until the job has started. Ends with status 1 if there is no estimate or the job
     has failed, and with 0 if it runs or has completed.

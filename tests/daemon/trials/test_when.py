@@ -13,6 +13,7 @@ import pytest
 from tests.harness import SessionWorld
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import made, template
+from vcsched.cli import jobs
 from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
 from vcsched.daemon.trials.branch import Branch
@@ -245,3 +246,27 @@ def test_a_simulation_that_runs_out_of_time_says_so(world: SessionWorld, monkeyp
     (line,) = _lines(ask(world, "waits"), wide=False)
 
     assert line.startswith("default/waits: no estimate; the simulation ran out of time")
+
+
+@pytest.mark.parametrize("earlier_cpu", [1, 4], ids=["assumed", "learned from equal pods"])
+def test_the_list_marks_only_the_start_that_is_guessed(world: SessionWorld, earlier_cpu: int) -> None:
+    gpu = {"nvidia.com/gpu": 1}
+    world.nodes(1, cpu=25, resources=gpu)
+    earlier = [world.gang(f"earlier-{number}", cpu=earlier_cpu).pods[0] for number in range(5)]
+    world.gang("trains", cpu=1, requests=gpu, spec={"activeDeadlineSeconds": 7200})
+    world.gang("notebook", cpu=4)
+    world.session()
+    world.confirm()
+    world.session()
+    for pod in earlier:
+        pod["status"] = {"phase": "Succeeded", "startTime": datetime.fromtimestamp(world.now - 3600, UTC).isoformat()}
+    world.upsert(earlier)
+    world.gang("for-gpu", cpu=1, requests=gpu, min_resources=None)
+    world.gang("for-cpu", cpu=22, min_resources=None)
+    world.session()
+
+    listed = Branch(partial(listing, world.cache, world.scheduler, {"start": "yes", "state": "Pending"})).answer(60.0)
+
+    lines = {line.split()[0]: line for line in jobs._lines("default", listed, False)}
+    assert " in 2h" in lines["podgroup/for-gpu"]
+    assert " in ~" in lines["podgroup/for-cpu"]

@@ -366,7 +366,7 @@ class Estimate(Versioned):
 class ListedJob(Answer):
     """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
     among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
-    `progress`: as in `explain`."""
+    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`."""
 
     pod_group: str
     namespace: str
@@ -384,6 +384,7 @@ class ListedJob(Answer):
     starts_in_seconds: int | None = None
     trouble: Trouble | None = None
     progress: str = ""
+    start_is_guessed: bool = False
 
 
 class JobList(Versioned):

@@ -143,27 +143,30 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
 
 
 def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, float], until: float) -> None:
-    """Fill in the expected starts, as long as they rest on known or learned run times."""
+    """Fill in the expected starts, as long as they rest on known or learned run times, and mark the guessed ones."""
     has_learned = life.cache.cluster_state.lengths.seen >= ENOUGH
     certain: dict[str, int] = {}
-    if rows and not has_learned:
+    if rows:
         with suppress(TookTooLongError):
             certain = Branch(partial(_certain_starts, life, set(rows), deadlines)).answer(COURSE_S)
     future, waiting = Future(life, 1.0, deadlines), set(rows)
     for passed, started in _starts(future, waiting, until):
-        is_guess = future.known < future.ended and not has_learned
         for job in started:
-            if not is_guess:
-                rows[job].starts_in_seconds = passed
-            elif is_same_start(certain.get(job.key), passed):
-                rows[job].starts_in_seconds = certain[job.key]
-        if is_guess and not any(job.key in certain for job in waiting):
+            row = rows[job]
+            if future.has_guessed and is_same_start(certain.get(job.key), passed):
+                row.starts_in_seconds = certain[job.key]
+            elif has_learned or not future.has_guessed:
+                row.starts_in_seconds, row.start_is_guessed = passed, future.has_guessed
+        if future.has_guessed and not has_learned and not any(job.key in certain for job in waiting):
             return
 
 
 def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float]) -> dict[str, int]:
-    """Return the seconds until each job starts if only the pods with known ends end, by key."""
-    return {job.key: passed for passed, started in _starts(Future(life, NEVER, deadlines), waiting) for job in started}
+    """Return the seconds until each job starts if only the pods with stated ends end, by key."""
+    future = Future(life, NEVER, deadlines, uses_learned=False)
+    if not future.has_stated_ends():
+        return {}
+    return {job.key: passed for passed, started in _starts(future, waiting) for job in started}
 
 
 def _starts(future: Future, waiting: set[Job], until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:

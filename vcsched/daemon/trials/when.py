@@ -149,25 +149,36 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], h
 
 class Future:
     """One simulation. `ended` counts the pods that have ended, and `known` those of them whose end was not assumed.
-    `expired` has the jobs that reached their deadline while they waited."""
+    `has_guessed` says that one of them ended at an assumed or a learned time. `expired` has the jobs that reached their
+    deadline while they waited."""
 
-    def __init__(self, life: Life, pace: float, deadlines: Mapping[str, float]) -> None:
+    def __init__(self, life: Life, pace: float, deadlines: Mapping[str, float], *, uses_learned: bool = True) -> None:
         cache = life.cache
         self.ended = self.known = 0
+        self.has_guessed = False
         self.expired: set[Job] = set()
-        self._life, self._pace, self._deadlines = life, pace, deadlines
+        self._life, self._pace, self._deadlines, self._uses_learned = life, pace, deadlines, uses_learned
         self._began, steady = cache.clock(), cache.steady()
         self._passed = 0.0
         self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
         self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
+        self._learned: set[str] = set()  # uids of the pods that end when equal ones regularly did
         self._stalled: dict[str, list[Task]] = {}  # by job: pods that do not end while their gang is incomplete
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
 
     def basis(self) -> dict[str, Any]:
         """Return what the simulation so far depends on."""
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
+
+    def has_stated_ends(self) -> bool:
+        """Return whether any pod is terminating, or has a stated run time or a deadline."""
+        state = self._life.cache.cluster_state
+        return any(
+            task.status == RELEASING or state.lengths.said_s(task) or self._deadline(task)
+            for task in state.tasks.values()
+        )
 
     def sessions(self) -> Iterator[float]:
         """Let pods end and sessions run, until no pod is left to end. Yield the seconds passed after each session."""
@@ -215,6 +226,7 @@ class Future:
                 if self._is_large:
                     self._passed += (max(at, self._passed) - self._passed) / (self.ended - before)  # a running mean
                 self.known += is_known
+                self.has_guessed |= not is_known or uid in self._learned
                 phase = "Failed" if _awaits_its_gang(task) else "Succeeded"
                 yield replace(task.pod, status=replace(task.pod.status, phase=phase))
             elif task.status == PENDING and task.job is not None and at > self._passed:
@@ -232,13 +244,16 @@ class Future:
         if _awaits_its_gang(task) and not task.pod.spec.active_deadline_seconds and self._deadline(task) is None:
             self._stalled.setdefault(task.job_key, []).append(task)
             return
-        ran_s, length_s = age_s(task, now), lengths.said_s(task) or lengths.regular_s(task.form)
+        ran_s, said_s = age_s(task, now), lengths.said_s(task)
+        length_s = said_s or (lengths.regular_s(task.form) if self._uses_learned else None)
         stated = [length_s - ran_s] if length_s is not None and length_s > ran_s else []
         if (deadline := self._deadline(task)) is not None:
             stated.append(max(0.0, deadline - now))
         if stated:
             heapq.heappush(self._ends, (self._passed + min(stated), task.uid, True))
             self._states = True
+            if not said_s and (deadline is None or min(stated) < deadline - now):
+                self._learned.add(task.uid)
         elif not never_ends(task):  # every node has pods of DaemonSets
             self._assumes = True
             if self._pace != NEVER:

@@ -133,3 +133,17 @@ def test_a_job_whose_pods_are_refused_exists_unless_it_is_of_another_scheduler(u
     for line in ("jobs -o wide", "explain", "explain q/default", "explain volcano", "when job/volcano"):
         expect(user, line, "has created no pods", "kubectl describe job/volcano")
     assert [(each["name"], each["state"]) for each in user.jobs()] == [("volcano", "Pending")]
+
+
+def test_a_quota_that_refuses_the_only_pod_of_a_job_is_named(user: User) -> None:
+    quota = m.manifest("v1", "ResourceQuota", "none", hard={"pods": "0"})
+    user.apply(quota)
+    status = {"hard": {"pods": "0"}, "used": {"pods": "0"}}  # no controller writes it here
+    user.request("PATCH", quota, {"status": status}, "/status")
+    refused = job("a", 1)
+    refused["spec"]["template"]["spec"]["containers"][0]["resources"] = {"limits": {"nvidia.com/gpu": "2"}}
+    user.apply(refused)
+
+    for line in ("jobs -o wide", "explain", "explain job/a", "when job/a"):
+        expect(user, line, "ResourceQuota none has too little pods left")
+    assert [each["requests"] for each in user.jobs()] == ["2"]

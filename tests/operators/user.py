@@ -185,7 +185,8 @@ class User:
         if (kind := obj["kind"]) in RESOURCES:
             return path(kind, self.namespace)
         scope = "" if kind in ("ClusterQueue", "ResourceFlavor") else f"/namespaces/{self.namespace}"
-        return f"apis/{obj['apiVersion']}{scope}/{kind.lower()}s"
+        root = "apis" if "/" in obj["apiVersion"] else "api"
+        return f"{root}/{obj['apiVersion']}{scope}/{kind.lower()}s"
 
 
 def _scheduled(pod: Obj) -> Obj:

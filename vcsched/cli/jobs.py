@@ -88,7 +88,7 @@ def _cells(job: dict[str, Any], wide: bool) -> tuple[object, ...]:
         job["queue"] or "-",
         job["state"],
         f"{job['placed']}/{job['pods']}",
-        job["requests"],
+        job["requests"] if job.get("requestsKnown", True) else "?",
         job["priority"],
         age(job["ageSeconds"]),
         job["position"] or "-",

@@ -71,7 +71,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         return
     if answer["seconds"] is None:
         why = answer["why"]
-        if why and why["stage"] not in ("no pods", "pod failed", "gang incomplete"):  # not up to the scheduler
+        if why and why["stage"] not in ("no pods", "pod failed", "gang incomplete", "quota"):  # not simulated
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")

@@ -366,7 +366,8 @@ class Estimate(Versioned):
 class ListedJob(Answer):
     """A job that is not over yet. `requests`: of all its pods, in the list's resource. `position`: its place
     among the pending jobs of its queue, from 1. `startsInSeconds` is null where it cannot be estimated.
-    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`."""
+    `startIsGuessed`: it may depend on assumed or learned run times. `progress`: as in `explain`.
+    `requestsKnown` is false where `requests` is 0 only because there are no pods to read it from."""
 
     pod_group: str
     namespace: str
@@ -385,6 +386,7 @@ class ListedJob(Answer):
     trouble: Trouble | None = None
     progress: str = ""
     start_is_guessed: bool = False
+    requests_known: bool = True
 
 
 class JobList(Versioned):

@@ -91,7 +91,10 @@ def _is_listed(cache: SchedulerCache, job: Job, wanted: str) -> bool:
 
 def _unread_row(key: str, flaw: str) -> ListedJob:
     namespace, _, name = key.partition("/")
-    return ListedJob(key, namespace, "PodGroup", name, "", "Pending", 0, 0, 0, "0", None, None, Reason("invalid", flaw))
+    why = Reason("invalid", flaw)
+    return ListedJob(
+        key, namespace, "PodGroup", name, "", "Pending", 0, 0, 0, "0", None, None, why, requests_known=False
+    )
 
 
 def _matches(job: Job, rule: LabelRule) -> bool:
@@ -139,6 +142,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         why=reason(obstacle(scheduler, job)) if job.is_waiting() or awaits_pods or job.denial else None,
         trouble=trouble_of(cache, job),
         progress=progress_of(cache, job),
+        requests_known=bool(tasks or job.min_resources or (job.tasks and job.has_started())),
     )
 
 

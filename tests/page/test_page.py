@@ -234,6 +234,22 @@ def test_nodes_have_names_domains_resources_and_pods(page: Page, address: str) -
     assert "/gpu-0" in page.inner_text(".pods")
 
 
+def test_held_gpus_look_neither_free_nor_used(page: Page, address: str) -> None:
+    nodes = told(address, "nodes") | {"free": [4, 4, 0, 3, 4, 4, 0], "held": [0, 4, 0, 2, 0, 0, 0]}
+    page.route("**/api/nodes*", lambda route: route.fulfill(json=nodes))
+
+    look(page, address, "nodes")
+
+    boxes = [page.locator(".tiles .glass").nth(row).bounding_box() for row in range(3)]
+    middles = [
+        page.screenshot(clip={"x": int(at["x"]) + 4, "y": int(at["y"]) + 8, "width": 8, "height": 8})
+        for at in boxes
+        if at
+    ]
+    assert len(set(middles)) == 3
+    assert "held for waiting jobs" in page.inner_text(".legend")
+
+
 def test_the_history_has_timelines_and_usage_and_names_stay_text(page: Page, address: str) -> None:
     assert "the history was not running" in look(page, address, "history")
     expect(page.get_by_text("Records may be missing for 5 min from")).to_be_visible()

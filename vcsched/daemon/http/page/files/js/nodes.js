@@ -51,6 +51,7 @@ export async function nodes({ path, query }) {
       <section class="sheet map" aria-label="Nodes">
         <p class="legend">
           <span><i class="glass free"></i>free</span>
+          ${held ? html`<span><i class="glass withheld"></i>held for waiting jobs</span>` : ""}
           <span><i class="glass"></i>in use</span>
           <span><i class="glass none"></i>has no ${all.resource === "memory" ? "memory" : title(all.resource)}</span>
           <span><i class="glass closed"></i>cordoned or not ready</span>
@@ -101,14 +102,15 @@ function grouped(all, rows) {
   return domains;
 }
 
-// The blue part of a cell is the free part of the node.
+// The blue part of a cell is free for any job, and the striped part is held for waiting jobs.
 function cell(all, row, isChosen, isNamed, query) {
   const [name, has, free] = [all.name[row], all.has[row], all.free[row]];
   const state = all.closed[row] ? "closed" : has ? "" : "none";
   const held = all.held[row] ? `, ${number(all.held[row])} held` : "";
+  const percent = (part) => (has ? Math.round((100 * part) / has) : 0);
   const said = { closed: all.outage[row], none: "none" }[state] ?? `${number(free)} of ${number(has)} free${held}`;
   return html`<a href="#/nodes/${name}${tail(query)}" aria-current=${isChosen} title="${name}: ${said}" aria-label=${isNamed ? nothing : `${name}: ${said}`}>
-    <i class="glass ${state}" .style=${`--free:${has ? Math.round((100 * free) / has) : 0}%`}></i>
+    <i class="glass ${state}" .style=${`--free:${percent(free - all.held[row])}%;--unused:${percent(free)}%`}></i>
     ${isNamed ? html`<span>${name}</span> <small>${said}</small>` : ""}
   </a>`;
 }

@@ -91,7 +91,9 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     yield from ahead(answer.get("ahead"))
     known = "all" if ground["known"] == ground["ended"] else f"{ground['known']:,}"
     if ground["ended"]:
-        yield row("basis", f"depends on {number(ground['ended'], 'pod')} ending, {known} with known end times")
+        yield row(
+            "basis", f"depends on {number(ground['ended'], 'pod')} ending, {known} with a stated or regular run time"
+        )
     if wide:
         yield row("", f"finished jobs on which the other run times are based: {answer['learnedFrom']:,}")
     if judged:

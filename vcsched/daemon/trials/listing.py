@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 MOST = 2_000
 ESTIMATE_S = 3.0
 """CPU time for one course; jobs that have not started by then get none. For `when`, it takes up to `COURSE_S`."""
+CONFIRM_S = 0.5
+"""CPU time for the course with stated ends only, where all that it can do is to show that a start is no guess."""
 
 
 def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> JobList | None:
@@ -152,9 +154,10 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
     certain: dict[str, int] = {}
     if rows:
         with suppress(TookTooLongError):
-            certain = Branch(partial(_certain_starts, life, set(rows), deadlines)).answer(COURSE_S)
+            cpu_s = CONFIRM_S if has_learned else ESTIMATE_S
+            certain = Branch(partial(_certain_starts, life, set(rows), deadlines, cpu_s)).answer(COURSE_S)
     future, waiting = Future(life, 1.0, deadlines), set(rows)
-    for passed, started in _starts(future, waiting, until):
+    for passed, started in _starts(future, waiting, ESTIMATE_S, until):
         for job in started:
             row = rows[job]
             if future.has_guessed and is_same_start(certain.get(job.key), passed):
@@ -165,18 +168,18 @@ def _estimate(life: Life, rows: dict[Job, ListedJob], deadlines: Mapping[str, fl
             return
 
 
-def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float]) -> dict[str, int]:
+def _certain_starts(life: Life, waiting: set[Job], deadlines: Mapping[str, float], cpu_s: float) -> dict[str, int]:
     """Return the seconds until each job starts if only the pods with stated ends end, by key."""
     future = Future(life, NEVER, deadlines, uses_learned=False)
     if not future.has_stated_ends():
         return {}
-    return {job.key: passed for passed, started in _starts(future, waiting) for job in started}
+    return {job.key: passed for passed, started in _starts(future, waiting, cpu_s) for job in started}
 
 
-def _starts(future: Future, waiting: set[Job], until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:
+def _starts(future: Future, waiting: set[Job], cpu_s: float, until: float = 0.0) -> Iterator[tuple[int, list[Job]]]:
     """After each session, yield the seconds passed and the jobs that have started, which are taken out of `waiting`.
-    Go on for `ESTIMATE_S`, and at least until the monotonic time `until`."""
-    cpu_until = time.process_time() + ESTIMATE_S
+    Go on for `cpu_s` of CPU time, and at least until the monotonic time `until`."""
+    cpu_until = time.process_time() + cpu_s
     for passed in future.sessions() if waiting else ():
         started = [job for job in waiting if job.has_started() and job not in future.expired]
         waiting.difference_update(started)

@@ -50,7 +50,7 @@ UNFIT: Final[str] = _code(
 QUOTA: Final[str] = _code(
     "quota",
     "Wait for jobs of the namespace to end, or raise its ResourceQuota. Without the plugin `resourcequota`, "
-    "such a job has `no pods` or `gang incomplete`.",
+    "such a job may have `no pods` or `gang incomplete`.",
 )
 LIMIT: Final[str] = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
 NO_ROOM: Final[str] = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)

@@ -145,5 +145,5 @@ def test_a_quota_that_refuses_the_only_pod_of_a_job_is_named(user: User) -> None
     user.apply(refused)
 
     for line in ("jobs -o wide", "explain", "explain job/a", "when job/a"):
-        expect(user, line, "ResourceQuota none has too little pods left")
+        expect(user, line, "ResourceQuota none allows only pods 0 in all, too little for one")
     assert [each["requests"] for each in user.jobs()] == ["2"]

@@ -82,7 +82,7 @@ def test_the_decisive_resource_is_counted_on_the_nodes_that_the_job_can_use(used
     [
         ({"unschedulable": True}, 1, "the nodes that could run it are cordoned or not ready"),
         ({"taints": ["team=a:NoSchedule"]}, 1, "the nodes that could run it have the taint team=a, which it does not"),
-        ({"unschedulable": True}, 2, f"together have {GPU} 8 (others are cordoned); this gang needs 16"),
+        ({"unschedulable": True}, 2, f"together have {GPU} 8 (others are cordoned); this gang needs 16: return nodes"),
     ],
 )
 def test_what_excludes_the_nodes_is_named_although_they_are_also_full(spec, pods, sentence):

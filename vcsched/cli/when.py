@@ -77,8 +77,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")
         return
     if not answer["reliable"]:
-        unknown = ground["ended"] - ground["known"]
-        rests = f"{unknown:,} of the pods before it have unknown run times, and too few jobs have ended to guess"
+        rests = "it depends on pods with unknown run times, and too few jobs have ended to guess"
         yield f"{name}: no estimate; " + (
             f"only {held} of {judged} earlier ones proved right" if judged >= 5 else rests
         )
@@ -92,7 +91,8 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     known = "all" if ground["known"] == ground["ended"] else f"{ground['known']:,}"
     if ground["ended"]:
         yield row(
-            "basis", f"depends on {number(ground['ended'], 'pod')} ending, {known} with a stated or regular run time"
+            "basis",
+            f"the end of {number(ground['ended'], 'pod')} in the cluster, {known} with a stated or regular run time",
         )
     if wide:
         yield row("", f"finished jobs on which the other run times are based: {answer['learnedFrom']:,}")

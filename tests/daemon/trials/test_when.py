@@ -12,7 +12,7 @@ import pytest
 
 from tests.harness import SessionWorld
 from tests.workloads.conftest import WorkloadWorld
-from tests.workloads.operators import made, template
+from tests.workloads.operators import everything, indexed, made, template
 from vcsched.cli import jobs
 from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
@@ -270,3 +270,22 @@ def test_the_list_marks_only_the_start_that_is_guessed(world: SessionWorld, earl
     lines = {line.split()[0]: line for line in jobs._lines("default", listed, False)}
     assert " in 2h" in lines["podgroup/for-gpu"]
     assert " in ~" in lines["podgroup/for-cpu"]
+
+
+@pytest.mark.parametrize(
+    ("at_once", "pods", "succeeded", "seconds"), [(2, 2, 0, 1800), (2, 2, 2, 1200), (2, 1, 0, 600), (1, 2, 0, 600)]
+)
+def test_the_later_tasks_of_an_array_go_before_a_job_that_needs_more_than_one_of_them_frees(
+    at_once, pods, succeeded, seconds
+):
+    world, pod = WorkloadWorld(), template()
+    world.nodes(2, cpu=1)
+    pod["spec"]["activeDeadlineSeconds"] = 600
+    array = made("batch/v1", "Job", "array", indexed(at_once, pod) | {"completions": 6})
+    array["metadata"]["annotations"] = {"scheduling.volcano.sh/group-min-member": "1"}
+    array["status"] = {"succeeded": succeeded}
+    world.create(*everything(array))
+    world.gang("later", pods=pods, cpu=1, min_resources=None)
+    world.session()
+
+    assert ask(world, "later")["seconds"] == pytest.approx(seconds, rel=0.1)

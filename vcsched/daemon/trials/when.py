@@ -23,6 +23,7 @@ from vcsched.daemon.questions.schema import Estimate, Ground, Reason
 from vcsched.daemon.questions.states import STOPPED, state_of, trouble_of
 from vcsched.daemon.questions.waiting import reason
 from vcsched.daemon.trials.ahead import ahead_of
+from vcsched.daemon.trials.arrays import Arrays
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
@@ -162,6 +163,7 @@ class Future:
         self._passed = 0.0
         self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
+        self._arrays = Arrays(cache)
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
         self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
         self._learned: set[str] = set()  # uids of the pods that end when equal ones regularly did
@@ -188,14 +190,30 @@ class Future:
                 self._plan_end(task)
             elif task.status == PENDING and (deadline := self._deadline(task)) is not None:
                 heapq.heappush(self._ends, (deadline - self._began, task.uid, True))
-        while True:
-            yield from self._decide()
-            if not self._ends or self._passed > HORIZON_S:
-                return
+        yield from self._decide()
+        while self._ends and self._passed <= HORIZON_S:
+            next_tasks: list[Pod] = []
             if (later := _step_after(self._passed)) < self._ends[0][0]:
                 self._passed = later
             else:
-                life.happen(upserts(self._next_to_end()))
+                next_tasks = self._end_pods()
+            yield from self._decide()
+            if next_tasks:  # the Job controller takes a second, in which a session sees what has become free
+                life.happen(upserts(next_tasks))
+                yield from self._decide()
+
+    def _end_pods(self) -> list[Pod]:
+        """End the next pods, and return the tasks of arrays that follow them. With fewer than `MANY_PODS`, such tasks
+        end one at a time, so that a gang does not find all their nodes free."""
+        ended, next_tasks = [], []
+        for pod in self._next_to_end():
+            ended.append(pod)
+            if (following := self._arrays.next_task(pod)) is not None:
+                next_tasks.append(following)
+                if not self._is_large:
+                    break
+        self._life.happen(upserts(ended))
+        return next_tasks
 
     def _decide(self) -> Iterator[float]:
         """Run a session, and further ones while they evict pods. Yield the seconds passed after each."""

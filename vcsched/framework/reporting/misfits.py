@@ -61,23 +61,20 @@ def _beside_daemons(supply: Supply, kind: PodKind) -> Why | None:
 def too_few_nodes(supply: Supply, demand: JobDemand) -> Why | None:
     """Return why the nodes could not take all needed pods together, or None."""
     job, needs = demand.job, demand.needs
-    advice = "use fewer shards, or add nodes that hash to this one" if supply.cache.options.shard else "add nodes"
     for name in dearest_first(needs.amounts):
         if needs.amounts[name] > (total := supply.total(demand.nodes, name)):
             return messages.CLUSTER_TOO_SMALL(
                 usable=_USABLE if total < supply.cache.usage.total(name) else "",
                 resource=name,
                 total=human(name, total),
-                others=_others(supply, job, demand.kinds[0].task) if demand.kinds else "",
                 who=needs.who,
                 needs=human(name, needs.amounts[name]),
-                advice=advice,
+                **_way_out(supply, job, demand.kinds[0].task if demand.kinds else None),
             )
     for kind in demand.kinds:
         pods = kind.count + (0 if job.is_all_pending() or job.has_started() else _placed_like(job, kind))
         if (fitting := _capacity(supply, kind)) < pods:
-            others = _others(supply, job, kind.task)
-            return messages.TOO_FEW_NODES(fitting=int(fitting), pods=pods, others=others, advice=advice)
+            return messages.TOO_FEW_NODES(fitting=int(fitting), pods=pods, **_way_out(supply, job, kind.task))
     return None
 
 
@@ -123,14 +120,16 @@ def _too_large(supply: Supply, task: Task, selected: BoolArray) -> Why | None:
     return None if fits.any() else messages.TOO_LARGE_TOGETHER(pod=task.name, needs=needs, usable=usable)
 
 
-def _others(supply: Supply, job: Job, task: Task) -> str:
-    """Return a clause about the worker nodes that only a taint keeps a pod from, or ""."""
-    taint = supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
+def _way_out(supply: Supply, job: Job, task: Task | None) -> dict[str, str]:
+    """Return the `advice`, and in `others` a clause about the worker nodes that only a taint keeps a pod from."""
+    advice = "use fewer shards, or add nodes that hash to this one" if supply.cache.options.shard else "add nodes"
+    taint = None if task is None else supply.usable.pools().main_taint(task.form, supply.usable.groups_of(job))
     if taint is None or taint.key == TAINT_CONTROL_PLANE:
-        return ""
-    if is_of_outage(taint):
-        return f" (others are {CORDONED if taint.key == UNSCHEDULABLE.key else NOT_READY})"
-    return f" (others have the taint {_text(taint)})"
+        return {"others": "", "advice": advice}
+    if not is_of_outage(taint):
+        return {"others": f" (others have the taint {_text(taint)})", "advice": advice}
+    outage = CORDONED if taint.key == UNSCHEDULABLE.key else NOT_READY
+    return {"others": f" (others are {outage})", "advice": f"return nodes to service, or {advice}"}
 
 
 def _text(taint: Taint) -> str:

@@ -17,6 +17,7 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
     failure = status if status.state == FAILED else Status()
     template = next((pods.template for pods in pod_sets if pods.count), {})
     runs_elsewhere = text(obj, suspend.removesuffix("suspend") + "managedBy").endswith("/multikueue")
+    progress, later_tasks = _progress(obj)
     return Summary(
         state=status.state,
         message=failure.message[:_LONGEST_MESSAGE],
@@ -24,22 +25,25 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
         queue=str(mapping(template, "metadata.annotations").get(keys.QUEUE_NAME, "")),
         reason=failure.reason[:_LONGEST_MESSAGE],
         ended=status.ended,
-        progress=_progress(obj),
+        progress=progress,
+        later_tasks=later_tasks,
         exit_code=number_in(mapping(obj, "metadata.annotations").get(keys.EXIT_CODE)),
         is_managed_by_kueue=keys.KUEUE_QUEUE in mapping(obj, "metadata.labels"),
     )
 
 
-def _progress(obj: Obj) -> str:
-    """Return the progress of an array, which is a Job whose tasks run in turns or may fail one by one; else ""."""
+def _progress(obj: Obj) -> tuple[str, int]:
+    """Return the progress of an array, which is a Job whose tasks run in turns or may fail one by one, and how
+    many tasks have yet to get their turn."""
     try:
         tasks, at_once = count(obj, "spec.completions", 0), count(obj, "spec.parallelism", 1)
-        said = f"{count(obj, 'status.succeeded', 0):,} of {tasks:,} tasks succeeded"
+        succeeded = count(obj, "status.succeeded", 0)
     except FieldError:
-        return ""
+        return "", 0
     fail_alone = at(obj, "spec.backoffLimitPerIndex") is not None and at(obj, "spec.maxFailedIndexes") != 0
     if tasks < 2 or not (fail_alone or tasks > at_once):
-        return ""
+        return "", 0
     ranges = re.findall(r"(\d+)(?:-(\d+))?", text(obj, "status.failedIndexes"))
     failed = sum(int(last or first) - int(first) + 1 for first, last in ranges)
-    return f"{said}, {failed:,} failed" if failed else said
+    said = f"{succeeded:,} of {tasks:,} tasks succeeded" + (f", {failed:,} failed" if failed else "")
+    return said, max(0, tasks - succeeded - failed - at_once)

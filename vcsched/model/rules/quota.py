@@ -125,6 +125,8 @@ def shortfall(quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]) -> 
         used, usages = read(quota.status.used), [usage for traits, usage in pods if applies(quota, traits)]
         for entry, hard in read(quota.status.hard).items():
             asked = sum([usage.get(charged_as(entry), NONE) for usage in usages], NONE)
+            if asked > hard:
+                return f"ResourceQuota {name} allows only {entry} {quota.status.hard[entry]} in all, too little"
             if asked and used.get(entry, NONE) + asked > hard:
                 return f"ResourceQuota {name} has too little {entry} left"
     return ""

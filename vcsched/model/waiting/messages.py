@@ -157,7 +157,7 @@ OVER_WITH_SHARED: Final = Message(
     _AT_LIMIT + ", a part of which is held for devices that it shares with other queues",
 )
 NO_NEW_NODES: Final = Message(
-    codes.LIMIT, "it asks for no new node, because " + _AT_LIMIT + ", which running and other waiting pods take up"
+    codes.LIMIT, "it asks an autoscaler for no node, because " + _AT_LIMIT + ", which the pods before it would fill"
 )
 QUOTA_FULL: Final = Message(
     codes.QUOTA,

@@ -42,7 +42,7 @@ class Registry:
 
     def __init__(self, plugins_dir: str = "") -> None:
         self._dir = Path(plugins_dir) if plugins_dir else None
-        self._packaged: Mapping[str, EntryPoint] = {e.name: e for e in entry_points(group=_PLUGINS)}
+        self._packaged: Mapping[str, EntryPoint] = {e.name: e for e in _entry_points_on(tuple(sys.path))}
         self._custom: dict[str, Builder] = {}
         self._texts: dict[Path, bytes] = {}
 
@@ -98,6 +98,13 @@ class Registry:
             raise KeyError(name)
         built_in: Builder = _class_of(_PLUGINS, name)
         return built_in
+
+
+@cache
+def _entry_points_on(path: tuple[str, ...]) -> tuple[EntryPoint, ...]:
+    """Return the plugins of installed packages. The search reads the metadata of every package, so it is cached by
+    `path`, the value of `sys.path`, for the life of the process."""
+    return tuple(entry_points(group=_PLUGINS))
 
 
 def _modules_of(package: str) -> frozenset[str]:

@@ -38,7 +38,9 @@ class Accounting:
             for hidden in (False, True)
         ]
         """[hidden][status]: what a task on a node adds to it."""
-        self._moves = [[_change(jobs, queues, old, new) for new in COUNTS_IN] for old in COUNTS_IN]
+        first = [COUNTS_IN.index(counts) for counts in COUNTS_IN]  # statuses that count alike share their deltas
+        changes = {(a, b): _change(jobs, queues, COUNTS_IN[a], COUNTS_IN[b]) for a in set(first) for b in set(first)}
+        self._moves = [[changes[old, new] for new in first] for old in first]
         """[old][new]: what a change of status adds to a job and its queue; None: nothing."""
         self._members = [
             [(Deltas(jobs, {**counts, "total": 1, "gated": gated}), Deltas(queues, counts)) for counts in COUNTS_IN]

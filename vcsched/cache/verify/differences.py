@@ -45,9 +45,10 @@ class Recomputed:
     def __init__(self, table: Table, label: Callable[[int], str]) -> None:
         self._table = table
         self._label = label
-        self._columns: dict[str, Any] = {
-            name: np.zeros_like(getattr(table, name)) for name in (*table.AMOUNTS, *table.NUMBERS)
-        }
+        self._columns: dict[str, Any] = {}
+        for name in (*table.AMOUNTS, *table.NUMBERS):
+            kept = getattr(table, name)
+            self._columns[name] = np.zeros(kept.shape, kept.dtype)
 
     def __getitem__(self, name: str) -> Any:
         """The fresh array of a column, to be written."""
@@ -55,7 +56,7 @@ class Recomputed:
 
     def add(self, name: str, row: int, amounts: Iterable[tuple[int, float]]) -> None:
         """Add (resource column, amount) pairs to a row."""
-        column = self._columns[name]
+        column = self._columns[name].data  # a memoryview is faster for single cells
         for resource, amount in amounts:
             column[resource, row] += amount
 
@@ -63,7 +64,7 @@ class Recomputed:
         """Raise for the first cell that differs; unused rows must be zero."""
         for name, fresh in self._columns.items():
             kept = getattr(self._table, name)
-            if not np.array_equal(kept, fresh):
+            if np.count_nonzero(kept != fresh):
                 self._tell(name, kept, fresh)
 
     def _tell(self, name: str, kept: Any, fresh: Any) -> None:

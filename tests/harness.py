@@ -11,14 +11,17 @@ session writes is taken off it. `confirm` plays the API server's part for binds.
 
 from __future__ import annotations
 
+import copy
 import json
 from collections.abc import Iterable
+from dataclasses import replace
+from functools import lru_cache
 from typing import Any
 
 from vcsched.cache.cache import SchedulerCache
 from vcsched.cache.options import CacheOptions
 from vcsched.cache.verify import verify
-from vcsched.conf.configuration import Configuration
+from vcsched.conf.configuration import Configuration, Tier
 from vcsched.conf.loader import BUILT_IN
 from vcsched.conf.reader import parse
 from vcsched.framework.scheduler import Report, Scheduler
@@ -38,6 +41,19 @@ def wire(obj: dict[str, Any]) -> Any:
     return decode(KIND_OF[obj["kind"]], json.dumps(obj).encode())
 
 
+_parse_once = lru_cache(maxsize=256)(parse)
+
+
+def configuration_of(text: str) -> Configuration:
+    """Return `parse(text)`, cached by the text. Arguments record which keys were read, so each caller gets copies."""
+    parsed = _parse_once(text)
+    tiers = tuple(
+        Tier(tuple(replace(entry, arguments=copy.deepcopy(entry.arguments)) for entry in tier.plugins))
+        for tier in parsed.tiers
+    )
+    return replace(parsed, tiers=tiers, configurations=copy.deepcopy(parsed.configurations))
+
+
 def start_pod(pod: dict[str, Any], node: str, now: float) -> None:
     """Bind a pod and start it as a kubelet does, which sets `startTime` once and never changes it."""
     pod["spec"]["nodeName"] = node
@@ -51,7 +67,7 @@ class SessionWorld(World):
         super().__init__()
         self.now = now
         self.clock_off_s = 0.0  # by how much the clock on the wall was set forward since
-        self._conf = parse(conf) if isinstance(conf, str) else conf
+        self._conf = configuration_of(conf) if isinstance(conf, str) else conf
         self._seed = seed
         self.writes: list[Outbound] = []
         self._know_nothing()

@@ -65,9 +65,10 @@ compiled: native ## Run the session tests on that wheel
 		$(addprefix tests/,actions cache cases columns daemon/test_watchdog.py devices eviction framework matrix model plugins scheduling search topology) \
 		$(if $(wildcard ../shared/cases),--cases ../../../shared/cases)
 
+# GOGC lets the API server, etcd and kubectl collect garbage less often.
 e2e: $(READY) ## Run the tests on a real kube-apiserver and etcd, built once with Go
 	$(BIN)/python -m tests.controlplane.build
-	$(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
+	GOGC=400 $(BIN)/pytest tests/e2e -m "controlplane and not fuzz and not scale" --timeout 600
 
 e2e-scale: $(READY) ## Bind 10,000 pods on that API server; needs an otherwise idle machine
 	$(BIN)/pytest tests/e2e -m scale --timeout 900

@@ -1,6 +1,7 @@
 """The answers about a workload that its real operator has ended."""
 
 import json
+import time
 
 import pytest
 
@@ -50,5 +51,9 @@ def test_a_workload_whose_pods_succeed_is_completed(user, name):
 @pytest.mark.parametrize("workload", FAILING, ids=lambda workload: workload["kind"])
 def test_a_workload_that_exceeds_its_deadline_has_failed(user, workload):
     user.apply(workload)
+
+    time.sleep(DEADLINE["activeDeadlineSeconds"] + 5)
+    # training-operator checks the deadline only when something changes.
+    user.request("PATCH", workload, {"metadata": {"annotations": {"changed": "yes"}}})
 
     expect_state(user, workload, "Failed")

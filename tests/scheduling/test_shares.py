@@ -81,7 +81,9 @@ def test_free_resources_go_by_weight_whatever_is_cordoned(are_limits):
     world.play(2)
 
     assert (world.placed("a"), world.placed("b")) == (4, 4)
-    assert world.why("b") == "no CPU is free on the only node that it can use; one more pod needs 1"
+    assert world.why("b") == (
+        "no CPU is free on the only node that it can use; one more pod needs 1; 1 more node is cordoned or not ready"
+    )
     assert world.marks()["default/b-39"].conditions[0].reason == "Unschedulable"
 
 

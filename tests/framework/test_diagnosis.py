@@ -335,6 +335,18 @@ def test_a_new_code_reaches_a_large_backlog_within_seconds_when_only_pods_change
 
 
 @pytest.mark.slow
+def test_a_new_code_does_not_wait_for_the_review_that_an_unrelated_node_has_caused():
+    world, names = limited_backlog(30, 6 * BATCH)
+
+    world.node("unrelated", cpu=1, taints=[{"key": "other", "effect": "NoSchedule"}])
+    keep_busy(world, 1)
+    world.running("fills-the-queue", on="a100", queue="team", requests={GPU: 8})
+    keep_busy(world, 2 * HOLDS_S + 4)
+
+    assert told_of("capability", world, names) == 30
+
+
+@pytest.mark.slow
 @pytest.mark.inside
 def test_without_credit_a_backlog_is_told_at_the_steady_rate_until_all_know(monkeypatch):
     monkeypatch.setattr(review, "BURST", 10)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Hashable
-from itertools import islice
+from itertools import chain, islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
@@ -40,6 +40,7 @@ class Review:
         self._jobs = SimilarJobs()
         self._turns: OrderedDict[Hashable, None] = OrderedDict()  # the groups that may have outdated jobs
         self._urgent: dict[str, object] = {}  # an ordered set of job keys
+        self._after_node: dict[str, object] = {}  # the same for a change of a node; few of these have a new reason
         self._credit = float(BURST)
         self._version = self._batch_version = 0  # of the cluster and its holds, now and at the last batch
         self._changes = self._nodes = -1
@@ -52,13 +53,14 @@ class Review:
         self._note_changes(ssn)
         for key in ssn.cluster_state.pending_jobs() if is_first else ssn.touched:
             self._note_diagnosed(ssn, key)
-        if ssn.steady < self._next_at or not (self._turns or self._urgent or self._batch_version != self._version):
+        has_work = bool(self._turns or self._urgent or self._after_node) or self._batch_version != self._version
+        if ssn.steady < self._next_at or not has_work:
             return
         earned = JOBS_PER_S * (ssn.steady - self._batch_at)
         self._batch_at, self._next_at = ssn.steady, ssn.steady + HOLDS_S
         self._credit = min(float(BURST), self._credit + earned)
         self._enlist(ssn)
-        for key in list(islice(self._urgent, BATCH)):
+        for key in list(islice(chain(self._urgent, self._after_node), BATCH)):
             if self._changed_codes(ssn, key) is not None:
                 self._next_at = ssn.steady
         self._take_turns(ssn, int(min(float(BATCH), earned)))
@@ -74,6 +76,7 @@ class Review:
         """Put a job at the end of its group, or drop it if it no longer waits."""
         self._jobs.discard(key)
         self._urgent.pop(key, None)
+        self._after_node.pop(key, None)
         job = ssn.jobs.get(key)
         if job is not None and job.verdict is not None and job.is_waiting():
             has_capability = job.queue_name in ssn.diagnoser.capabilities.by_queue()
@@ -86,9 +89,9 @@ class Review:
             self._turns.update(dict.fromkeys(self._jobs.groups))
         if self._nodes != (nodes := ssn.cluster_state.node_log.position):
             self._nodes = nodes
-            self._urgent.update(self._jobs.signatures)
+            self._after_node.update(self._jobs.signatures)
             for key in ssn.touched:
-                self._urgent.pop(key, None)
+                self._after_node.pop(key, None)
 
     def _take_turns(self, ssn: Session, count: int) -> None:
         """Diagnose up to `count` jobs: the most outdated one of each group in turn."""

@@ -57,7 +57,8 @@ def _complete_rows(read: Read, rows: list[Obj]) -> None:
     until = time.monotonic() + _READ_S
     for row in [row for row in rows if at(row, "trouble.pod")][:MOST_PODS]:
         if time.monotonic() < until:
-            row["state"], row["trouble"] = _completed(read, row["namespace"], row["state"], Trouble(**row["trouble"]))
+            row["state"], trouble = _completed(read, row["namespace"], row["state"], Trouble(**row["trouble"]))
+            row["trouble"] = msgspec.to_builtins(trouble)
 
 
 def _completed(read: Read, namespace: str, state: str, trouble: Trouble) -> tuple[str, Trouble]:

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from vcsched.kube.objects.base import Object, Quantities, Wire, part
 
 
@@ -21,6 +23,7 @@ class NodeSpec(Wire, frozen=True, kw_only=True):
 class NodeCondition(Wire, frozen=True, kw_only=True):
     type: str = ""
     status: str = ""
+    last_transition_time: datetime | None = None
 
 
 class ContainerImage(Wire, frozen=True, kw_only=True):

@@ -42,6 +42,7 @@ class HoldTable:
         self._jobs: IntArray = np.array([-1 if hold.job is None else hold.job.row for hold in holds])[self.of]
         self._due: FloatArray = np.array([hold.due for hold in holds])[self.of]
         self._times = sorted({inf, *[hold.due for hold in holds]})
+        self._entries: dict[HoldScope, IntArray] = {}
         self.of_job = {hold.job.key: hold for hold in holds if hold.job is not None and hold.rows}
         self.first_in = {hold.job.queue_name: hold for hold in reversed(holds) if hold.job and hold.priority == inf}
         self.admitted = next((hold for hold in holds if not hold.rows), None)
@@ -52,7 +53,10 @@ class HoldTable:
         return float(job.priority), own, self._times[bisect_left(self._times, end)]
 
     def entries(self, scope: HoldScope) -> IntArray:
-        return np.flatnonzero((self._priorities >= scope[0]) & (self._jobs != scope[1]) & (self._due < scope[2]))
+        if scope not in self._entries:
+            applies = (self._priorities >= scope[0]) & (self._jobs != scope[1]) & (self._due < scope[2])
+            self._entries[scope] = applies.nonzero()[0]
+        return self._entries[scope]
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
         """Return what some holds leave of free amounts (float64[C, n])."""

@@ -13,9 +13,12 @@ from vcsched.search.summary import EPSILON
 def slots_in(capacity: FloatArray, request: Iterable[tuple[int, float]]) -> FloatArray:
     """Return for each node how many such pods fit `capacity` (float64[C, k]); infinity if they request nothing.
     `request` has pairs of a resource column and an amount."""
-    slots: FloatArray = np.full(capacity.shape[1], np.inf)
+    slots: FloatArray | None = None
     for column, amount in request:
         if amount > 0:
-            np.minimum(slots, (capacity[column] + EPSILON) / amount, out=slots)
+            fitting = (capacity[column] + EPSILON) / amount
+            slots = fitting if slots is None else np.minimum(slots, fitting, out=slots)
+    if slots is None:
+        return np.full(capacity.shape[1], np.inf)
     np.floor(np.maximum(slots, 0.0, out=slots), out=slots)
     return slots

@@ -7,7 +7,7 @@ terminates. Only a pod that is hidden from the filters, as a victim is, does not
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from functools import partial
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
@@ -155,10 +155,7 @@ class SharedDevices:
     def problem(self, form: Form) -> str:
         """Return why no node can give pods of a form the parts of cards that they request, or ""."""
         need = self.need(form)
-        if need is not None and need.problem:
-            return need.problem
-        served = self.resources(form)
-        return not_enabled([name for name, amount in form.request.by_name.items() if amount and name not in served])
+        return form.compiled(_unserved) if need is None else need.problem or _unserved(form, self.resources(form))
 
     # ------------------------------------------------------------------ nodes
 
@@ -425,3 +422,8 @@ class SharedDevices:
             kind.lock(request) if settings.locks_nodes or (kind.reads_lock and not self.ignores_plugins) else ""
             for kind, request in kinds
         ]
+
+
+def _unserved(form: Form, served: Container[str] = ()) -> str:
+    """Return the argument that pods of a form need for a part of a card that is not `served`, or ""."""
+    return not_enabled([name for name, amount in form.request.by_name.items() if amount and name not in served])

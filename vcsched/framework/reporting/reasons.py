@@ -20,10 +20,9 @@ from vcsched.framework.reporting import preconditions, progress
 from vcsched.framework.reporting.capability import over_capability, would_get_a_raise
 from vcsched.framework.reporting.domains import is_confined, recounted
 from vcsched.framework.reporting.filters import refused_by_filters
+from vcsched.framework.reporting.findings import Findings
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
-from vcsched.framework.reporting.misfits import misfit, too_few_nodes
 from vcsched.framework.reporting.missing_pods import incomplete
-from vcsched.framework.reporting.shortages import shortage
 from vcsched.framework.reporting.supply import JobDemand, Supply
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes, messages
@@ -55,6 +54,7 @@ class Diagnoser:
     def __init__(self, cache: SchedulerCache, configuration: Configuration, usable: Usable) -> None:
         self._cache, self._state, self._compat = cache, cache.cluster_state, configuration.compatibility
         self.supply = Supply(cache, usable)
+        self._findings = Findings(self.supply)
         self.capabilities = Capabilities(cache.cluster_state, configuration)
         self.borrowers: Borrowers | None = None
 
@@ -93,16 +93,16 @@ class Diagnoser:
         return incomplete(cache, job)
 
     def _of_resources(self, job: Job, is_brief: bool) -> Diagnosis:
-        demand = self.supply.demand_of(job)
+        demand, finding = self._findings.of(job)
         task = first_unfit(job) or next(iter(job.pending.values()), None)
         fit = None if task is None else job.fit_errors.get(task.uid)
         limits, short = self._limits(demand), None
-        if lasting := self._flaw_of_pods(job, task, fit) or misfit(self.supply, demand):
+        if lasting := self._flaw_of_pods(job, task, fit) or finding.misfit:
             found = Diagnosis([lasting, *limits])
-        elif lasting := too_few_nodes(self.supply, demand):
+        elif lasting := finding.too_few_nodes:
             found = Diagnosis([*limits, lasting])
         else:
-            short = shortage(self.supply, demand)
+            short = finding.shortage
             found = Diagnosis(self._passing_causes(demand, limits, short, fit))
         self._add_context(found, demand, task)
         if short is not None and not (is_brief or limits):

@@ -9,7 +9,7 @@ import numpy as np
 
 from vcsched.columns.space import PODS
 from vcsched.columns.table import FloatArray
-from vcsched.framework.reporting.needs import needed_tasks, needs_of
+from vcsched.framework.reporting.needs import Needs, needed_tasks, needs_of
 from vcsched.model import readiness
 from vcsched.search.slots import slots_in
 
@@ -33,15 +33,16 @@ class Slots(NamedTuple):
 
 
 class UsableNodes:
-    """The nodes in `mask`, with their allocatable `total` by resource. `sources` are the masks that it was made of."""
+    """The nodes in `mask`, with their allocatable `sums` by resource. `sources` are the masks that it was made of."""
 
     def __init__(self, mask: BoolArray, allocatable: FloatArray, sources: object) -> None:
         self.mask = mask
         self.sources = sources  # keeps alive what the key of the cache refers to by id
-        self.total: list[float] = allocatable.sum(axis=1, where=mask).tolist()
+        self.sums: list[float] = allocatable.sum(axis=1, where=mask).tolist()
         self._allocatable = allocatable
         self.fit_beside_daemons: WeakSet[Form] = WeakSet()  # the forms of which that is known
         self.down: dict[str, int] = {}  # the results of `Supply.down`
+        self.totals: dict[str, float] = {}  # the results of `Supply.total`
         self._offering: dict[int, int] = {}
 
     def offering(self, column: int) -> int:
@@ -74,9 +75,9 @@ class PodKind:
 class JobDemand:
     """What a job `needs`, its needed pods by kind, and the `nodes` that any of them could use."""
 
-    def __init__(self, job: Job, kinds: list[PodKind], nodes: UsableNodes) -> None:
+    def __init__(self, job: Job, needs: Needs, kinds: list[PodKind], nodes: UsableNodes) -> None:
         self.job = job
-        self.needs = needs_of(job)
+        self.needs = needs
         self.kinds = kinds
         self.nodes = nodes
 
@@ -109,7 +110,11 @@ class Supply:
         sets = list(dict.fromkeys([kind.nodes for kind in kinds.values()]))
         if not sets or readiness.valid(job.counts) < job.min_available:
             sets.append(self._nodes(pools.in_service, None))
-        return JobDemand(job, list(kinds.values()), sets[0] if len(sets) == 1 else self._union(sets))
+        return JobDemand(job, needs_of(job), list(kinds.values()), sets[0] if len(sets) == 1 else self._union(sets))
+
+    def version(self) -> object:
+        """Return a value that changes with any node, its resources, or a hold."""
+        return self._refresh(), self._version
 
     def allocatable(self) -> FloatArray:
         return self.state.nodes.alloc[:, : self.state.nodes.n]
@@ -125,7 +130,9 @@ class Supply:
 
     def total(self, nodes: UsableNodes, name: str) -> float:
         """Return what these nodes have of a resource. A device that several nodes reach counts once."""
-        return min(nodes.total[self.state.space.index[name]], self.cache.usage.total(name))
+        if name not in nodes.totals:
+            nodes.totals[name] = min(nodes.sums[self.state.space.index[name]], self.cache.usage.total(name))
+        return nodes.totals[name]
 
     def free(self, nodes: UsableNodes, name: str) -> float:
         """Return what is free of a resource on these nodes."""

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from mypy_extensions import mypyc_attr
 
+from vcsched.cache.health.tracker import NodeHealth
 from vcsched.cache.numa import NumaNodes
 from vcsched.cache.tables import JobTable, NodeTable, QueueTable
 from vcsched.cache.topology.domains import Domains
@@ -137,6 +138,7 @@ class ClusterState:
         self.uses_caches = True  # tests turn it off to check that no cache changes a decision
 
         self.numa = NumaNodes(self)
+        self.health = NodeHealth(self)
         self.domains = Domains(self)
         self.label_columns: dict[str, InternColumn[str | None]] = {}
         self.attribute_columns: dict[Callable[[Node], Any], InternColumn[Any]] = {}

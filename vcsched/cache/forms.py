@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from vcsched.model.form import DEVICES, VOLUMES, Shape
+from vcsched.model.health import UNEXPOSED
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -200,15 +201,17 @@ class Shapes:
             of_queue = tuple([read(queue) for read in self._queue_keys]) if queue is not None else ()
             if task.match_version >= 0 and task.shape.of_queue != of_queue:
                 task.match_version = -1
-        if task.match_version != counters.version:
+        health = self._cluster_state.health
+        exposure = health.exposure(task) if health.is_active else UNEXPOSED
+        if task.match_version != counters.version or task.shape.exposure != exposure:
             match = counters.match(task)
             needs = _needs_of(task) if task.held else ()
-            key = (task.form, match, needs, of_queue)
+            key = (task.form, match, needs, of_queue, exposure)
             shape = self._shapes.get(key)
             if shape is None:
                 by_kind = dict(needs)
                 shape = Shape(task.form, match, by_kind.get(VOLUMES), of_queue, by_kind.get(DEVICES))
-                shape.needs, self._shapes[key] = by_kind, shape
+                shape.needs, shape.exposure, self._shapes[key] = by_kind, exposure, shape
             task.shape = shape
             task.match_version = counters.version
         return task.shape

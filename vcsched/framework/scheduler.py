@@ -15,9 +15,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from vcsched.cache.writes.evictions import DELETED
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.eviction_policy import EvictionPolicy
+from vcsched.conf.node_health import health_policy
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
+from vcsched.framework.health_rules import HealthRules
 from vcsched.framework.plugin import Plugin
 from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
@@ -48,7 +50,7 @@ DEFAULT_SAMPLING = SamplingFlags()
 
 
 def _always(switch: str) -> bool:
-    """The switches of the rules that flags turn on, and that have no entry in the configuration."""
+    """The switches of the rules that have no entry in the configuration."""
     return True
 
 
@@ -85,6 +87,7 @@ class Scheduler:
         self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
+        self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
 
     def configure(self, configuration: Configuration) -> None:
@@ -136,6 +139,7 @@ class Scheduler:
         self.cache.binder.volume_binds.are_checked = not configuration.compatibility.held_binds_stand
         self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
         self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
+        self.cache.cluster_state.health.configure(health_policy(configuration))
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
@@ -178,10 +182,13 @@ class Scheduler:
 
     def open_session(self) -> Session:
         """Return a new session with its plugins opened."""
+        health = self.cache.cluster_state.health
+        if changed := health.refresh(self.cache.clock(), self.cache.steady()):
+            self.cache.accounting.touch_nodes([node.row for node, _ in changed])
         ssn = Session(
             self.cache,
             self.configuration,
-            self.plugins,
+            [self._health_rules, *self.plugins] if health.is_active else self.plugins,
             self.search,
             self.metrics,
             self.rng,

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from mypy_extensions import mypyc_attr
 
+from vcsched.model.health import UNEXPOSED
 from vcsched.model.rules.pinned_cpus import Wanted
 from vcsched.model.rules.sharing.limits import Limits
 
@@ -68,9 +69,9 @@ class Shape:
     """A form, with the selectors that its pods match and what their claims need. `match` is the set of registered
     selectors (by number) that the pod's labels meet; `need` is None for a pod without volume claims, and `devices` for
     one without resource claims. `needs` has these and any others by kind of held resource. `of_queue` has
-    what plugins with a `queue_key` read of the pod's queue."""
+    what plugins with a `queue_key` read of the pod's queue, and `exposure` what the rules on node health read."""
 
-    __slots__ = ("__weakref__", "devices", "form", "match", "need", "needs", "of_queue", "request")
+    __slots__ = ("__weakref__", "devices", "exposure", "form", "match", "need", "needs", "of_queue", "request")
 
     def __init__(
         self,
@@ -81,6 +82,7 @@ class Shape:
         devices: DeviceNeed | None = None,
     ) -> None:
         self.of_queue = of_queue
+        self.exposure = UNEXPOSED
         self.form = form
         self.match = match
         self.need = need

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.model.health import HEALTHY
+
 if TYPE_CHECKING:
     from vcsched.kube.objects import Node as NodeObject
     from vcsched.model.task import Task
@@ -13,12 +15,13 @@ class Node:
     """A node with its tasks. `tasks` has every task that is placed or pipelined here, by uid, including those of other
     schedulers."""
 
-    __slots__ = ("name", "obj", "row", "tasks")
+    __slots__ = ("health", "name", "obj", "row", "tasks")
 
     def __init__(self, obj: NodeObject, row: int) -> None:
         self.name = obj.metadata.name
         self.obj = obj
         self.row = row
+        self.health = HEALTHY  # as of the last session; see `cache.health`
         self.tasks: dict[str, Task] = {}
 
     @property

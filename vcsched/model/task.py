@@ -80,6 +80,7 @@ class Task:
         "assumed",
         "attempt",
         "best_effort",
+        "came_unbound",
         "cards",
         "cpus",
         "created",
@@ -140,6 +141,7 @@ class Task:
         self.status = PENDING
         self.node: Node | None = None
         self.node_name: str = pod.spec.node_name  # also when that node is not known yet
+        self.came_unbound = not pod.spec.node_name  # so its author has not chosen its node
         self.is_placeholder = False  # for a pod that an operator creates later; see `cache.stages`
         self.lingers = False  # terminating for too long: it counts as occupying its node
         self.hidden = False  # evicted in this session: out of the view of ports, affinity, spread, pod count

@@ -89,7 +89,8 @@ def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: Int
     stay whole.
 
     Before that, a `networkTopology` goes by the plugins' scores, and a preference that only a wider tier can meet by
-    the number of domains that the pods would spread over.
+    the number of domains that the pods would spread over. First of all come the domains in which the fewest pods would
+    get a node that has failed lately.
     """
     constraint = part.constraint
     assert constraint is not None
@@ -105,5 +106,9 @@ def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: Int
         keys.append(-np.array([scores[domain.name] for domain in domains]))
     elif constraint.by_label and domains[0].tier > constraint.first:
         keys.append(np.array([len(fill_order(domain, slots, demand.main.count, None)) for domain in domains]))
+    if ssn.cluster_state.health.is_active:
+        good = demand.main.by_row.copy()
+        good[ssn.cluster_state.health.avoided_rows(demand.main.ask.shape.exposure)] = 0.0
+        keys.append(-np.minimum(tree.sums(good)[indexes], min(count, demand.main.count)))
     ranked: IntArray = indexes[np.lexsort(keys)]
     return ranked

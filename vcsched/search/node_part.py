@@ -107,8 +107,8 @@ class NodePart:
 
 
 class NodeParts:
-    """Cache of node parts. Key: the rules, each with the part of the form that it reads. An entry is held weakly, and
-    lives while a shape state uses it."""
+    """Cache of node parts. Key: the rules, each with the part of the form that it reads, and the shape's exposure. An
+    entry is held weakly, and lives while a shape state uses it."""
 
     def __init__(self, cluster_state: ClusterState) -> None:
         self.cluster_state = cluster_state
@@ -116,7 +116,8 @@ class NodeParts:
 
     def part(self, ask: Ask, filters: list[Filter], scores: list[tuple[Score, bool]]) -> NodePart:
         """Return the up-to-date node part of a shape. `filters` and `scores` are its rules with `reads="node"`."""
-        name = (tuple((f, _part(ask, f)) for f in filters), tuple((*pair, _part(ask, pair[0])) for pair in scores))
+        rules = (tuple((f, _part(ask, f)) for f in filters), tuple((*pair, _part(ask, pair[0])) for pair in scores))
+        name = rules, ask.shape.exposure
         part = self._kept.get(name)
         if part is None:
             part = self._kept[name] = NodePart(self.cluster_state, filters, scores)

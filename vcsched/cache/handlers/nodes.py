@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from vcsched.kube.keys import OVERSUBSCRIPTION_CPU, OVERSUBSCRIPTION_MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import MOST, QuantityError
+from vcsched.model.maintenance import maintenance_flaw
 from vcsched.model.node import Node
 
 if TYPE_CHECKING:
@@ -57,7 +58,8 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         new_resources = show_capacity(cache, node, capacity) or new_resources
     if new_resources:
         cache.resources_came()
-    return flaw
+    cache.cluster_state.health.node_changed(node)
+    return flaw or maintenance_flaw(obj.metadata.annotations)
 
 
 def delete(cache: SchedulerCache, key: str, uid: str) -> None:
@@ -99,6 +101,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     cluster_state.domains.node_changed(node.name)
     for kind in cluster_state.held.kinds:
         kind.node_gone(node)
+    cluster_state.health.node_changed(node, is_gone=True)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

@@ -86,6 +86,8 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
     if pod.metadata.deletion_timestamp is not None and cache.successors.are_awaited:
         pod = _still_stopped(task.pod, pod)
     old, status = task.pod, _status(cache, pod)
+    if ours and status in TERMINATED and task.status not in TERMINATED:
+        cache.cluster_state.health.pod_ended(task, pod, cache.steady())
     unconfirmed = _is_unconfirmed(task, pod, status)
     if unconfirmed:
         status = task.status

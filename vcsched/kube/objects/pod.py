@@ -154,6 +154,8 @@ class PodResourceClaimStatus(Wire, frozen=True, kw_only=True):
 
 class PodStatus(Wire, frozen=True, kw_only=True):
     phase: str = ""
+    reason: str = ""
+    message: str = ""
     conditions: tuple[PodCondition, ...] = ()
     nominated_node_name: str = ""
     container_statuses: tuple[ContainerStatus, ...] = ()

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.conf.node_health import set_aside_arguments
 from vcsched.framework.plugin import Fit, Form, Plugin
 from vcsched.model.waiting import codes
 from vcsched.model.waiting.notes import Why
@@ -64,6 +65,7 @@ class Predicates(Plugin):
         self._volume_limits = VolumeLimitsFilter() if limits else None
         self._volume_zone = args.bool("predicate.VolumeZoneEnable", True, about="Check the zones of bound volumes.")
         volume_binding = args.bool("predicate.VolumeBindingEnable", True, about="Check whether volumes can be bound.")
+        set_aside_arguments(args)  # declares them for `cache.health`
         for instead, keys in SILENT.items():
             for key in keys:
                 args.silent(key, instead)

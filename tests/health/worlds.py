@@ -1,0 +1,79 @@
+"""A cluster of GPU nodes with the chart's configuration, in which pods and nodes fail."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import yaml
+
+import vcsched
+from tests.harness import SessionWorld, start_pod
+from vcsched.kube import keys
+from vcsched.kube.link import Bind
+from vcsched.model.maintenance import Window
+from vcsched.simulator.storage.registry import stamp_of
+
+GPU = "nvidia.com/gpu"
+WHOLE = {"cpu": 1, "requests": {GPU: 8}}
+ONE = {"cpu": 1, "requests": {GPU: 1}}
+HOUR, DAY = 3600, 86400
+REJECTED = "UnexpectedAdmissionError"
+EVICTING = "enqueue, allocate, preempt, reclaim, backfill"
+SHIPPED = (Path(vcsched.__file__).parent / "shipped/volcano-scheduler.conf").read_text()
+
+
+class Cluster(SessionWorld):
+    """Nodes `n-0` … with 8 GPUs each, dealt out over the racks `a` and `b`. `arguments` are by plugin."""
+
+    def __init__(self, nodes: int, actions: str = "", **arguments: dict) -> None:
+        conf = yaml.safe_load(SHIPPED)
+        conf["actions"] = actions or conf["actions"]
+        for plugin in [plugin for tier in conf["tiers"] for plugin in tier["plugins"]]:
+            plugin["arguments"] = arguments.get(plugin["name"], {})
+        super().__init__(yaml.safe_dump(conf))
+        self.nodes(nodes, cpu=64, resources={GPU: 8}, labels={"rack": ["a", "b"]})
+        self.sync()
+
+    def after(self, seconds: float) -> None:
+        """Let time pass and sessions run. The watch shows their binds, but no kubelet has started the pods yet."""
+        self.now += seconds
+        for _ in range(2):
+            before = len(self.writes)
+            self.session()
+            for bind in [each for each in self.writes[before:] if type(each) is Bind]:
+                pod = self.get("Pod", bind.name, bind.namespace)
+                pod["spec"]["nodeName"] = bind.node
+                self.upsert([pod])
+
+    def start(self, name: str, **options) -> set[str]:
+        """Submit a gang, and return the nodes that it gets."""
+        self.gang(name, **options)
+        self.after(0)
+        return self.nodes_of(name)
+
+    def nodes_of(self, gang: str) -> set[str]:
+        return {task.node.name for task in self.job(gang).tasks.values() if task.node is not None}
+
+    def end(self, name: str, phase: str = "Failed", **status) -> None:
+        """End a bound pod. With a `reason` its kubelet rejects it; otherwise it runs first."""
+        pod = self.get("Pod", name)
+        if "reason" not in status:
+            start_pod(pod, pod["spec"]["nodeName"], self.now)
+            self.upsert([pod])
+        pod["status"] |= {"phase": phase, **status}
+        self.upsert([pod])
+
+    def condition(self, name: str, kind: str, status: str, ago_s: float = 0) -> None:
+        node = self.get("Node", name)
+        new = {"type": kind, "status": status, "lastTransitionTime": stamp_of(self.now - ago_s)}
+        node["status"]["conditions"] = [each for each in node["status"]["conditions"] if each["type"] != kind] + [new]
+        self.upsert([node])
+
+    def maintain(self, *names: str, in_s: float, for_s: float = float("inf")) -> None:
+        for name in names:
+            self.annotate(name, {keys.MAINTENANCE: Window(self.now + in_s, self.now + in_s + for_s).annotation()})
+
+    def annotate(self, name: str, annotations: dict[str, str]) -> None:
+        node = self.get("Node", name)
+        node["metadata"]["annotations"] = annotations
+        self.upsert([node])

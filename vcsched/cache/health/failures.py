@@ -1,0 +1,93 @@
+"""Where pods have failed lately, by node and by the pods' owner. It is not stored, so a new leader learns it again.
+
+Users control their programs and most reasons for which a kubelet rejects a pod, such as sysctls, AppArmor profiles and
+NUMA alignment. Those only count as failures. A node is paused only for rejections that point to the node.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.health import REJECTS_PODS
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff
+
+if TYPE_CHECKING:
+    from vcsched.kube.objects import Pod
+    from vcsched.model.task import Task
+
+MEMORY_S: Final = 3600.0
+REPEATED: Final = 3
+_BACK_OFF: Final = BackOff(120.0, 3600.0)
+_MOST_AVOIDED: Final = 16  # nodes for one owner
+
+_DEVICE_ERROR: Final = "UnexpectedAdmissionError"
+_BAD_REQUEST: Final = "maximum request size for shared resources"  # NVIDIA's device plugin, about time-sliced GPUs
+_OUT_OF: Final = "OutOf"  # once, it is a race with another scheduler
+
+Owner = tuple[str, str]
+
+
+class NodeFailures:
+    """`failed` pods since one succeeded, `unfit` of them for lack of resources. The record ends at `expires`."""
+
+    def __init__(self) -> None:
+        self.failed = 0
+        self.unfit = 0
+        self.pause = NO_PAUSE
+        self.expires = 0.0
+
+
+class PodFailures:
+    """`of_owner` has for each node the steady time until which the owner's pods avoid it."""
+
+    def __init__(self) -> None:
+        self.of_node: dict[str, NodeFailures] = {}
+        self.of_owner: dict[Owner, dict[str, float]] = {}
+
+    def failed(self, task: Task, pod: Pod, steady: float) -> None:
+        """Count a pod that has failed on its node. `task` still shows its previous version."""
+        reason, job, name = pod.status.reason, task.job, pod.spec.node_name
+        is_rejected = bool(reason) and task.pod.status.phase != "Running"
+        if reason == "DeadlineExceeded" or (not is_rejected and job is not None and not job.is_ready()):
+            return  # after one rank has gone, the others fail wherever they run
+        avoided = self.of_owner.setdefault(_owner(task), {})
+        avoided[name] = steady + MEMORY_S
+        if len(avoided) > _MOST_AVOIDED:
+            del avoided[next(iter(avoided))]
+        record = self.of_node.setdefault(name, NodeFailures())
+        record.failed += 1
+        if is_rejected and task.came_unbound and not record.pause.lasts(steady):
+            is_unfit = reason.startswith(_OUT_OF)
+            record.unfit += is_unfit
+            is_broken = reason == _DEVICE_ERROR and _BAD_REQUEST not in pod.status.message
+            if is_broken or (is_unfit and record.unfit >= REPEATED):
+                record.pause = _BACK_OFF.after(record.pause, REJECTS_PODS, steady)
+        if record.pause.lasts(steady) or not record.pause.times:  # programs do not prolong the memory of a rejection
+            record.expires = max(steady, record.pause.until) + MEMORY_S
+
+    def succeeded(self, task: Task) -> bool:
+        """Count a pod that has succeeded, and return whether its node had failures. A pause stays, because the pod may
+        not have needed the faulty device."""
+        self.of_owner.get(_owner(task), {}).pop(task.node_name, None)
+        record = self.of_node.get(task.node_name)
+        if record is None or not record.failed:
+            return False
+        record.failed = record.unfit = 0
+        return True
+
+    def avoided_by(self, task: Task) -> frozenset[str]:
+        return frozenset(self.of_owner.get(_owner(task), ()) if self.of_owner else ())
+
+    def expire(self, steady: float) -> None:
+        self.of_node = {name: record for name, record in self.of_node.items() if record.expires > steady}
+        self.of_owner = {
+            owner: left
+            for owner, avoided in self.of_owner.items()
+            if (left := {name: until for name, until in avoided.items() if until > steady})
+        }
+
+
+def _owner(task: Task) -> Owner:
+    """Return what a pod and its retries share. It is a name, because a JobSet restarts with new Jobs."""
+    owners = task.pod.metadata.owner_references
+    return task.namespace, owners[0].name if owners else task.job_key

@@ -1,0 +1,168 @@
+"""Keeps `Node.health` current, and gives each pod its `Exposure`. In a healthy cluster it stores nothing."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.health.failures import REPEATED, PodFailures
+from vcsched.cache.health.repairs import WEEK_S, recent_repairs, repaired_at
+from vcsched.cache.health.set_aside import within_limit
+from vcsched.conf.node_health import HealthPolicy
+from vcsched.kube.keys import DISRUPTION_TARGET
+from vcsched.model.health import HEALTHY, PODS_FAIL, REJECTS_PODS, UNEXPOSED, Exposure, Health
+from vcsched.model.maintenance import MARGIN_S, Window, window_of
+from vcsched.model.outages import outage_of
+
+if TYPE_CHECKING:
+    from vcsched.cache.cluster_state import ClusterState
+    from vcsched.kube.objects import Pod
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+_EXPIRY_S: Final = 60.0  # how often old failures and repairs are dropped
+
+
+class NodeHealth:
+    """`marked` has the nodes that are not `HEALTHY`, and `starts` the sorted starts of their maintenance. `next_change`
+    is the unix time at which a pod that was asked about since `refresh` no longer ends before one of these."""
+
+    def __init__(self, state: ClusterState) -> None:
+        self._state = state
+        self.policy = HealthPolicy({}, 0, 0)
+        self.failures = PodFailures()
+        self.marked: dict[str, Node] = {}
+        self.starts: list[float] = []
+        self.next_change = inf
+        self.is_active = False  # whether any pod is kept from any node, or avoids one
+        self._unread: dict[str, None] = {}  # nodes that have changed or are gone
+        self._conditions: dict[str, str] = {}
+        self._windows: dict[str, Window] = {}
+        self._repairs: dict[str, float] = {}
+        self._repaired: dict[str, int] = {}
+        self._now = 0.0
+        self._due = inf  # the steady time of the next evaluation
+        self._expiry = -inf
+
+    def configure(self, policy: HealthPolicy) -> None:
+        self.policy = policy
+        self._unread.update(dict.fromkeys(self._state.nodes_by_name))
+
+    def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
+        """Note a change of a node. A cordon or a reboot clears its failures, since that is how nodes are repaired."""
+        self._unread[node.name] = None
+        if node.name in self.failures.of_node and (is_gone or outage_of(node)):
+            del self.failures.of_node[node.name]
+
+    def pod_ended(self, task: Task, pod: Pod, steady: float) -> None:
+        """Count a pod's end, unless it was told to end. `task` still shows its previous version."""
+        if pod.metadata.deletion_timestamp is not None or not pod.spec.node_name:
+            return
+        if pod.status.phase == "Succeeded":
+            if self.is_active and self.failures.succeeded(task) and task.node_name in self.marked:
+                self._due = -inf
+        elif not any(each.type == DISRUPTION_TARGET and each.status == "True" for each in pod.status.conditions):
+            self.failures.failed(task, pod, steady)
+            self._due, self.is_active = -inf, True
+
+    # ------------------------------------------------------------------ pods
+
+    def exposure(self, task: Task) -> Exposure:
+        avoids_repaired = bool(self._repaired) and task.job is not None and task.job.min_available > 1
+        failed_on = self.failures.avoided_by(task)
+        if not (avoids_repaired or failed_on or self.starts):
+            return UNEXPOSED
+        return Exposure(avoids_repaired, failed_on, self.runs_into(task))
+
+    def avoided_rows(self, exposure: Exposure) -> list[int]:
+        """Return the rows of the nodes that rank lower for such pods."""
+        nodes, avoids = self._state.nodes_by_name, exposure.avoids_repaired
+        rows = [node.row for node in self.marked.values() if node.health.fault or (avoids and node.health.repaired)]
+        return rows + [nodes[name].row for name in exposure.failed_on if name in nodes]
+
+    def runs_into(self, task: Task) -> float:
+        """Return `Exposure.runs_into` of a pod that starts now."""
+        if not self.starts:
+            return -inf
+        needed_s = self.needed_s(task)
+        passed = bisect_right(self.starts, self._now + needed_s)
+        if passed < len(self.starts):
+            self.next_change = min(self.next_change, self.starts[passed] - needed_s)
+        return self.starts[passed - 1] if passed else -inf
+
+    def needed_s(self, task: Task) -> float:
+        """Return how long a pod's node must stay up. A nominated pod may spend the margin waiting for its victims."""
+        length_s = self._state.lengths.said_s(task)
+        return inf if length_s is None else length_s if task.nominated else length_s + MARGIN_S
+
+    # ------------------------------------------------------------------ nodes
+
+    def refresh(self, now: float, steady: float) -> list[tuple[Node, Health]]:
+        """Update the nodes before a session, and return those that have changed with their previous health."""
+        self._now, self.next_change = now, inf
+        if self._unread:
+            for name in self._unread:
+                self._read(name)
+            self._unread = {}
+        if steady < self._due:
+            return []
+        if steady >= self._expiry:
+            self._expiry = steady + _EXPIRY_S
+            self.failures.expire(steady)
+            self._repairs = {name: at for name, at in self._repairs.items() if now - at < WEEK_S}
+            self._repaired = recent_repairs(self._repairs, len(self._state.nodes_by_name), now)
+        self._windows = {name: window for name, window in self._windows.items() if window.end > now}
+        self.starts = sorted({window.start for window in self._windows.values()})
+        changed = self._mark(steady)
+        self.is_active = bool(self.marked or self.failures.of_owner)
+        self._due = min(self._expiry, steady + self.reopens_in_s(now, steady))
+        return changed
+
+    def reopens_in_s(self, now: float, steady: float) -> float:
+        """Return the time until the next maintenance or pause of a node ends; infinity if none does."""
+        waits = [window.end - now for window in self._windows.values()]
+        waits += [record.pause.until - steady for record in self.failures.of_node.values()]
+        return min([wait for wait in waits if wait > 0], default=inf)
+
+    def _read(self, name: str) -> None:
+        """Read the conditions and the maintenance of a node's object."""
+        node, bad, repair = self._state.nodes_by_name.get(name), self.policy.conditions, self._repairs.pop(name, None)
+        self._conditions.pop(name, None)
+        self._windows.pop(name, None)
+        if node is not None:
+            window = window_of(node.obj.metadata.annotations)
+            if window is not None and window.end > self._now:
+                self._windows[name] = window
+            if self.policy.repair_weight and (at := repaired_at(node.obj, bad, window)) and self._now - at < WEEK_S:
+                self._repairs[name] = at
+            for each in node.obj.status.conditions if bad else ():
+                if bad.get(each.type) == each.status:
+                    self._conditions[name] = f"it has the condition {each.type}={each.status}"
+        if repair != self._repairs.get(name):
+            self._due = self._expiry = -inf
+        elif name in self.marked or name in self._windows or name in self._conditions:
+            self._due = -inf
+
+    def _mark(self, steady: float) -> list[tuple[Node, Health]]:
+        nodes, records = self._state.nodes_by_name, self.failures.of_node
+        faults = {name: PODS_FAIL for name, record in records.items() if record.failed >= REPEATED}
+        faults |= {name: REJECTS_PODS for name, record in records.items() if record.pause.times}
+        faults |= self._conditions
+        severe = [name for name in faults if name in self._conditions or records[name].pause.lasts(steady)]
+        faulty = [nodes[name] for name in severe if name in nodes]
+        set_aside = within_limit(faulty, nodes.values(), self.policy.set_aside_percent)
+        names = dict.fromkeys([*self.marked, *faults, *self._repaired, *self._windows])
+        changed, self.marked = [], {}
+        for node in [nodes[name] for name in names if name in nodes]:
+            name = node.name
+            health = Health(
+                faults.get(name, ""), name in set_aside, self._repaired.get(name, 0), self._windows.get(name)
+            )
+            if health != node.health:
+                changed.append((node, node.health))
+                node.health = health
+                self._state.read_node(node)
+            if health != HEALTHY:
+                self.marked[name] = node
+        return changed

@@ -1,0 +1,46 @@
+"""The arguments about the health of nodes. Their defaults also apply without the plugins that take them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from vcsched.conf.arguments import Arguments
+
+if TYPE_CHECKING:
+    from vcsched.conf.configuration import Configuration
+
+_CONDITIONS = "predicate.BadNodeConditions"
+
+
+class HealthPolicy(NamedTuple):
+    """`conditions` has, by type of node condition, the status that means a fault."""
+
+    conditions: dict[str, str]
+    set_aside_percent: int
+    repair_weight: int
+
+
+def health_policy(configuration: Configuration) -> HealthPolicy:
+    arguments = {entry.name: entry.arguments for entry in configuration.entries()}
+    conditions, percent = set_aside_arguments(arguments.get("predicates", Arguments()))
+    return HealthPolicy(conditions, percent, repair_weight(arguments.get("nodeorder", Arguments())))
+
+
+def set_aside_arguments(args: Arguments) -> tuple[dict[str, str], int]:
+    """Read the arguments of `predicates`."""
+    about = "Node conditions that set a node aside, such as `KernelDeadlock` or `GPUReady=False`."
+    conditions = {}
+    for entry in args.names(_CONDITIONS, about=about):
+        kind, _, status = entry.partition("=")
+        if kind and status.capitalize() in ("", "True", "False", "Unknown"):
+            conditions[kind] = status.capitalize() or "True"
+        else:
+            args.unusable(_CONDITIONS, entry, "TYPE, TYPE=False or TYPE=Unknown", None)
+    about = "The largest part of the nodes that is set aside, rounded up; 0 only lowers the rank of bad nodes."
+    return conditions, args.int("predicate.SetAsidePercentage", 10, least=0, most=100, about=about)
+
+
+def repair_weight(args: Arguments) -> int:
+    """Read the argument of `nodeorder`."""
+    about = "Weight, for gangs, of nodes that have had no outage for a week; 0 turns it off."
+    return args.int("recentfailure.weight", 1, least=0, about=about)

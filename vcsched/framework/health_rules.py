@@ -1,0 +1,66 @@
+"""The filter and score that keep pods off bad nodes, and off those that go down before the pods end."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, Any, Final
+
+from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
+from vcsched.model.health import LAST_DAY, LAST_WEEK, Health
+from vcsched.model.waiting.fit_errors import DUE_FOR_MAINTENANCE, SET_ASIDE
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+
+# A fault outweighs all scores but that of a NodeShard. A repair outweighs image locality, but not the 200 points of a
+# preferred affinity.
+_FAULT: Final = float(2**20)
+_REPAIRED: Final = {0: 0.0, LAST_WEEK: 120.0, LAST_DAY: 180.0}
+
+
+def _nothing(_: Form) -> None:
+    """The part of a form that these rules read."""
+
+
+class HealthRules(Plugin):
+    """The scheduler puts this before the configured plugins while `NodeHealth.is_active`."""
+
+    name = "node-health"
+
+    def open(self, ssn: Session) -> None:
+        self._repair_weight = ssn.cluster_state.health.policy.repair_weight
+        ssn.predicate.add(self, vector=self.refuse, reads="node")
+        ssn.node_order.add(self, vector=self.score, reads="node")
+
+    def close(self, ssn: Session) -> None:
+        """Have jobs tried again when a maintenance comes too near for one, or an estimate counts again."""
+        health = ssn.cluster_state.health
+        if health.starts and (at := min(health.next_change, ssn.cluster.lengths.next_credit_at() or inf)) < inf:
+            ssn.wake_at(at)
+
+    @shared_by(_nothing)
+    def refuse(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+        health, end = nodes.attribute(_health), ask.shape.exposure.runs_into
+        verdict.fail(health.where(lambda each: each and each.is_set_aside), SET_ASIDE, UNRESOLVABLE)
+        verdict.fail(health.where(lambda each: each and each.is_due_by(end)), DUE_FOR_MAINTENANCE, UNRESOLVABLE)
+
+    @shared_by(_nothing)
+    def score(self, ask: Ask, nodes: Nodes) -> Any:
+        exposure = ask.shape.exposure
+        weight = self._repair_weight if exposure.avoids_repaired else 0
+
+        def penalty(health: Health | None) -> float:
+            return 0.0 if health is None else _FAULT * bool(health.fault) + weight * _REPAIRED[health.repaired]
+
+        total = nodes.attribute(_health).map(penalty)
+        if exposure.failed_on:
+            total = total + 2 * _FAULT * nodes.attribute(_name).where(exposure.failed_on.__contains__)
+        return -total
+
+
+def _health(node: Node) -> Health:
+    return node.health
+
+
+def _name(node: Node) -> str:
+    return node.name

@@ -1,0 +1,43 @@
+"""The health of a node that Kubernetes has in service, and what of it matters to a pod. `cache.health` derives both."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import Final, NamedTuple
+
+from vcsched.model.maintenance import Window
+
+REJECTS_PODS: Final = "its kubelet rejects pods"
+PODS_FAIL: Final = "pods keep failing on it"
+
+LAST_WEEK: Final = 1
+LAST_DAY: Final = 2
+
+
+class Health(NamedTuple):
+    """A node with a `fault` is tried last, or not at all if it `is_set_aside`. `repaired` is `LAST_DAY` or `LAST_WEEK`
+    if it has returned from an outage within that time. `maintenance` has not ended yet."""
+
+    fault: str = ""
+    is_set_aside: bool = False
+    repaired: int = 0
+    maintenance: Window | None = None
+
+    def is_due_by(self, at: float) -> bool:
+        """Return whether a maintenance starts no later than a unix time."""
+        return self.maintenance is not None and self.maintenance.start <= at
+
+
+HEALTHY: Final = Health()
+
+
+class Exposure(NamedTuple):
+    """The part of a shape that the rules on health read: whether the pod avoids repaired nodes, on which nodes its
+    predecessors failed, and the start of the latest maintenance before which it is not known to end."""
+
+    avoids_repaired: bool = False
+    failed_on: frozenset[str] = frozenset()
+    runs_into: float = -inf
+
+
+UNEXPOSED: Final = Exposure()

@@ -171,6 +171,8 @@ OLD_REGION = "failure-domain.beta.kubernetes.io/region"
 TAINT_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 TAINTS_OF_DOWN_NODES = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 TAINTS_OF_NODE_STATE = "node.kubernetes.io/"  # prefix: not-ready, unreachable, unschedulable, disk-pressure …
+TAINT_OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
+TAINT_SET_ASIDE = "vcsched.io/set-aside"  # only inside the scheduler
 TAINT_UNSCHEDULABLE = "node.kubernetes.io/unschedulable"
 
 # ---------------------------------------------------------------- claims and volumes

@@ -46,7 +46,7 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     cells = ssn.queue_table.cells
     further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
     wait_s = MINUTE_S * loss.work * float(ssn.total[main]) / (taken[main] + max(0.0, further))
-    if wait_s < AT_ONCE_S:
+    if wait_s < AT_ONCE_S or job.partially_bound:  # its other pods would idle, and then be released
         return None
     since = _waiting_since(ssn, queue, tasks[0])
     until = min(until, since + wait_s, since + patience_s)

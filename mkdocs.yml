@@ -44,6 +44,7 @@ nav:
   - Run jobs:
       - Submit with kubectl: docs/tasks/kubectl.md
       - Troubleshoot a pending job: docs/tasks/troubleshoot.md
+      - When nodes fail: docs/tasks/node-failures.md
       - PyTorch: docs/tasks/pytorch.md
       - Ray: docs/tasks/ray.md
       - Spark: docs/tasks/spark.md

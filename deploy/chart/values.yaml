@@ -39,6 +39,8 @@ custom:
   # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
   # It changes the default configuration, so it cannot be combined with scheduler_config_override.
   scheduler_reclaim_enable: false
+  # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
+  scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never
   scheduler_schedule_period: 1s
   # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]

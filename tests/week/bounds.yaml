@@ -25,6 +25,8 @@ shipped:
     its team was within its GPU share: 0
     it had evicted others within the hour: 0
     a part of the gang was left: 0
+  Broken gangs:
+    'useless: neither it nor another job started in 11 minutes': 0
   Reasons in explain:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
@@ -69,6 +71,8 @@ sharing:
     its team was within its GPU share: 0
     it had evicted others within the hour: 0
     a part of the gang was left: 0
+  Broken gangs:
+    'useless: neither it nor another job started in 11 minutes': 0
   Reasons in explain:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from tests.week.judge import advice, evictions, reasons
+from tests.week.judge import advice, evictions, gangs, reasons
 
 LOWER, HIGHER = "at most", "at least"
 
@@ -24,6 +24,10 @@ def figures(findings):
         "GPUs": _gpus(sums, hours),
         "Waiting": _waiting(sums, hours),
         "Evictions": [Figure(kind, sums["evictions"][kind], LOWER) for kind in (evictions.EVICTED, *evictions.FLAWS)],
+        "Broken gangs": [
+            Figure(gangs.RELEASED, sums["releases"][gangs.RELEASED]),
+            Figure(gangs.USELESS, sums["releases"][gangs.USELESS], LOWER),
+        ],
         "Reasons in explain": _reasons(sums, "explain"),
         "Reasons on pods": _reasons(sums, "pod"),
         "Advice in helps": _advice(sums["helps"]),

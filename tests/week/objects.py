@@ -29,6 +29,7 @@ class Job:
     estimate_s: int = 0
     annotated: bool = False  # with group-min-member; otherwise the gang is derived from the Job
     failure_policy: bool = True  # the README's, with which Kubernetes replaces a pod only when it has ended
+    force_delete: bool = False  # its pods may be ended on a dead node, as those of `submit`
     crashes: bool = False  # soon after each start
     timeout_s: int = 0  # the other ranks exit so long after one is lost; with 0 they wait for it
 

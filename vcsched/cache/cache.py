@@ -37,6 +37,7 @@ from vcsched.cache.sharing.ledger import SharedDevices
 from vcsched.cache.sharing.sources import Sources
 from vcsched.cache.stages.placeholders import Placeholders
 from vcsched.cache.stages.rollouts import Rollouts
+from vcsched.cache.stranded import StrandedPods
 from vcsched.cache.successors import Successors
 from vcsched.cache.usage import ResourceUsage
 from vcsched.cache.volumes.storage import Storage
@@ -47,7 +48,7 @@ from vcsched.cache.writes.evictor import Evictor
 from vcsched.cache.writes.gate_removals import GateRemovals
 from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
-from vcsched.kube.keys import GROUP_NAME, LAST_CHECKPOINT, MIN_RUNTIME, REASON_INVALID
+from vcsched.kube.keys import GROUP_NAME, REASON_INVALID
 from vcsched.kube.link import (
     Deleted,
     Event,
@@ -67,6 +68,7 @@ from vcsched.model.job import Job
 from vcsched.model.node import Node
 from vcsched.model.queue import Queue
 from vcsched.model.task import Task
+from vcsched.model.work import TERMS
 
 log = logging.getLogger(__name__)
 
@@ -106,6 +108,7 @@ class SchedulerCache:
         self.forms = Forms(self.cluster_state.space, compares_tolerations=self.options.compares_tolerations)
         self.gone_jobs: list[Job] = []  # dropped since the last session, for metrics
         self.successors = Successors(self)
+        self.stranded = StrandedPods(self)
         self.groups = Groups(self.cluster_state, self.accounting, self.options.default_queue, self.gone_jobs)
         self.derived = DerivedGangs(self)
         self.placeholders = Placeholders(self, self.derived.left)  # rollouts are updated for every session
@@ -201,7 +204,7 @@ class SchedulerCache:
             self.judge(kind, key, f"could not be processed: {error!r}")
             return
         annotations: Any = getattr(obj.metadata, "annotations", None)  # some kinds are read without them
-        has_terms = isinstance(annotations, dict) and (MIN_RUNTIME in annotations or LAST_CHECKPOINT in annotations)
+        has_terms = isinstance(annotations, dict) and not TERMS.isdisjoint(annotations)
         if has_terms and (news := self._terms.news(obj.metadata.uid, annotations, self.clock())):
             self._tell(_reference_to(obj), news)
         if not flaw and not self.refused:  # the usual case: there is nothing to say, and nothing to take back
@@ -295,6 +298,7 @@ class SchedulerCache:
             self.namespace_queues.refresh()
         self.queue_access.refresh()
         self.lingering.expire(self.steady())
+        self.stranded.advance()
         self.successors.come()
         compact_if_due(cluster_state)
         cluster_state.room_log.trim(LOGGED)

@@ -1,4 +1,4 @@
-"""Tells an object's owner that its minimum run time or checkpoint is unusable, before an eviction depends on it."""
+"""Tells an object's owner that an annotation about its eviction is unusable, before an eviction depends on it."""
 
 from __future__ import annotations
 

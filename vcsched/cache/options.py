@@ -30,6 +30,8 @@ class CacheOptions:
     scores_capacity: bool = False  # nodes are compared by the storage that is left
     ignored_provisioners: tuple[str, ...] = ()  # whose volumes do not count for the limits of nodes
 
+    force_delete: str = "annotated"  # or "batch" or "never": the pods that are ended on a dead node
+
     @property
     def component(self) -> str:
         """Name that events and the eviction condition carry."""

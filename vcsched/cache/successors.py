@@ -5,6 +5,9 @@ as the pod may take to end. Meanwhile its gang lacks its minimum, and what it st
 until some seconds later the missing pods take part in sessions like all others: the gang is completed before newcomers
 have their turn. It is only promised its room, since nobody is there to have it, and that keeps others away until the
 session ends. Pods that had to make way for others are not expected back.
+
+When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
+expected even if none is left on a node.
 """
 
 from __future__ import annotations
@@ -17,6 +20,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.cache.handlers import pods
+from vcsched.cache.job_states import owner_of
 from vcsched.cache.lingering import longest_wait_s
 from vcsched.kube.keys import TASK_SPEC
 from vcsched.kube.objects import Pod
@@ -60,10 +64,25 @@ class Successors:
         job, pod = task.job, task.pod
         if job is not None and job.min_available > 1 and _is_of_batch_job(pod) and task.uid not in job.failures:
             job.failures = (*job.failures, task.uid)[:_MOST_FAILURES]
-        if not self.are_awaited or job is None or not job.whole_with or task.best_effort or not job.is_partial_gang():
+        if not self.are_awaited or job is None or not job.whole_with or task.best_effort:
             return
         if podflags.makes_way(pod):
-            return
+            job.is_recovering = job.is_recovering and podflags.is_released(pod)
+            if not job.is_recovering:
+                return
+        elif job.min_available > 1 and podflags.disruption(pod) and not job.is_whole():
+            job.is_recovering = True
+        if job.is_partial_gang():
+            self._await(job, task)
+
+    def move(self, job: Job, survivors: list[Task]) -> None:
+        """Expect the pods of a gang that were just evicted, so that it starts whole on other nodes."""
+        job.is_recovering = True
+        for task in [*survivors, *job.pending.values()]:  # or a pending pod would pass for a survivor's successor
+            self._await(job, task)
+
+    def _await(self, job: Job, task: Task) -> None:
+        pod = task.pod
         within_s = _within_s(job)
         if task.status == RELEASING and task.uid in self._cache.cluster_state.tasks:
             now = self._cache.clock()
@@ -115,8 +134,9 @@ class Successors:
     def come(self) -> None:
         """A session begins."""
         now, replacing = self._cache.steady(), self._cache.cluster_state.replacing
-        for job in [job for job, until in replacing.items() if until <= now or not job.is_partial_gang()]:
+        for job in [job for job, until in replacing.items() if until <= now or not self._goes_on(job)]:
             del replacing[job]
+            job.is_recovering = False
             if job.attached:
                 self._cache.accounting.touch(job)
         for job, lost in list(self._lost.items()):
@@ -128,11 +148,18 @@ class Successors:
                 del self._lost[job]
                 continue
             self._lost[job] = left
-            tasks = [pods.build(self._cache, _anew(pod), ours=True) for pod in needed]
+            tasks = [pods.build(self._cache, as_replacement(pod), ours=True) for pod in needed]
             if tasks and not any(task.flaw for task in tasks):
                 self.expected[job] = tasks
                 for task in tasks:
                     pods.insert(self._cache, task, PENDING)
+
+    def _goes_on(self, job: Job) -> bool:
+        """Return whether a gang still lacks pods. One without any on a node does not if its owner has stopped."""
+        if readiness.holding(job.counts) or not job.is_recovering:
+            return job.is_partial_gang()
+        owner = owner_of(self._cache, job)
+        return job.attached and (owner is None or not (owner.is_stopped or self._cache.derived.is_deleted(owner)))
 
     def are_guessed(self, job: Job) -> bool:
         """Return whether some expected pods of a gang may ask for more than their successors will."""
@@ -208,7 +235,7 @@ def _not_there(job: Job, lost: Iterable[Lost]) -> Iterator[Lost]:
             yield each
 
 
-def _anew(pod: Pod) -> Pod:
+def as_replacement(pod: Pod) -> Pod:
     """The pod as its controller will make it."""
     meta = replace(pod.metadata, uid=f"{pod.metadata.uid} anew", deletion_timestamp=None)
     return replace(pod, metadata=meta, spec=replace(pod.spec, node_name=""), status=PodStatus())

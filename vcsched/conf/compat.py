@@ -251,8 +251,8 @@ class Compatibility:
         "piecesHoldRoom",
         False,
         True,
-        "A partially bound gang that was never complete is evicted after 5 minutes (`complete-within` of gang) and "
-        "retried with back-off. With `true`, its bound pods stay without limit.",
+        "After 5 minutes (`complete-within` of gang), a partially bound gang is evicted if it was never complete, or "
+        "if that lets a job start. With `true`, its bound pods stay without limit.",
     )
     preferred_terms: Literal["heaviest", "all"] = _switch(
         "preferredTerms",

@@ -297,7 +297,10 @@ class Union(Point[Callable[[Sequence["Task"]], Iterable["Task"]]]):
             self._protectors.append(function)
 
     def __call__(self, tasks: Sequence[Task]) -> list[Task]:
-        victims: Sequence[Task] = self._named(tasks)
+        return self.unprotected(self._named(tasks))
+
+    def unprotected(self, victims: Sequence[Task]) -> list[Task]:
+        """Return those of the victims that no plugin protects."""
         for protector in self._protectors:
             victims = protector(victims)
         return list(victims)

@@ -151,6 +151,7 @@ class Session(SessionAliases):
         self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
         self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
+        self.after_actions: Callable[[Session], None] | None = None  # called before their holds are undone
         self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first
         self.queue_weights: FloatArray | None = None  # by row: what a plugin sets in the place of `spec.weight`
@@ -196,6 +197,11 @@ class Session(SessionAliases):
     def close(self) -> None:
         """Close the plugins in reverse order, write statuses, and undo everything that was not committed."""
         cache = self.cache
+        try:
+            if self.after_actions is not None:
+                self.after_actions(self)
+        except FAULTS as error:
+            self.faults.caught(error, "no partially bound gang is released in this session")
         unbound = report_placements(self)
         dismiss_expected(self)
         for opening, plugin in reversed(self._plugins):

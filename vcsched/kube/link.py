@@ -126,7 +126,10 @@ class Bind(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
 
 
 class Evict(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
-    """Evict a pod: conditions, pod event, then DELETE with UID precondition; NotFound is success."""
+    """Evict a pod: conditions, pod event, then DELETE with UID precondition; NotFound is success.
+
+    With `lost_node`, the pod is ended without its kubelet, provided that this node is still not ready.
+    """
 
     no: int
     namespace: str
@@ -134,6 +137,7 @@ class Evict(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
     uid: str
     conditions: tuple[Condition, ...]
     message: str
+    lost_node: str = ""
 
 
 class PodStatus(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):

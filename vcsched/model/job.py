@@ -78,6 +78,7 @@ class Job:
         "fit_errors",
         "gated_count",
         "invalid",
+        "is_recovering",
         "is_superseded",
         "key",
         "lowered_minimum",
@@ -100,6 +101,7 @@ class Job:
         "queue",
         "queue_name",
         "refusal",
+        "release_note",
         "releasing_placed",
         "reserved",
         "restored",
@@ -162,6 +164,8 @@ class Job:
         self.releasing_placed = 0  # releasing tasks that are on a node
         self.whole_with = 0  # the highest minimum that has been on nodes, as the API server shows them; 0: none
         self.partially_bound = False  # it holds room and lacks its minimum: to be completed before others start
+        self.is_recovering = False  # it restarts after a disruption, and counts as partially bound even without a pod
+        self.release_note: Why | None = None  # what becomes of the survivors of a broken gang
         self.fit_errors: dict[str, FitRecord] = {}  # by task uid, of the last try
         self.refusal: Why | None = None  # why a queue, a gate or admission holds the job back
         self.invalid: Invalid | None = None
@@ -266,8 +270,8 @@ class Job:
         return self.min_available - readiness.counted(self.counts) - readiness.waiting(self.counts)
 
     def is_partial_gang(self) -> bool:
-        """Whether the gang holds room that is of no use, since it lacks one of its minima."""
-        return readiness.holding(self.counts) > 0 and not self.is_whole()
+        """Whether the gang lacks one of its minima, while it holds resources or is recovering."""
+        return (readiness.holding(self.counts) > 0 or self.is_recovering) and not self.is_whole()
 
     def is_starving(self) -> bool:
         """Best-effort pending tasks do not count here."""

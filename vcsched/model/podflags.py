@@ -7,12 +7,16 @@ must not stop others. Functions named `group_…` read a PodGroup, the others a 
 
 from __future__ import annotations
 
+from typing import Final
+
 from vcsched.kube.keys import (
     CHARGED_TO,
     DISRUPTION_TARGET,
+    EVICTED_FOR,
     GROUP_MIN_MEMBER,
     GROUP_NAME,
     PREEMPTABLE,
+    REASON_NODE_LOST,
     REASON_PREEMPTION,
     REVOCABLE_ZONE,
     SLA_WAITING_TIME,
@@ -24,6 +28,9 @@ from vcsched.kube.objects import Object, ObjectMeta, Pod
 from vcsched.model.gotext import parse_bool, parse_duration, parse_int
 
 DEFAULT_PRIORITY = 1
+
+RELEASE: Final = "gang"
+"""Stands for the evicting action where a gang releases its own nodes."""
 
 # ---------------------------------------------------------------- membership
 
@@ -122,10 +129,20 @@ def _preemptable(meta: ObjectMeta, default: bool) -> bool:
     return default if said is None else parse_bool(said) is True
 
 
-def makes_way(pod: Pod) -> bool:
-    """Whether a scheduler evicts the pod to make room for others: the first DisruptionTarget condition decides."""
+def disruption(pod: Pod) -> str:
+    """Return the reason of the pod's first DisruptionTarget condition; "" unless that is true."""
     said = next((c for c in pod.status.conditions if c.type == DISRUPTION_TARGET), None)
-    return said is not None and said.status == "True" and said.reason == REASON_PREEMPTION
+    return said.reason if said is not None and said.status == "True" else ""
+
+
+def makes_way(pod: Pod) -> bool:
+    """Whether a scheduler evicts the pod to make room for others."""
+    return disruption(pod) == REASON_PREEMPTION
+
+
+def is_released(pod: Pod) -> bool:
+    """Whether the pod is evicted because its own gang is below its minimum."""
+    return any(each.type == EVICTED_FOR and each.reason == RELEASE for each in pod.status.conditions)
 
 
 def was_stopped(pod: Pod) -> bool:
@@ -133,7 +150,7 @@ def was_stopped(pod: Pod) -> bool:
     meta = pod.metadata
     if meta.deletion_timestamp is None:
         return False
-    return bool(meta.deletion_grace_period_seconds) or makes_way(pod)
+    return bool(meta.deletion_grace_period_seconds) or disruption(pod) in (REASON_PREEMPTION, REASON_NODE_LOST)
 
 
 def ends_in_s(pod: Pod, now: float) -> float:

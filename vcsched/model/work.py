@@ -12,15 +12,17 @@ from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.kube.keys import LAST_CHECKPOINT, MIN_RUNTIME, PODS
+from vcsched.kube.keys import KEEP_BROKEN_GANG, LAST_CHECKPOINT, MIN_RUNTIME, PODS, SAFE_TO_FORCE_DELETE
 from vcsched.model.amounts.resources import CPU
-from vcsched.model.gotext import parse_duration
+from vcsched.model.gotext import parse_bool, parse_duration
 
 if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
 
 MINUTE_S: Final = 60.0
+TERMS: Final = frozenset({MIN_RUNTIME, LAST_CHECKPOINT, KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE})
+"""The annotations that say when a pod may be ended."""
 _SKEW_S: Final = 300.0  # how far the clock of a pod may be ahead
 
 
@@ -104,7 +106,10 @@ def has_other_terms(old: Mapping[str, str], new: Mapping[str, str]) -> bool:
 
 
 def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
-    """Return what is wrong with a minimum run time or a checkpoint among these annotations, or ""."""
+    """Return what is wrong with the `TERMS` among these annotations, or ""."""
+    for name, meaning in (KEEP_BROKEN_GANG, "true"), (SAFE_TO_FORCE_DELETE, "false"):
+        if name in annotations and parse_bool(annotations[name]) is None:
+            return f"annotation {name} is {annotations[name][:80]!r} and is read as {meaning}; use true or false"
     if (text := annotations.get(MIN_RUNTIME)) is not None and _duration_s(text) is None:
         return f"annotation {MIN_RUNTIME} is {text[:80]!r} and is ignored; use a duration such as 30m or 24h"
     if (text := annotations.get(LAST_CHECKPOINT)) is None:

@@ -25,15 +25,18 @@ if TYPE_CHECKING:
 
 
 class Trial:
-    """Tentative removals and placements of pods. The caller must call `close`, which undoes them all."""
+    """Tentative removals and placements of pods. The caller must call `close`, which undoes them all.
 
-    def __init__(self, ssn: Session) -> None:
-        self._ssn = ssn
+    A trial that `is_complete` removes all pods that it expects to end, so the guarantees of queues apply in it.
+    """
+
+    def __init__(self, ssn: Session, *, is_complete: bool = False) -> None:
+        self._ssn, self._outer_trials = ssn, ssn.open_trials
         self._statement = ssn.trial()
         self._journal_length = len(ssn.journal)
         self._was_quiet = ssn.accounting.quiet
         ssn.accounting.quiet = True  # no job changes for good, so no status has to be computed again
-        ssn.open_trials += 1
+        ssn.open_trials += not is_complete
 
     def remove(self, task: Task) -> None:
         """Treat a pod as ended: filters no longer see it, and its queue is no longer charged for it."""
@@ -92,4 +95,4 @@ class Trial:
             del self._ssn.journal[self._journal_length :]
         finally:
             self._ssn.accounting.quiet = self._was_quiet
-            self._ssn.open_trials -= 1
+            self._ssn.open_trials = self._outer_trials

@@ -9,10 +9,10 @@ recorded condition consider only the number of pods.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from vcsched.columns.sparse import shrink
+from vcsched.eviction.release.partial_gangs import PartialGangs
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import (
@@ -24,10 +24,9 @@ from vcsched.kube.keys import (
     REASON_UNSCHEDULABLE,
 )
 from vcsched.model import readiness
-from vcsched.model.status import BINDING, BOUND, HOLDING, PENDING, PIPELINED, RUNNING, SUCCEEDED
-from vcsched.model.waiting import messages, texts
+from vcsched.model.status import BOUND, HOLDING, PENDING, PIPELINED, RUNNING, SUCCEEDED
+from vcsched.model.waiting import texts
 from vcsched.model.waiting.notes import Invalid
-from vcsched.model.waiting.pause import Pause
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -40,15 +39,6 @@ if TYPE_CHECKING:
 Victims = tuple[Sequence["Task"], int]
 
 
-@dataclass(slots=True)
-class Pieces:
-    """A gang that is bound in part: until when it may become whole, and how often it has given its room back."""
-
-    uid: str
-    until: float
-    times: int = 0
-
-
 class Gang(Plugin):
     """Keeps the gangs that are below their minimum from session to session; they change with touched jobs."""
 
@@ -59,7 +49,7 @@ class Gang(Plugin):
         self._unready: dict[str, Job] = {}
         self._larger: dict[str, Job] = {}  # than their minimum
         self._complete_within_s = args.duration_s(
-            "complete-within", "5m", about="How long a partially bound gang may hold its nodes."
+            "complete-within", "5m", about="How long a gang below its minimum may hold nodes that could be used."
         )
         self.stage_hold_s = args.duration_s(
             "stage-hold",
@@ -67,7 +57,6 @@ class Gang(Plugin):
             about="How long resources are held for pods that an operator creates later; 0s: not at all.",
             may_be_zero=True,
         )
-        self._pieces: dict[str, Pieces] = {}  # by job key
 
     def open(self, ssn: Session) -> None:
         for key in ssn.cluster.departed:
@@ -93,6 +82,12 @@ class Gang(Plugin):
         ssn.preemptable.add(self, above_minimum, traits)
         ssn.reclaimable.add(self, above_minimum, traits)
         ssn.unified_evictable.add(self, whole_gangs, VictimPolicyTraits(judges_each=True, judges_alike=True))
+        if not ssn.compat.pieces_hold_room:
+            if self.name not in ssn.plugin_state:
+                ssn.plugin_state[self.name] = PartialGangs()
+            partial_gangs: PartialGangs = ssn.plugin_state[self.name]
+            partial_gangs.limit_s = self._complete_within_s
+            ssn.after_actions = partial_gangs.release_due
 
     def close(self, ssn: Session) -> None:
         """Conditions and metrics of the jobs that changed; the count of unready gangs is kept."""
@@ -102,37 +97,6 @@ class Gang(Plugin):
             self._record(ssn, job)
         shrink(self._unready)
         ssn.metrics.jobs.set_unscheduled_jobs(len(self._unready))
-        if not ssn.compat.pieces_hold_room:
-            self._give_back(ssn)
-
-    def _give_back(self, ssn: Session) -> None:
-        """Gangs that were bound in part, never were whole and cannot be completed in time lose the pods they have. They
-        are tried again after a pause, which is longer each time."""
-        for key, job in ssn.touched.items():
-            if job.whole_with:
-                self._pieces.pop(key, None)
-            elif key not in self._pieces and job.partially_bound and _holds(job):
-                self._pieces[key] = Pieces(job.uid, ssn.steady + self._complete_within_s)
-        for key, pieces in list(self._pieces.items()):
-            held = ssn.jobs.get(key)
-            if held is None or held.uid != pieces.uid:
-                del self._pieces[key]
-            elif pieces.until <= ssn.steady and _holds(held):
-                pieces.times += 1
-                pause = self._complete_within_s * min(12, pieces.times)
-                pieces.until = ssn.steady + pause + self._complete_within_s
-                self._evict(ssn, held, pause)
-
-    def _evict(self, ssn: Session, job: Job, pause: float) -> None:
-        statement = ssn.statement()
-        for task in list(job.tasks.values()):
-            if task.status in (BOUND, RUNNING):
-                statement.evict(task, self.name)
-        statement.commit()
-        job.partially_bound = False
-        job.pause = Pause("other jobs get their turn first", ssn.steady + pause)
-        ssn.set_back(job)
-        ssn.refusals.record(job, messages.GANG_RELEASED())
 
     def _record(self, ssn: Session, job: Job) -> None:
         self._unready.pop(job.key, None)
@@ -166,12 +130,6 @@ def _look_at(job: Job) -> None:
 def _shown(job: Job) -> int:
     """Pods that count for the minimum and are on nodes, as the API server shows them."""
     return job.counts[BOUND] + job.counts[RUNNING] + job.counts[SUCCEEDED]
-
-
-def _holds(job: Job) -> bool:
-    """Whether the gang is in pieces, whatever this session has tried for it."""
-    counts = job.counts
-    return 0 < counts[BINDING] + _shown(job) < job.min_available
 
 
 def flaw(job: Job) -> Invalid | None:

@@ -53,6 +53,9 @@ data:
             {{- with $custom.scheduler_gangs_from }}
             - --gangs-from={{ join "," . }}
             {{- end }}
+            {{- with $custom.scheduler_force_delete }}
+            - --force-delete={{ . }}
+            {{- end }}
             {{- with $custom.scheduler_workload_kinds }}
             - {{ print "--workload-kinds=" (toJson .) | quote }}
             {{- end }}

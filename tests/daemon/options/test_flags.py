@@ -32,6 +32,7 @@ def test_without_flags_everything_has_the_reference_s_default() -> None:
         "schedule_period": 1.0,
         "schedule_at_once": False,
         "gangs_from": (),
+        "force_delete": "annotated",
         "workload_kinds": "",
         "resync_period": 0.0,
         "default_queue": "default",

@@ -1,5 +1,6 @@
 """A gang that lacks pods is listed, and every answer gives the same cause."""
 
+import dataclasses
 from functools import partial
 
 import msgspec
@@ -92,6 +93,7 @@ def test_after_a_restart_the_victims_own_pods_name_the_preemptor(world):
 
 
 def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
+    world.cache.options = dataclasses.replace(world.cache.options, force_delete="never")
     *others, pod = submitted()
     world.create(*others, pod)
     name, down = pod["metadata"]["name"], pod["spec"]["nodeName"]
@@ -105,8 +107,8 @@ def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
     delete(world, pod)
     world.create(pod)
 
-    cure = "if that node is off, give it the taint node.kubernetes.io/out-of-service:NoExecute"
-    assert_all_say(world, f"pod {name} cannot terminate, because node {down} is not ready; {cure}")
+    cure = "if the node is off, an administrator can taint it node.kubernetes.io/out-of-service:NoExecute"
+    assert_all_say(world, f"pod {name} is on node {down}, which is not ready; {cure}")
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 
+import msgspec
 import pytest
 
 from tests.kube.stage import QUICK, Stage, pod_path, until
@@ -184,6 +185,18 @@ async def test_evicting_a_pod_that_is_gone_is_a_success() -> None:
         results = await s.write(evict(1, "a"))
         assert results[1].ok
         assert not s.events()
+
+
+@pytest.mark.parametrize(("ready", "is_deleted"), [("Unknown", True), ("True", False), (None, False)])
+async def test_a_pod_is_force_deleted_only_if_the_api_server_confirms_that_its_node_is_down(ready, is_deleted) -> None:
+    async with Stage() as s:
+        s.pods("a")
+        if ready:
+            status = {"conditions": [{"type": "Ready", "status": ready}]}
+            s.server.objects["/api/v1/nodes/n"] = {"metadata": {"name": "n"}, "status": status}
+        results = await s.write(msgspec.structs.replace(evict(1, "a"), lost_node="n"))
+        assert results[1].ok == is_deleted == bool(s.server.sent("PATCH"))
+        assert [each.body["gracePeriodSeconds"] for each in s.server.sent("DELETE")] == [0] * is_deleted
 
 
 async def test_an_eviction_does_not_touch_a_namesake() -> None:

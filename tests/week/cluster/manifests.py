@@ -69,6 +69,7 @@ def _template(job):
         "scheduling.volcano.sh/group-min-member": job.annotated and str(job.size),
         "volcano.sh/running-estimate": job.estimate_s and f"{job.estimate_s}s",
         "vcsched.io/topology-required": job.one_rack and RACK,
+        "vcsched.io/safe-to-force-delete": job.force_delete and "true",
     }
     limits = {GPU: str(job.gpus)} if job.gpus else {}
     resources = {"requests": {"cpu": str(job.cpu), "memory": f"{job.memory_gi}Gi"} | limits, "limits": limits}

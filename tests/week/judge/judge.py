@@ -4,7 +4,7 @@ from tests.week.clock import HOUR, MINUTE, stamp
 from tests.week.judge.advice import Advice
 from tests.week.judge.evictions import Evictions
 from tests.week.judge.findings import SAMPLE_H, SAMPLE_S, Episodes, Findings
-from tests.week.judge.gangs import BrokenGangs
+from tests.week.judge.gangs import BrokenGangs, Releases
 from tests.week.judge.idle import IdleGpus
 from tests.week.judge.reasons import Reasons
 from tests.week.judge.shares import BorrowedShares
@@ -22,6 +22,7 @@ class Judge:
         self._samplers = [kind(cluster, findings) for kind in (IdleGpus, BrokenGangs, BorrowedShares)]
         self._waits = Episodes(findings.hours["waits"])
         self._evictions = Evictions(cluster, findings)
+        self._releases = Releases(cluster, findings)
         self._reasons = Reasons(cluster, findings)
         self._advice = Advice(cluster, findings, seed)
         cluster.on_session = self._after_session
@@ -29,8 +30,8 @@ class Judge:
     def _after_session(self, evicted, nominated):
         cluster, clock = self._cluster, self._cluster.clock
         self.findings.where = f"seed {self._seed} at {stamp(clock.now)}"
-        if evicted:
-            self._evictions.judge(evicted, nominated)
+        if victims := self._releases.judge(evicted):
+            self._evictions.judge(victims, nominated)
         if clock.now % SAMPLE_S == 0:
             self._sample(View(cluster))
         if clock.now % HOUR == 0:

@@ -319,4 +319,13 @@ def _about(workload: Workload) -> Reference:
 
 def _without_status(workload: Workload) -> Workload:
     meta = replace(workload.metadata, resource_version="", generation=0)
-    return replace(workload, metadata=meta, succeeded=0, deadline=0.0, is_stopped=False, conditions=(), summary=None)
+    return replace(
+        workload,
+        metadata=meta,
+        succeeded=0,
+        deadline=0.0,
+        is_stopped=False,
+        conditions=(),
+        summary=None,
+        spare_failures=None,
+    )

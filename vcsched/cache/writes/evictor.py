@@ -12,6 +12,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING
 
+from vcsched.cache.pod_owners import controller_ref
 from vcsched.cache.writes.evictions import DELETED, Evicted, EvictionLedger
 from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.cache.writes.overtaken import OvertakenJobs
@@ -27,6 +28,7 @@ from vcsched.kube.keys import (
 )
 from vcsched.kube.link import Condition, Event, Evict, PodStatus, Reference, Wrote
 from vcsched.model.job_names import called, kind_and_name
+from vcsched.model.podflags import RELEASE
 from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
@@ -35,14 +37,14 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.cache.writes.outbox import Outbox
     from vcsched.cache.writes.status_writer import StatusWriter
-    from vcsched.kube.objects import Object, PodCondition
-    from vcsched.kube.objects.base import OwnerReference
+    from vcsched.kube.objects import PodCondition
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
 log = logging.getLogger(__name__)
 
 _V3 = logging.INFO - 3
+_FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
 
 
 class Evictor:
@@ -92,12 +94,10 @@ class Evictor:
             self.overtaken.freed(task.node, winner)
         task.assumed = True
         task.write = number = self._outbox.number(self._ended, (task, task.job, entry, whom, self._readiness(task)))
+        purpose = _FOR_ITS_GANG if entry.action == RELEASE else "preempting to accommodate a higher priority pod"
         conditions = (
             Condition(POD_READY, "False", REASON_EVICT, message),
-            Condition(
-                DISRUPTION_TARGET, "True", REASON_PREEMPTION,
-                f"{self._component}: preempting to accommodate a higher priority pod",
-            ),
+            Condition(DISRUPTION_TARGET, "True", REASON_PREEMPTION, f"{self._component}: {purpose}"),
             Condition(EVICTED_FOR, "True", entry.action, _uid_of(winner)),
         )  # fmt: skip
         self.partings.send(
@@ -195,9 +195,5 @@ def _group_or_owner(victim: Task) -> Reference | None:
     """What gets an event beside the victim itself: its PodGroup, or its controller if it has no PodGroup."""
     if victim.job is not None and victim.job.obj is not None:
         return reference_of(victim.job)
-    owner = _controller(victim.pod)
+    owner = controller_ref(victim.pod.metadata)
     return None if owner is None else Reference(owner.kind, victim.namespace, owner.name, owner.uid, owner.api_version)
-
-
-def _controller(obj: Object) -> OwnerReference | None:
-    return next((owner for owner in obj.metadata.owner_references if owner.controller), None)

@@ -53,6 +53,7 @@ class Options:
     schedule_period: float
     schedule_at_once: bool
     gangs_from: tuple[str, ...] = ()
+    force_delete: str = "annotated"
     workload_kinds: str = ""
     resync_period: float
     default_queue: str
@@ -131,6 +132,9 @@ FLAGS: tuple[Flag, ...] = (
     Flag("schedule-at-once", BOOL, False, "start a session early when a job arrives that could start"),
     Flag("gangs-from", SLICE, (), "also form gangs from: groups (of other APIs), owners (Jobs, JobSets and others)"),
     Flag("workload-kinds", STRING, "", "further kinds of owners and their roles, as a YAML list"),
+    Flag(
+        "force-delete", STRING, "annotated", "pods to end on a dead node: annotated, batch (those of all jobs), never"
+    ),
     Flag("resync-period", DURATION, 0.0, "accepted, watches need no resync"),
     Flag("default-queue", STRING, "default", "queue of PodGroups that name none; created at startup"),
     Flag("version", BOOL, False, "print the version and exit"),
@@ -221,6 +225,9 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
         raise SystemExit(0)
     if options.lock_object_namespace:
         sys.stderr.write("Flag --lock-object-namespace has been deprecated, use --leader-elect-resource-namespace\n")
+    if options.force_delete not in ("annotated", "batch", "never"):
+        sys.stderr.write(f'--force-delete is "{options.force_delete}"; write annotated, batch or never\n')
+        raise SystemExit(2)
     if unknown := [name for name in options.gangs_from if name not in ("groups", "owners")]:
         sys.stderr.write(f'--gangs-from has "{unknown[0]}"; write groups, owners, or groups,owners\n')
         raise SystemExit(2)

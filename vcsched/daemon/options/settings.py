@@ -93,6 +93,7 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         shard=f"{member.base}-{member.ordinal} of {member.count}" if member is not None else "",
         ignored_provisioners=options.ignored_provisioners,
         scores_capacity=gates.is_on("StorageCapacityScoring"),
+        force_delete=options.force_delete,
         sharding_mode=options.scheduler_sharding_mode if options.is_sharded else "none",
         sharding_name=options.scheduler_sharding_name,
         gate_removals=workers if gates.is_on("SchedulingGatesQueueAdmission") else 0,

@@ -38,6 +38,8 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
     why.notes += protections(scheduler, job, why.code)
     if job.key in scheduler.search_budget.waiting:
         why.notes.append(messages.SEARCH_WAITS())
+    if job.release_note is not None:
+        why.notes.append(job.release_note)
     return AboutPodGroup(
         pod_group=job.key,
         kind=kind_and_name(job)[0],

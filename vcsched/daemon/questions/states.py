@@ -28,7 +28,6 @@ from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads.status import CANCELLED, COMPLETED, FAILED, SUSPENDED
 from vcsched.model import readiness, status
 from vcsched.model.job_names import kind_and_name
-from vcsched.model.outages import NOT_READY, outage_of
 from vcsched.model.waiting.codes import NO_PODS, POD_FAILED
 
 if TYPE_CHECKING:
@@ -82,6 +81,8 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
         return Trouble("suspended", f"it is suspended until {until}")
     if state in _ENDINGS:
         return Trouble(state.lower(), _ENDINGS[state])
+    if state not in (FAILED, PENDING) and (stranded := cache.stranded.of(job)):
+        return Trouble("not ready", cache.stranded.why(stranded[0]).sentence, stranded[0].name)
     if state in (FAILED, FAILING):
         failed = failed_pods(job)
         last = max(failed, key=lambda task: (task.created, task.name)).name if failed else ""
@@ -97,11 +98,6 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
     if bound := [task for task in unstarted_pods(job) if task.status == status.BOUND]:
         return Trouble("not started", f"scheduled, but {_pods(bound)} not started by the kubelet yet", bound[0].name)
     if unready := [task for task in job.tasks.values() if task.status == status.RUNNING and _is_unready(task)]:
-        for task in unready:
-            if task.node is not None and outage_of(task.node) == NOT_READY:
-                return Trouble(
-                    "not ready", f"pod {task.name} is on node {task.node.name}, which is not ready", task.name
-                )
         return Trouble("not ready", f"{_pods(unready)} started, but not ready", unready[0].name)
     return None
 

@@ -9,11 +9,11 @@ from vcsched.cache.writes.evictions import DELETED
 from vcsched.kube.keys import EVICTED_FOR
 from vcsched.model import podflags, readiness
 from vcsched.model.job_names import kind_and_name
-from vcsched.model.outages import NOT_READY, outage_of
 from vcsched.model.rules.quota import shortfall
 from vcsched.model.status import FAILED, RELEASING
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
+from vcsched.model.waiting.recovery import RELEASED
 from vcsched.model.waiting.words import named
 
 if TYPE_CHECKING:
@@ -25,8 +25,10 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
     """Return the reason of a gang that has too few pods in total, of a role, or of a sub-group; otherwise None."""
     pods, minimum = readiness.valid(job.counts), job.min_available
     if pods < minimum:
-        if lost := _stuck(job) or _evicted(cache, job):
-            return lost
+        if stranded := cache.stranded.of(job):
+            return cache.stranded.why(stranded[0])
+        if evicted := _evicted(cache, job):
+            return evicted
         if job.counts[RELEASING]:
             return messages.PODS_DELETED(leaving=job.counts[RELEASING], pods=pods, minimum=minimum)
         if job.counts[FAILED]:
@@ -49,30 +51,24 @@ def _advice(job: Job) -> str:
     return f"see the status and events of {kind.lower()}/{name}"
 
 
-def _stuck(job: Job) -> Why | None:
-    """Return the reason of a gang with a deleted pod that no kubelet ends, or None."""
-    for task in job.tasks.values() if job.counts[RELEASING] else ():
-        if task.status == RELEASING and task.node is not None and outage_of(task.node) == NOT_READY:
-            return messages.POD_STUCK(pod=task.name, node=task.node.name)
-    return None
-
-
 def _evicted(cache: SchedulerCache, job: Job) -> Why | None:
     """Return the reason of a gang whose controller has yet to replace evicted pods, or None."""
     has_lost = job.counts[RELEASING] or job.counts[FAILED]
-    if job.tasks and not (has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())):
+    has_victims = has_lost and any(podflags.makes_way(task.pod) for task in job.tasks.values())
+    if not (has_victims or job.is_all_pending()):
         return None
     state, since = cache.cluster_state, max(job.created, cache.clock() - MOST_JOB_PAUSE_S)
     for entry in reversed(cache.evictor.ledger.latest):
         if entry.at < since:
             break
         if entry.job == job.key and entry.outcome == DELETED:
-            return _evicted_for(state.jobs.get(entry.beneficiary), job)
+            winner = state.jobs.get(entry.beneficiary)
+            return RELEASED() if entry.action == podflags.RELEASE else _evicted_for(winner, job)
     for task in job.tasks.values():  # after a restart, the ledger is empty
         for said in task.pod.status.conditions:
             if said.type == EVICTED_FOR and said.message in state.tasks:
                 return _evicted_for(state.tasks[said.message].job, job)
-    return _evicted_for(None, job) if job.tasks else None
+    return _evicted_for(None, job) if has_victims else None
 
 
 def _evicted_for(winner: Job | None, job: Job) -> Why:

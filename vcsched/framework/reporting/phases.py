@@ -39,9 +39,10 @@ def phase_of(job: Job, stuck: bool, compat: Compatibility) -> str:
 
 
 def _has_lost_all(job: Job) -> bool:
-    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded."""
+    """Return whether a job has run, and none of its pods now has a node, is pipelined, or has succeeded. One
+    that is recovering keeps its admission."""
     has_run = job.phase in ("Running", "Unknown") or job.whole_with > 0
-    return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED]
+    return has_run and not readiness.ready(job.counts) and not job.counts[PIPELINED] and not job.is_recovering
 
 
 def _was_stopped(job: Job) -> bool:

@@ -96,6 +96,10 @@ class Topology:
                 layout.gang.beside = []
         return layout
 
+    def forget(self, job: Job) -> None:
+        """Invalidate the layout of a job whose pods a dry run has changed."""
+        self._layouts.pop(job, None)
+
     def _build(self, job: Job) -> GangLayout | None:
         if has_network_topology(job):
             return self._of_group(job)

@@ -23,7 +23,10 @@ GROUPS, OWNERS = "groups", "owners"
 """The values of `--gangs-from`."""
 
 MINIMUM_ANNOTATIONS = (keys.GROUP_MIN_MEMBER, keys.KAI_MIN_MEMBER, keys.KUEUE_MIN_PARALLELISM)
-_INHERITED = frozenset((*MINIMUM_ANNOTATIONS, *keys.TOPOLOGY_ANNOTATIONS, keys.QUEUE_NAME, keys.MIN_RUNTIME))
+_INHERITED = frozenset((
+    *MINIMUM_ANNOTATIONS, *keys.TOPOLOGY_ANNOTATIONS, keys.QUEUE_NAME, keys.MIN_RUNTIME, keys.KEEP_BROKEN_GANG,
+    keys.SAFE_TO_FORCE_DELETE,
+))  # fmt: skip
 
 
 class Source(NamedTuple):

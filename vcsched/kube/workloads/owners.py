@@ -9,6 +9,7 @@ from datetime import datetime
 
 from vcsched.kube import keys
 from vcsched.kube.workloads.outline import (
+    MOST,
     FieldError,
     Obj,
     Outline,
@@ -25,6 +26,7 @@ LEADER, WORKER = "leader", "worker"
 RAY_HEAD = "headgroup"
 RENDEZVOUS = "worker 0"
 """The role of the worker that the others of an elastic PyTorchJob connect to."""
+_CODES_OF_EVICTED = (1, 137, 143)  # after the loss of a peer, SIGKILL and SIGTERM
 _HEADS = ("master", "chief", "launcher", RENDEZVOUS)
 
 
@@ -49,7 +51,30 @@ def job(obj: Obj) -> Outline:
     )
     pods = PodSet("", size, mapping(spec, "template"), None if is_gang else 1)
     succeeded = count(obj, "status.succeeded", 0) if is_gang else 0
-    return Outline([pods], fields={"succeeded": succeeded, "deadline": deadline_of(obj)})
+    return Outline(
+        [pods], fields={"succeeded": succeeded, "deadline": deadline_of(obj), "spare_failures": _spare_failures(obj)}
+    )
+
+
+def _spare_failures(obj: Obj) -> int | None:
+    """Return how many evicted pods a Job is sure to survive; None for any number. The first rule that matches a pod
+    decides, and the exit code of an evicted program is not known."""
+    is_counted = False
+    for rule in items(obj, "spec.podFailurePolicy.rules"):
+        is_certain = any(each.get("type") == keys.DISRUPTION_TARGET for each in items(rule, "onPodConditions"))
+        codes = mapping(rule, "onExitCodes")
+        is_in, values = codes.get("operator") == "In", codes["values"] if type(codes.get("values")) is list else ()
+        if not (is_certain or (codes and any((code in values) == is_in for code in _CODES_OF_EVICTED))):
+            continue
+        if text(rule, "action").startswith("Fail"):
+            return 0
+        is_counted = is_counted or text(rule, "action") == "Count"
+        if is_certain and not is_counted:
+            return None
+    failed = count(obj, "status.failed", 0)
+    if count(obj, "spec.backoffLimitPerIndex", MOST) <= failed:  # all may have been of one index
+        return 0
+    return count(obj, "spec.backoffLimit", 6) - failed
 
 
 def deadline_of(obj: Obj) -> float:

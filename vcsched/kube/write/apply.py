@@ -30,7 +30,7 @@ from vcsched.kube.link import (
     ReleaseClaim,
     ReserveClaim,
 )
-from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Queue, ResourceClaim, decode, key_of
+from vcsched.kube.objects import KINDS, Node, Object, Pod, PodGroup, Queue, ResourceClaim, decode, key_of
 from vcsched.kube.probe import PATCH_POD, PATCH_PODGROUP, PATCH_QUEUE, Right
 from vcsched.kube.watch.known import Known
 from vcsched.kube.write import bodies, claims, group_conditions, overlay, storage
@@ -156,6 +156,8 @@ class Applier:
     async def _evict(self, job: PendingWrite, evict: Evict) -> WriteResult:
         """Write the conditions, then delete; a pod that is gone was evicted. Without `DisruptionTarget` nothing is
         deleted, since a Job would count the pod as failed by its own fault."""
+        if evict.lost_node and await self._is_ready(evict.lost_node):
+            return WriteResult(False, 409, f"node {evict.lost_node} is ready again")
         if not job.marked:
             try:
                 await self._write_pod_status(job, evict)
@@ -166,13 +168,38 @@ class Applier:
             job.marked = True
         path = self._pods.path(evict.namespace, evict.name)
         try:
-            await self._client.delete(path, bodies.deletion(evict.uid), self._try_s)
+            await self._client.delete(path, bodies.deletion(evict.uid, is_forced=bool(evict.lost_node)), self._try_s)
         except ApiError as error:
             if error.status == 404 or (error.status == 409 and await self._replaced(evict)):
                 return WriteResult(True, error.status)
             raise
-        self._record(Event(_pod(evict), "Warning", keys.REASON_EVICT, evict.message))
+        if evict.lost_node:
+            await self._fail_if_kept(evict)
+        reason = keys.REASON_NODE_LOST if evict.lost_node else keys.REASON_EVICT
+        self._record(Event(_pod(evict), "Warning", reason, evict.message))
         return WriteResult(True, 200)
+
+    async def _is_ready(self, node: str) -> bool:
+        """Ask the API server whether a node is ready, because the watch may lag."""
+        conditions = (await self._fresh(Node, "", node, "")).get("status", {}).get("conditions") or ()
+        return all(each.get("status") == "True" for each in conditions if each.get("type") == keys.POD_READY)
+
+    async def _fail_if_kept(self, evict: Evict) -> None:
+        """Give the phase Failed to a force-deleted pod that a finalizer keeps: a Job replaces only ended pods. Other
+        controllers never see that phase, which some would take for a failure of the program."""
+        path = self._pods.path(evict.namespace, evict.name, "status")
+
+        async def patch() -> _Written:
+            return _Written(await self._client.patch(path, bodies.pod_failed(evict.uid), STRATEGIC_PATCH, self._try_s))
+
+        try:
+            raw = await self._fresh(Pod, evict.namespace, evict.name, evict.uid)
+            if raw["status"].get("phase") not in ("Succeeded", "Failed"):
+                raw["status"]["phase"] = "Failed"
+                await self._patch_or_put(PATCH_POD, patch, partial(self._put, path, raw, True))
+        except ApiError as error:
+            if error.status != 404:
+                raise
 
     async def _replaced(self, evict: Evict) -> bool:
         """Whether our pod has been replaced by another one of the same name."""

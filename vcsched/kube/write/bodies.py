@@ -41,9 +41,15 @@ def binding(bind: Bind) -> bytes:
     )
 
 
-def deletion(uid: str) -> bytes:
-    """Delete options: the pod's own grace period, and only this very pod."""
-    return _encode({"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": uid}})
+def deletion(uid: str, *, is_forced: bool = False) -> bytes:
+    """Delete options: only this very pod, with its own grace period unless the deletion is forced."""
+    options = {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": uid}}
+    return _encode({**options, "gracePeriodSeconds": 0} if is_forced else options)
+
+
+def pod_failed(uid: str) -> bytes:
+    """A patch of a pod's status that ends it."""
+    return _encode({"metadata": {"uid": uid}, "status": {"phase": "Failed"}})
 
 
 def pod_patch(write: PodStatus | Evict, seen: Pod | None, now: str) -> bytes:

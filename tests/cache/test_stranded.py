@@ -1,0 +1,186 @@
+"""Pods on a node that is not ready: what their jobs are told, and when they are force-deleted and when not."""
+
+from dataclasses import replace
+
+import pytest
+
+from tests.harness import SessionWorld
+from vcsched.kube import keys
+from vcsched.kube.link import Evict
+from vcsched.simulator.storage.registry import stamp_of
+
+SAFE = {keys.SAFE_TO_FORCE_DELETE: "true"}
+JOB, VCJOB = "batch/v1 Job", "batch.volcano.sh/v1alpha1 Job"
+
+
+def owned_by(gang, owner):
+    api_version, kind = owner.split()
+    reference = {"apiVersion": api_version, "kind": kind, "name": "owner", "uid": "owner", "controller": True}
+    for pod in gang.pods:
+        pod["metadata"]["ownerReferences"] = [reference]
+    return gang
+
+
+def running(owner=JOB, mode="annotated", **options):
+    world = SessionWorld()
+    world.cache.options = replace(world.cache.options, force_delete=mode)
+    world.nodes(10, cpu=1)
+    owned_by(world.gang("train", pods=2, cpu=1, on=["n-0", "n-1"], phase="Running", **options), owner)
+    world.session()
+    return world
+
+
+def set_ready(world, status, *names, **spec):
+    for node in [world.get("Node", name) for name in names]:
+        node["status"]["conditions"] = [{"type": "Ready", "status": status, "lastTransitionTime": stamp_of(world.now)}]
+        taints = [] if status == "True" else [{"key": keys.TAINT_UNREACHABLE, "effect": "NoSchedule"}]
+        node["spec"] = {"taints": taints, **spec}
+        world.upsert([node])
+    world.session()
+
+
+def deleted_after(world, seconds):
+    world.now += seconds
+    world.session()
+    return sorted({write.name for write in world.of_type(Evict) if write.lost_node})
+
+
+def warning(world):
+    return world.events(keys.REASON_NODE_NOT_READY)[-1].message
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"annotations": SAFE},
+        {"group_annotations": SAFE},
+        {"annotations": {keys.KUEUE_SAFE_TO_FORCE_DELETE: "true"}},
+        {"mode": "batch"},
+        {"mode": "batch", "owner": VCJOB},
+        {"mode": "batch", "owner": "kubeflow.org/v1 PyTorchJob"},
+    ],
+)
+def test_a_pod_that_allows_it_is_force_deleted_after_a_minute_with_an_event(options):
+    world = running(**options)
+
+    set_ready(world, "Unknown", "n-1")
+
+    assert "pod train-1 is on node n-1, which is not ready; the scheduler force-deletes" in warning(world)
+    assert deleted_after(world, 59) == []
+    assert deleted_after(world, 1) == ["train-1"]
+    world.reply(status=200)
+    world.session()
+    assert "because node n-1 is down" in world.events(keys.REASON_NODE_LOST)[0].message
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {},
+        {"annotations": SAFE, "mode": "never"},
+        {"annotations": SAFE, "owner": "apps/v1 StatefulSet"},
+        {"annotations": SAFE, "owner": "apps/v1 DaemonSet"},
+        {"annotations": {keys.SAFE_TO_FORCE_DELETE: "false"}, "group_annotations": SAFE, "mode": "batch"},
+        {"annotations": {keys.SAFE_TO_FORCE_DELETE: "maybe"}, "mode": "batch"},
+        {"mode": "batch", "owner": "apps/v1 ReplicaSet"},
+        {"mode": "batch", "owner": "example.com/v1 Database"},
+    ],
+)
+def test_any_other_pod_stays_and_its_job_is_told_the_remedy_once(options):
+    world = running(**options)
+
+    set_ready(world, "Unknown", "n-1")
+
+    assert deleted_after(world, 3600) == []
+    assert "node.kubernetes.io/out-of-service" in warning(world)
+    assert len(world.events(keys.REASON_NODE_NOT_READY)) == 1
+
+
+def test_a_pod_of_another_scheduler_stays():
+    world = running(annotations=SAFE, spec={"schedulerName": "other"})
+
+    set_ready(world, "Unknown", "n-1")
+
+    assert deleted_after(world, 3600) == []
+
+
+def test_an_unreadable_annotation_is_reported():
+    world = running(annotations={keys.SAFE_TO_FORCE_DELETE: "maybe"})
+
+    assert "is 'maybe' and is read as false; use true or false" in world.events(keys.REASON_INVALID)[0].message
+
+
+def test_the_advice_to_annotate_a_stuck_pod_ends_it():
+    world = running()
+    set_ready(world, "Unknown", "n-1")
+    assert f"annotate the pod {keys.SAFE_TO_FORCE_DELETE}=true" in warning(world)
+    assert deleted_after(world, 600) == []
+
+    pod = world.get("Pod", "train-1")
+    pod["metadata"]["annotations"] |= SAFE
+    world.upsert([pod])
+
+    assert deleted_after(world, 20) == ["train-1"]
+
+
+@pytest.mark.parametrize("event", ["restart", "unseen return", "clock"])
+def test_nothing_shortens_the_minute(event):
+    world = running(annotations=SAFE)
+    set_ready(world, "Unknown", "n-1")
+    if event == "clock":
+        world.clock_off_s += 3600
+    elif event == "restart":
+        world.now += 50
+        world.restart()
+    else:
+        world.now += 50
+        set_ready(world, "Unknown", "n-1")
+    world.session()
+
+    assert deleted_after(world, 59) == []
+    assert deleted_after(world, 1) == ["train-1"]
+
+
+def test_the_pod_of_a_node_that_returns_stays():
+    world = running(annotations=SAFE)
+    set_ready(world, "Unknown", "n-1")
+    world.now += 59
+
+    set_ready(world, "True", "n-1")
+
+    assert deleted_after(world, 3600) == []
+
+
+def test_nothing_is_ended_during_a_large_outage_nor_for_a_minute_after_it():
+    world = running(VCJOB, annotations=SAFE)
+    set_ready(world, "Unknown", "n-1", "n-2", "n-3")
+    world.gang("waits", pods=7, cpu=1)
+    assert deleted_after(world, 3600) == world.evicted() == []
+    assert "while so many nodes are down" in warning(world)
+
+    set_ready(world, "True", "n-3")
+
+    assert deleted_after(world, 59) == []
+    assert deleted_after(world, 1) == ["train-1"]
+
+
+def test_cordoned_nodes_that_are_off_make_no_large_outage():
+    world = running(annotations=SAFE)
+    set_ready(world, "Unknown", "n-2", "n-3", "n-4", "n-5", unschedulable=True)
+
+    set_ready(world, "Unknown", "n-1")
+
+    assert deleted_after(world, 60) == ["train-1"]
+
+
+def test_a_kubelet_that_still_reports_gets_its_chance_to_end_the_pod():
+    world = running(annotations=SAFE)
+    set_ready(world, "False", "n-1")
+    assert deleted_after(world, 300) == []
+
+    pod = world.get("Pod", "train-1")
+    pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+    world.upsert([pod])
+
+    assert deleted_after(world, 120) == []
+    assert deleted_after(world, 30) == ["train-1"]

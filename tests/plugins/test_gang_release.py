@@ -1,0 +1,205 @@
+"""Which broken gangs release their nodes. `tests/week` and `tests/matrix` follow a release to the start of a job."""
+
+import json
+
+import pytest
+
+from tests.cache.test_stranded import JOB, VCJOB, owned_by, set_ready
+from tests.harness import SessionWorld
+from vcsched.cli import shipped
+from vcsched.daemon.questions.podgroup import podgroup
+from vcsched.kube import keys
+from vcsched.kube.link import Evict
+from vcsched.kube.workloads import kinds
+from vcsched.simulator.storage.registry import stamp_of
+
+SHIPPED = shipped.CONFIGURATION.read_text()
+READY = [{"type": "Ready", "status": "True"}]
+SURVIVORS = ["default/train-0", "default/train-1"]
+RAY, STATEFUL_SET = "ray.io/v1 RayCluster", "apps/v1 StatefulSet"
+
+
+def add_broken(world, name="train", on=("n-0", "n-1"), owner=VCJOB, conditions=READY, **options):
+    """Add a gang that has run, and of which one pod waits."""
+    gang = world.gang(name, pods=len(on) + 1, cpu=1, on=on, phase="Running", **options)
+    for pod in gang.pods[:-1]:
+        pod["status"] |= {"conditions": conditions, "startTime": stamp_of(world.now)}
+    return owned_by(gang, owner) if owner else gang
+
+
+def in_the_way(conf=SHIPPED, **options):
+    world = SessionWorld(conf)
+    world.nodes(2, cpu=1)
+    add_broken(world, **options)
+    world.gang("waits", cpu=1)
+    return world
+
+
+def evicted_in_time(world):
+    world.restart()
+    for seconds in 0, 20, 279, 20:
+        assert not world.evicted()
+        world.now += seconds
+        world.session()
+    return world.evicted()
+
+
+def explained(world):
+    return podgroup(world.cache, world.scheduler, {"key": "default/train"}).why.sentence
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {},
+        {"annotations": {keys.MIN_RUNTIME: "1m"}},
+        {"owner": "kubeflow.org/v1 PyTorchJob"},
+        {"owner": STATEFUL_SET, "conditions": []},
+        {"owner": STATEFUL_SET, "labels": {keys.LWS_WORKER_INDEX: "1"}},
+        {"owner": RAY, "labels": {keys.RAY_GROUP: "workers"}},
+        {"owner": STATEFUL_SET, "group_annotations": {keys.KEEP_BROKEN_GANG: "false"}},
+    ],
+)
+def test_survivors_that_do_no_work_are_evicted_and_told_why(options):
+    world = in_the_way(**options)
+
+    assert evicted_in_time(world) == SURVIVORS
+    assert "not replaced in time; this can start waits" in world.of_type(Evict)[0].message
+
+
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ({"annotations": {keys.KEEP_BROKEN_GANG: "true"}}, "it has the annotation"),
+        ({"group_annotations": {keys.KEEP_BROKEN_GANG: "please"}}, "it has the annotation"),
+        ({"annotations": {keys.PREEMPTABLE: "false"}}, "they are not preemptable"),
+        ({"annotations": {keys.MIN_RUNTIME: "1h"}}, "they have not had their minimum run time"),
+        ({"owner": "", "annotations": {keys.KEEP_BROKEN_GANG: "false"}}, "no controller would replace pod train-0"),
+        ({"owner": "argoproj.io/v1alpha1 Workflow"}, "no controller would replace"),
+        ({"labels": {keys.SPARK_ROLE: "driver"}}, "no controller would replace"),
+        ({"owner": "apps/v1 ReplicaSet"}, "they are ready, and may still serve"),
+        ({"owner": "example.com/v1 Database"}, "they are ready"),
+        ({"owner": RAY, "labels": {keys.RAY_GROUP: "headgroup"}}, "they are ready"),
+        ({"owner": JOB}, "evictions could fail Job owner, which the scheduler reads only with"),
+        ({"priority_class": "system-cluster-critical"}, "they are system pods"),
+        ({"min_member": 4}, "nothing has replaced the pods that it lacks"),
+    ],
+)
+def test_exempt_survivors_stay_and_explain_says_why(options, cause):
+    world = in_the_way(**options)
+
+    assert evicted_in_time(world) == []
+    assert f"its other pods keep their nodes, because {cause}" in explained(world)
+
+
+@pytest.mark.parametrize("options", [{"min_member": 2}, {"conf": SHIPPED + "compatibility: {piecesHoldRoom: true}"}])
+def test_an_elastic_job_at_its_minimum_stays_and_so_does_any_under_the_switch(options):
+    assert evicted_in_time(in_the_way(**options)) == []
+
+
+def test_pods_that_finish_one_by_one_are_left_to_do_so():
+    world = in_the_way(on=("n-0", "n-1", "n-1"))
+    world.get("Pod", "train-2")["status"]["phase"] = "Succeeded"
+
+    assert evicted_in_time(world) == []
+
+
+def test_a_gang_whose_minimum_was_raised_has_lost_nothing():
+    world = in_the_way(min_member=2)
+    world.session()
+    group = world.get("PodGroup", "train")
+    group["spec"]["minMember"] = 3
+    world.upsert([group])
+
+    for _ in range(3):
+        world.now += 300
+        world.session()
+
+    assert world.evicted() == []
+
+
+def test_nothing_is_released_for_a_job_that_a_guarantee_keeps_out():
+    world = in_the_way()
+    world.queue("owner", guarantee={"cpu": 2})
+
+    assert evicted_in_time(world) == []
+
+
+@pytest.mark.parametrize("needed", [1, 2])
+def test_only_as_many_gangs_are_released_as_a_job_needs(needed):
+    world = SessionWorld(SHIPPED)
+    for name in "abc":
+        world.node(name, cpu=1, labels={"own": name})
+        add_broken(world, name, [name], spec={"nodeSelector": {"own": name}})
+    world.gang("waits", pods=needed, cpu=1)
+
+    evicted_in_time(world)
+    for _ in range(3):
+        world.now += 15
+        world.session()
+
+    assert len(world.evicted()) == needed
+
+
+def test_a_job_that_gets_its_pods_only_after_admission_is_admitted_first():
+    world = SessionWorld(SHIPPED)
+    world.nodes(2, cpu=1)
+    add_broken(world)
+    world.gang("waits", pods=0, min_member=1, min_resources={"cpu": 1})
+    assert evicted_in_time(world) == []
+    assert world.job("waits").phase == "Inqueue"
+
+    world.pod("waits-0", cpu=1, annotations={keys.GROUP_NAME: "waits"})
+    world.now += 15
+    world.session()
+
+    assert world.evicted() == SURVIVORS
+
+
+def test_a_refused_release_is_not_repeated_before_the_time_is_up_again():
+    world = in_the_way()
+    assert evicted_in_time(world) == SURVIVORS
+
+    world.reply(ok=False, status=403, reason="denied by policy")
+    for _ in range(9):
+        world.now += 30
+        world.session()
+
+    assert world.evicted() == SURVIVORS
+
+
+def test_a_pod_that_tolerates_a_dead_node_for_ever_does_not_keep_its_gang_in_the_way():
+    world = SessionWorld(SHIPPED)
+    world.nodes(2, cpu=1)
+    owned_by(world.gang("train", pods=2, cpu=1, on=["n-0", "n-1"], phase="Running"), VCJOB)
+    world.gang("waits", cpu=1)
+    world.session()
+    set_ready(world, "Unknown", "n-1")
+
+    world.now += 360
+    world.session()
+
+    assert world.evicted() == SURVIVORS
+
+
+DISRUPTED = {"onPodConditions": [{"type": keys.DISRUPTION_TARGET}]}
+IGNORE = {"action": "Ignore", **DISRUPTED}
+
+
+@pytest.mark.parametrize(
+    ("spec", "rules", "spare"),
+    [
+        ({}, [], 5),
+        ({}, [IGNORE], None),
+        ({}, [{"action": "FailJob", **DISRUPTED}], 0),
+        ({}, [{"action": "FailJob", "onExitCodes": {"operator": "In", "values": [42]}}, IGNORE], None),
+        ({}, [{"action": "FailJob", "onExitCodes": {"operator": "NotIn", "values": [42]}}, IGNORE], 0),
+        ({}, [{"action": "Count", "onExitCodes": {"operator": "In", "values": [137]}}, IGNORE], 5),
+        ({"backoffLimitPerIndex": 1, "backoffLimit": 100}, [], 0),
+        ({"backoffLimitPerIndex": 2, "backoffLimit": 100}, [], 99),
+    ],
+)
+def test_the_evictions_that_a_job_survives_follow_from_its_limits_and_rules(spec, rules, spare):
+    job = {"metadata": {"name": "a"}, "spec": spec | {"podFailurePolicy": {"rules": rules}}, "status": {"failed": 1}}
+
+    assert kinds.read(kinds.JOB, "batch/v1", json.dumps(job).encode()).spare_failures == spare

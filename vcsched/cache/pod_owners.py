@@ -1,0 +1,51 @@
+"""What the owners of a pod say about ending it: their kind, and their annotations."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.writes.partings import VOLCANO_JOBS
+from vcsched.kube.keys import SPARK_ROLE
+from vcsched.kube.workloads import kinds
+from vcsched.model.gotext import parse_bool
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects import ObjectMeta
+    from vcsched.kube.objects.base import OwnerReference
+    from vcsched.model.task import Task
+
+_DEEPEST: Final = 8  # owners may form a cycle
+
+
+def controller_ref(meta: ObjectMeta) -> OwnerReference | None:
+    return next((owner for owner in meta.owner_references if owner.controller), None)
+
+
+def source_of(task: Task) -> kinds.Source | None:
+    """Return the kind of a pod's controller, if it is a known one."""
+    owner = controller_ref(task.pod.metadata)
+    return None if owner is None else kinds.BY_KIND.get((owner.api_version, owner.kind))
+
+
+def is_batch(task: Task) -> bool:
+    """Return whether a pod's controller is known to run jobs. An unknown one may run a database."""
+    if (source := source_of(task)) is not None:
+        return source.reader is not None
+    owner = controller_ref(task.pod.metadata)
+    return owner is not None and (owner.api_version.startswith(VOLCANO_JOBS) or SPARK_ROLE in task.pod.metadata.labels)
+
+
+def stated(cache: SchedulerCache, task: Task, annotation: str, *, if_invalid: bool) -> bool | None:
+    """Return a boolean annotation of a pod, or else of its watched owners or its PodGroup; None if none has it."""
+    places = [task.pod.metadata]
+    while len(places) < _DEEPEST and (ref := controller_ref(places[-1])) is not None:
+        if (owner := cache.derived.workloads.by_uid.get(ref.uid)) is None:
+            break
+        places.append(owner.metadata)
+    if task.job is not None and task.job.obj is not None:
+        places.append(task.job.obj.metadata)
+    for meta in places:
+        if (text := meta.annotations.get(annotation)) is not None:
+            return if_invalid if (value := parse_bool(text)) is None else value
+    return None

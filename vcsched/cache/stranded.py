@@ -1,0 +1,178 @@
+"""Stranded pods: those on a node that is not ready. Their jobs are told, and pods that allow it are force-deleted.
+
+Kubernetes never ends such a pod, because it may still run. The waits are measured from this scheduler's own first
+sight of an outage, so neither a restart nor a wrong clock shortens them. The writer reads the node again before it
+deletes a pod.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.pod_owners import is_batch, stated
+from vcsched.cache.writes.status_writer import reference_of
+from vcsched.kube import keys
+from vcsched.kube.link import Condition, Event, Evict, Reference, Wrote
+from vcsched.model import podflags
+from vcsched.model.status import EVICTABLE
+from vcsched.model.waiting import recovery
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.kube.objects.node import NodeCondition
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+    from vcsched.model.waiting.notes import Why
+
+UNREACHABLE_S: Final = 60.0
+"""How long a node is unreachable before its pods are force-deleted."""
+AGAIN_S: Final = 20.0
+"""The interval of further attempts, for a pod that was annotated since or whose deletion has failed."""
+LARGE: Final = 0.3
+"""If this fraction of the nodes is down, and more than one, the fault is likely that of the network."""
+
+
+@dataclass(slots=True)
+class _Outage:
+    """`since` and `due`, the next look at its pods, are steady times."""
+
+    is_unreachable: bool
+    began: float  # by its condition, which tells one outage from the next
+    since: float
+    due: float
+
+
+class StrandedPods:
+    """Follows the nodes whose condition Ready is not True."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cache, self._state = cache, cache.cluster_state
+        self._outages: dict[Node, _Outage] = {}
+        self._epoch, self._position = -1, 0  # of the node log
+        self.is_large_outage = False
+
+    def of(self, job: Job) -> list[Task]:
+        """Return the stranded pods of a job, terminating ones included."""
+        if not self._outages:
+            return []
+        return [task for task in job.tasks.values() if task.node in self._outages and task.pod.spec.node_name]
+
+    def running(self, job: Job) -> list[Task]:
+        """Return the stranded pods of a job that still count for its minimum."""
+        return [task for task in self.of(job) if task.status in EVICTABLE]
+
+    def since(self, task: Task) -> float:
+        """Return the steady time since which a pod is stranded."""
+        assert task.node is not None
+        return self._outages[task.node].since
+
+    def why(self, task: Task) -> Why:
+        """Name the node of a stranded pod, and what ends the pod."""
+        if not self._could_be_deleted(task):
+            remedy = recovery.TAINT_NODE
+        elif self.is_large_outage:
+            remedy = recovery.OUTAGE_TOO_LARGE
+        else:
+            remedy = recovery.WILL_DELETE if self._has_opted_in(task) else recovery.ANNOTATE_POD
+        return recovery.POD_STRANDED(pod=task.name, node=task.node_name, remedy=remedy)
+
+    def advance(self) -> None:
+        """Before a session, take in the nodes that changed, and delete the pods whose time has come."""
+        steady = self._cache.steady()
+        if (self._state.epoch, self._state.node_log.position) != (self._epoch, self._position):
+            self._read_nodes(steady)
+        if self.is_large_outage:
+            return
+        for node, outage in self._outages.items():
+            if outage.due <= steady:
+                outage.due = steady + AGAIN_S
+                for task in self._pods_on(node):
+                    # A kubelet that still reports gets its chance to end the pod.
+                    is_due = outage.is_unreachable or task.lingers
+                    if is_due and self._could_be_deleted(task) and self._has_opted_in(task):
+                        self._delete(task, node)
+
+    # ------------------------------------------------------------------ nodes
+
+    def _read_nodes(self, steady: float) -> None:
+        state = self._state
+        rows = state.node_log.since(self._position, state.nodes.n) if state.epoch == self._epoch else None
+        self._epoch, self._position = state.epoch, state.node_log.position
+        nodes = state.node_at if rows is None else [state.node_at[row] for row in rows]
+        changed = [node for node in nodes if node is not None and self._read(node, steady)]
+        for gone in [node for node in self._outages if state.nodes_by_name.get(node.name) is not node]:
+            del self._outages[gone]
+        # An administrator knows of a cordoned node, which may be off for weeks.
+        cordoned = len([node for node in self._outages if node.obj.spec.unschedulable])
+        down = len(self._outages) - cordoned
+        is_large = down > 1 and down >= LARGE * (len(state.nodes_by_name) - cordoned)
+        if is_large != self.is_large_outage:
+            self.is_large_outage = is_large
+            changed += self._outages
+            for outage in self._outages.values():  # the others may be about to return
+                outage.since, outage.due = steady, steady + UNREACHABLE_S
+        self._tell_jobs(changed)
+
+    def _read(self, node: Node, steady: float) -> bool:
+        """Update the outage of a node, and return whether it has changed."""
+        ready = _unready_condition(node)
+        if ready is None:
+            return self._outages.pop(node, None) is not None
+        is_unreachable, known = ready.status == "Unknown", self._outages.get(node)
+        began = 0.0 if ready.last_transition_time is None else ready.last_transition_time.timestamp()
+        if known is not None and (known.is_unreachable, known.began) == (is_unreachable, began):
+            return False
+        self._outages[node] = _Outage(is_unreachable, began, steady, steady + UNREACHABLE_S)
+        return True
+
+    def _tell_jobs(self, nodes: list[Node]) -> None:
+        for job in {task.job: None for node in nodes for task in self._pods_on(node) if task.job is not None}:
+            self._cache.accounting.touch(job)
+            if pods := self.of(job):
+                self._warn(reference_of(job), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)
+
+    def _pods_on(self, node: Node) -> list[Task]:
+        names = self._cache.options.scheduler_names
+        return [
+            task for task in node.tasks.values() if task.pod.spec.node_name and task.pod.spec.scheduler_name in names
+        ]
+
+    # ------------------------------------------------------------------ force deletion
+
+    def _could_be_deleted(self, task: Task) -> bool:
+        """Return whether an annotation could allow it. A StatefulSet promises at most one pod of a name."""
+        is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
+        return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
+
+    def _has_opted_in(self, task: Task) -> bool:
+        for annotation in keys.SAFE_TO_FORCE_DELETE, keys.KUEUE_SAFE_TO_FORCE_DELETE:
+            if (said := stated(self._cache, task, annotation, if_invalid=False)) is not None:
+                return said
+        return self._cache.options.force_delete == "batch" and is_batch(task)
+
+    def _delete(self, task: Task, node: Node) -> None:
+        outbox = self._cache.outbox
+        text = f"pod {task.name} is force-deleted, because node {node.name} is down; it may still run there"
+        disrupted = Condition(keys.DISRUPTION_TARGET, "True", keys.REASON_NODE_LOST, text)
+        about = Reference("Pod", task.namespace, task.name, task.uid) if task.job is None else reference_of(task.job)
+        number = outbox.number(self._deleted, (about, task.name, text))
+        outbox.send(Evict(number, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name))
+
+    def _deleted(self, subject: tuple[Reference, str, str], wrote: Wrote) -> None:
+        about, pod, text = subject
+        if not wrote.ok:
+            self._warn(about, keys.REASON_EVICTION_REFUSED, f"pod {pod} was not force-deleted: {wrote.reason}")
+        elif wrote.status == 200:  # otherwise it was gone already
+            self._warn(about, keys.REASON_NODE_LOST, text)
+
+    def _warn(self, about: Reference, reason: str, text: str) -> None:
+        self._cache.outbox.send(Event(about, "Warning", reason, text))
+
+
+def _unready_condition(node: Node) -> NodeCondition | None:
+    for each in node.obj.status.conditions:
+        if each.type == keys.POD_READY and each.status != "True":
+            return each
+    return None

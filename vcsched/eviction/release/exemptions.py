@@ -1,0 +1,85 @@
+"""The broken gangs that keep their surviving pods, because an eviction would do harm that a restart does not undo."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.cache.pod_owners import controller_ref, is_batch, source_of, stated
+from vcsched.kube import keys
+from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.owners import RAY_HEAD
+from vcsched.kube.workloads.status import is_driver
+from vcsched.model import podflags, readiness
+from vcsched.model.status import RELEASING, SUCCEEDED
+from vcsched.model.waiting.recovery import OVERRIDE
+from vcsched.model.work import min_runtime_s
+
+if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+
+def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
+    """Return why these pods of a broken gang are not evicted, as a clause; "" if they may be."""
+    wishes = [stated(ssn.cache, task, keys.KEEP_BROKEN_GANG, if_invalid=True) for task in survivors]
+    if any(wishes):
+        return f"it has the annotation {keys.KEEP_BROKEN_GANG}"
+    if unique := [task for task in survivors if not _is_replaceable(task)]:
+        return f"no controller would replace pod {unique[0].name}"
+    if len(ssn.victim_tasks.unprotected(survivors)) < len(survivors):
+        return "they are system pods, or a PodDisruptionBudget protects them"
+    doubt = _doubt(ssn.cache, job, survivors) if None in wishes else ""
+    return doubt and doubt + OVERRIDE
+
+
+def _doubt(cache: SchedulerCache, job: Job, survivors: list[Task]) -> str:
+    """Return an exemption about which the job's owner may know better, or ""."""
+    if not (podflags.is_gang_victim(job.obj) and all(task.preemptable for task in survivors)):
+        return "they are not preemptable"
+    if any(_is_too_young(cache, task) for task in survivors):
+        return "they have not had their minimum run time"
+    if any(_serves(task) for task in survivors):
+        return "they are ready, and may still serve"
+    if any(job.role_counts[task.role][SUCCEEDED] for task in survivors):
+        return "its pods finish one by one"
+    if readiness.valid(job.counts) + job.counts[RELEASING] < job.min_available:  # expected pods count as pending
+        return "nothing has replaced the pods that it lacks"
+    return _fatal_to_job(cache, survivors)
+
+
+def _is_replaceable(task: Task) -> bool:
+    meta = task.pod.metadata
+    return controller_ref(meta) is not None and not is_driver(meta.labels) and source_of(task) not in kinds.STEPS
+
+
+def _is_too_young(cache: SchedulerCache, task: Task) -> bool:
+    least_s, started = min_runtime_s(task, cache.cluster_state.queues), task.pod.status.start_time
+    return least_s > 0 and started is not None and cache.clock() < started.timestamp() + least_s
+
+
+def _serves(task: Task) -> bool:
+    """Return whether a pod may answer requests. For a Ray cluster or a LeaderWorkerSet, only the head does."""
+    labels = task.pod.metadata.labels
+    if keys.RAY_GROUP in labels:
+        is_front = labels[keys.RAY_GROUP] == RAY_HEAD
+    else:
+        is_front = not is_batch(task) and labels.get(keys.LWS_WORKER_INDEX, "0") == "0"
+    return is_front and any(
+        each.type == keys.POD_READY and each.status == "True" for each in task.pod.status.conditions
+    )
+
+
+def _fatal_to_job(cache: SchedulerCache, survivors: list[Task]) -> str:
+    """Name a batch/v1 Job that the eviction of these pods could fail; "" if there is none."""
+    evicted: dict[str, int] = {}
+    for task in survivors:
+        if source_of(task) is not kinds.JOB or (ref := controller_ref(task.pod.metadata)) is None:
+            continue
+        if (owner := cache.derived.workloads.by_uid.get(ref.uid)) is None:
+            return f"evictions could fail Job {ref.name}, which the scheduler reads only with --gangs-from=owners"
+        evicted[ref.uid] = evicted.get(ref.uid, 0) + 1
+        if owner.spare_failures is not None and evicted[ref.uid] > owner.spare_failures:
+            return f"evictions could fail Job {ref.name}, whose podFailurePolicy does not ignore DisruptionTarget"
+    return ""

@@ -35,6 +35,7 @@ SERIES = {
     },
     "VcschedBindsFailing": {'volcano_schedule_attempts_total result="error"': ("0x20 1x20", "0+1x40")},
     "VcschedEvictionsRefused": {'vcsched_evictions_total outcome="refused"': ("0x20 1x20", "0+1x40")},
+    "VcschedNodesSetAside": {"vcsched_nodes_set_aside": ("1x2 0x38", "0x30 1x2 0x8")},
     "VcschedObjectsRefused": {"vcsched_refused_objects": ("0x40", "1x40")},
     "VcschedGangWaitingLong": {"vcsched_longest_wait_seconds": ("0+60x40", "3000+60x40")},
     "VcschedControllersDown": {"up": ("1x40", "0x40")},

@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
+import msgspec
 import yaml
 
 import vcsched
 from tests.harness import SessionWorld, start_pod
+from vcsched.cli.explain.node import lines
+from vcsched.cli.nodes import _lines
+from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.questions.node import node as about_node
+from vcsched.daemon.trials.branch import Branch
 from vcsched.kube import keys
 from vcsched.kube.link import Bind
 from vcsched.model.maintenance import Window
@@ -77,3 +84,26 @@ class Cluster(SessionWorld):
         node = self.get("Node", name)
         node["metadata"]["annotations"] = annotations
         self.upsert([node])
+
+    def retry(self, gang: str, name: str, **options) -> set[str]:
+        """Create a replacement for a failed pod, and return the gang's nodes."""
+        self.now += 1
+        self.pod(name, gang=gang, **options)["metadata"]["creationTimestamp"] = stamp_of(self.now)
+        self.after(0)
+        return self.nodes_of(gang)
+
+    def set_aside(self) -> set[str]:
+        self.after(0)
+        return {name for name, node in self.cache.cluster_state.nodes_by_name.items() if node.health.is_set_aside}
+
+    def ask(self, question, **args):
+        return msgspec.to_builtins(question(self.cache, self.scheduler, args))
+
+    def simulate(self, trial, **args):
+        return Branch(partial(trial, self.cache, self.scheduler, args)).answer(60.0)
+
+    def explained(self, node: str) -> str:
+        return "\n".join(lines(self.ask(about_node, key=node)))
+
+    def listed(self) -> str:
+        return "\n".join(_lines(self.ask(capacity), False))

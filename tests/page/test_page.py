@@ -19,9 +19,11 @@ from tests.controlplane.launch import ports_of, reserve_ports
 from tests.e2e.controllers.process import wait
 from tests.e2e.daemon import CONFIGURATION
 from tests.e2e.installation import as_installed
+from tests.health.worlds import REJECTED, Cluster
 from tests.history.served import served
 from tests.programs import program
 from tests.workloads import operators
+from vcsched.daemon.questions import node_map
 from vcsched.kube.keys import GROUP_MIN_MEMBER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
@@ -232,6 +234,22 @@ def test_nodes_have_names_domains_resources_and_pods(page: Page, address: str) -
     page.wait_for_selector(".pods")
     assert "default/solver-0" in page.inner_text(".pods")
     assert "/gpu-0" in page.inner_text(".pods")
+
+
+def test_bad_nodes_and_maintenance_are_marked(page: Page, address: str) -> None:
+    cluster = Cluster(4)
+    cluster.start("train", cpu=1)
+    cluster.end("train-0", reason=REJECTED)
+    cluster.maintain("n-1", in_s=3600)
+    cluster.after(0)
+    page.route("**/api/node*", lambda route: route.fulfill(json=cluster.ask(node_map.node_detail, key="n-0")))
+    page.route("**/api/nodes*", lambda route: route.fulfill(json=cluster.ask(node_map.nodes)))
+
+    shown = look(page, address, "nodes/n-0")
+
+    assert "24 GPUs are free" in shown
+    assert "the kubelet rejects pods" in shown
+    assert page.locator(".tiles small").all_inner_texts()[:2] == ["set aside", "8 of 8 free, maintenance due"]
 
 
 def test_held_gpus_look_neither_free_nor_used(page: Page, address: str) -> None:

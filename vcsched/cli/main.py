@@ -28,6 +28,7 @@ _COMMANDS = {
     "suspend": "Stop the pods of jobs, and keep the jobs.",
     "resume": "Let suspended jobs start again.",
     "nodes": "Show free and used resources by GPU type and domain.",
+    "maintenance": "Announce that nodes go down at a time, or list or clear that.",
     "queue": "Create, change, open, close and delete queues.",
     "explain": "Explain why a job, a pod or a queue is pending.",
     "ui": "Serve the web page of a cluster's scheduler.",

@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from vcsched.cli.asking import ask, asks, show
+from vcsched.cli.explain.words import listed
 from vcsched.cli.options import SELECTOR
 from vcsched.cli.tables import table
 from vcsched.kube.keys import ZONE
@@ -22,8 +23,9 @@ from vcsched.kube.printable import printable
 def nodes(by: str, selector: str, daemon: str, token: str, output: str) -> None:
     """Show free and used resources by GPU type and domain.
 
-    IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned or not
-    ready, and nothing on them counts as free. HELD is the part of FREE that is withheld for waiting jobs.
+    IDLE nodes have all their GPUs free, or all their CPUs in a cluster without GPUs. DOWN nodes are cordoned, not
+    ready, set aside or in maintenance, and nothing on them counts as free. HELD is the part of FREE that is withheld
+    for waiting jobs. Nodes with a fault or a planned maintenance are named below the table.
     """
     answer = ask(daemon, token, "/nodes", {"by": by, "selector": selector})
     show(answer, output, _lines)
@@ -45,4 +47,5 @@ def _lines(answer: dict[str, Any], wide: bool) -> list[str]:
         + [each[part][name] for name, part in columns]
         for each in answer["groups"]
     )
-    return table(titles, rows)
+    marked = [f"{mark}: {listed(names, len(names) if wide else 5)}" for mark, names in answer.get("marked", {}).items()]
+    return table(titles, rows) + (["", *marked] if marked else [])

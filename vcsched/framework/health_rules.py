@@ -7,15 +7,19 @@ from typing import TYPE_CHECKING, Any, Final
 
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
 from vcsched.model.health import LAST_DAY, LAST_WEEK, Health
-from vcsched.model.waiting.fit_errors import DUE_FOR_MAINTENANCE, SET_ASIDE
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
+
+SET_ASIDE: Final = "node(s) were set aside"
+DUE_FOR_MAINTENANCE: Final = "node(s) had maintenance planned before the pod would end"
+BARRED: Final = "node(s) had rejected the pods of this job twice"
 
 # A fault outweighs all scores but that of a NodeShard. A repair outweighs image locality, but not the 200 points of a
 # preferred affinity.
 _FAULT: Final = float(2**20)
 _REPAIRED: Final = {0: 0.0, LAST_WEEK: 120.0, LAST_DAY: 180.0}
+_DUE: Final = 100.0  # a bonus, so that pods which end in time leave the other nodes to those which do not
 
 
 def _nothing(_: Form) -> None:
@@ -43,6 +47,9 @@ class HealthRules(Plugin):
         health, end = nodes.attribute(_health), ask.shape.exposure.runs_into
         verdict.fail(health.where(lambda each: each and each.is_set_aside), SET_ASIDE, UNRESOLVABLE)
         verdict.fail(health.where(lambda each: each and each.is_due_by(end)), DUE_FOR_MAINTENANCE, UNRESOLVABLE)
+        if barred := ask.shape.exposure.barred_from:
+            is_faulty = health.where(lambda each: each and each.fault)  # a blocked job still has its old shape
+            verdict.fail(is_faulty & nodes.attribute(_name).where(barred.__contains__), BARRED, UNRESOLVABLE)
 
     @shared_by(_nothing)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
@@ -50,7 +57,9 @@ class HealthRules(Plugin):
         weight = self._repair_weight if exposure.avoids_repaired else 0
 
         def penalty(health: Health | None) -> float:
-            return 0.0 if health is None else _FAULT * bool(health.fault) + weight * _REPAIRED[health.repaired]
+            if health is None:
+                return 0.0
+            return _FAULT * bool(health.fault) + weight * _REPAIRED[health.repaired] - _DUE * bool(health.maintenance)
 
         total = nodes.attribute(_health).map(penalty)
         if exposure.failed_on:

@@ -26,6 +26,7 @@ from vcsched.framework.queues.admitted import AdmittedJobs
 from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
+from vcsched.framework.reporting.node_health import HealthReporter
 from vcsched.framework.reporting.node_requests import NodeRequests
 from vcsched.framework.reporting.notices import Reminders
 from vcsched.framework.reporting.reasons import Diagnoser
@@ -87,6 +88,7 @@ class Scheduler:
         self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
+        self._health_reporter = HealthReporter(cache)
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
 
@@ -183,8 +185,7 @@ class Scheduler:
     def open_session(self) -> Session:
         """Return a new session with its plugins opened."""
         health = self.cache.cluster_state.health
-        if changed := health.refresh(self.cache.clock(), self.cache.steady()):
-            self.cache.accounting.touch_nodes([node.row for node, _ in changed])
+        self._health_reporter.refresh(self.metrics)
         ssn = Session(
             self.cache,
             self.configuration,

@@ -58,4 +58,4 @@ def signature_version(ssn: Session) -> Hashable:
     """Return a value that changes when a task that has not changed may have another signature."""
     state = ssn.cluster_state
     tree = state.domains.version if ssn.topology.has_domains else 0
-    return state.counters.version, tuple(ssn.allocatable.alike), tree
+    return state.counters.version, tuple(ssn.allocatable.alike), tree, state.health.version()

@@ -172,7 +172,6 @@ TAINT_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 TAINTS_OF_DOWN_NODES = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 TAINTS_OF_NODE_STATE = "node.kubernetes.io/"  # prefix: not-ready, unreachable, unschedulable, disk-pressure …
 TAINT_OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
-TAINT_SET_ASIDE = "vcsched.io/set-aside"  # only inside the scheduler
 TAINT_UNSCHEDULABLE = "node.kubernetes.io/unschedulable"
 
 # ---------------------------------------------------------------- claims and volumes
@@ -353,8 +352,10 @@ POD_READY = "Ready"
 QUEUE_READY = "Ready"  # condition of NamespaceQueues
 POD_RESIZE_PENDING = "PodResizePending"
 DISRUPTION_TARGET = "DisruptionTarget"
-OWN_FAILURE = "vcsched.io/OwnFailure"  # pod condition: whether a failure uses a retry
-TIME_LIMIT_REACHED = "vcsched.io/TimeLimitReached"  # pod condition
+OWN_FAILURE = "vcsched.io/OwnFailure"
+"""Pod condition, written by vcsched: Whether the failure of this pod uses a retry."""
+TIME_LIMIT_REACHED = "vcsched.io/TimeLimitReached"
+"""Pod condition, written by vcsched: The pod has reached its time limit, and is not retried."""
 EVICTED_FOR = "vcsched.io/EvictedFor"
 """Pod condition, written by vcsched: The reason is the evicting action, and the message the UID of a pod or PodGroup of
 the job that it evicts for."""

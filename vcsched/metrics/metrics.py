@@ -136,6 +136,12 @@ class Metrics:
             registry=self.registry,
         )
         self._valid.set(1)
+        self._set_aside = Gauge(
+            "vcsched_nodes_set_aside", "Bad nodes that get no pods at present", registry=self.registry
+        )
+        self._tried_last = Gauge(
+            "vcsched_nodes_tried_last", "Bad nodes that get only the pods that fit nowhere else", registry=self.registry
+        )
         self._refused = Family(
             Gauge(
                 "vcsched_refused_objects",
@@ -214,3 +220,7 @@ class Metrics:
     def set_refused_objects(self, kind: str, count: int) -> None:
         """How many objects of a kind are refused at present."""
         self._refused.at(kind).set(count)
+
+    def set_bad_nodes(self, set_aside: int, tried_last: int) -> None:
+        self._set_aside.set(set_aside)
+        self._tried_last.set(tried_last)

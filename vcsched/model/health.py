@@ -7,8 +7,11 @@ from typing import Final, NamedTuple
 
 from vcsched.model.maintenance import Window
 
-REJECTS_PODS: Final = "its kubelet rejects pods"
-PODS_FAIL: Final = "pods keep failing on it"
+SET_ASIDE: Final = "set aside"
+IN_MAINTENANCE: Final = "in maintenance"
+
+REJECTS_PODS: Final = "the kubelet rejects pods"
+PODS_FAIL: Final = "pods keep failing there"
 
 LAST_WEEK: Final = 1
 LAST_DAY: Final = 2
@@ -22,6 +25,14 @@ class Health(NamedTuple):
     is_set_aside: bool = False
     repaired: int = 0
     maintenance: Window | None = None
+    is_in_maintenance: bool = False
+
+    def marks(self) -> dict[str, str]:
+        """Return the states that lists of nodes show, each with its cause or its times."""
+        marks = {SET_ASIDE if self.is_set_aside else "tried last": self.fault} if self.fault else {}
+        if self.maintenance is not None:
+            marks[IN_MAINTENANCE if self.is_in_maintenance else "maintenance due"] = self.maintenance.words()
+        return marks
 
     def is_due_by(self, at: float) -> bool:
         """Return whether a maintenance starts no later than a unix time."""
@@ -33,10 +44,12 @@ HEALTHY: Final = Health()
 
 class Exposure(NamedTuple):
     """The part of a shape that the rules on health read: whether the pod avoids repaired nodes, on which nodes its
-    predecessors failed, and the start of the latest maintenance before which it is not known to end."""
+    predecessors failed, which of those keep rejecting them, and the start of the latest maintenance before which it is
+    not known to end."""
 
     avoids_repaired: bool = False
     failed_on: frozenset[str] = frozenset()
+    barred_from: frozenset[str] = frozenset()
     runs_into: float = -inf
 
 

@@ -47,6 +47,11 @@
   for: 15m
   severity: warning
   summary: The API server keeps refusing evictions in queue {{ "{{ $labels.queue }}" }}.
+- alert: VcschedNodesSetAside
+  expr: max(max_over_time(vcsched_nodes_set_aside{ {{- $scheduler -}} }[15m])) > 0
+  for: 5m
+  severity: warning
+  summary: Nodes were set aside because they reject pods or have a bad condition.
 - alert: VcschedObjectsRefused
   expr: max by (kind) (vcsched_refused_objects{ {{- $scheduler -}} }) > 0
   for: 15m

@@ -58,7 +58,6 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         new_resources = show_capacity(cache, node, capacity) or new_resources
     if new_resources:
         cache.resources_came()
-    cache.cluster_state.health.node_changed(node)
     return flaw or maintenance_flaw(obj.metadata.annotations)
 
 
@@ -76,6 +75,7 @@ def show_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None =
     cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
     for kind in state.held.kinds:
         kind.capacity_written(node)
+    state.health.node_changed(node)
     return are_new
 
 

@@ -87,7 +87,7 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
         pod = _still_stopped(task.pod, pod)
     old, status = task.pod, _status(cache, pod)
     if ours and status in TERMINATED and task.status not in TERMINATED:
-        cache.cluster_state.health.pod_ended(task, pod, cache.steady())
+        cache.cluster_state.health.pod_ended(task, pod, cache.clock(), cache.steady())
     unconfirmed = _is_unconfirmed(task, pod, status)
     if unconfirmed:
         status = task.status

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from vcsched.model.health import REJECTS_PODS
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff
 
 if TYPE_CHECKING:
@@ -17,7 +16,8 @@ if TYPE_CHECKING:
 
 MEMORY_S: Final = 3600.0
 REPEATED: Final = 3
-_BACK_OFF: Final = BackOff(120.0, 3600.0)
+_BACK_OFF: Final = BackOff(300.0, 3600.0)
+_ATTEMPT_S: Final = 60.0
 _MOST_AVOIDED: Final = 16  # nodes for one owner
 
 _DEVICE_ERROR: Final = "UnexpectedAdmissionError"
@@ -28,13 +28,24 @@ Owner = tuple[str, str]
 
 
 class NodeFailures:
-    """`failed` pods since one succeeded, `unfit` of them for lack of resources. The record ends at `expires`."""
+    """`failed` pods since one succeeded, `unfit` of them for lack of resources. The record ends at `expires`.
+    `barred` owners were rejected in two attempts, and spend no further retry on finding out whether the node works."""
 
     def __init__(self) -> None:
         self.failed = 0
         self.unfit = 0
         self.pause = NO_PAUSE
         self.expires = 0.0
+        self.barred: set[Owner] = set()
+        self._first_rejected: dict[Owner, float] = {}  # unix times
+
+    def rejected(self, task: Task, reason: str, now: float, steady: float) -> None:
+        """Count a rejection that points to the node. Those of one attempt count once."""
+        first = self._first_rejected.setdefault(_owner(task), now)
+        if task.created > first or now - first >= _ATTEMPT_S:
+            self.barred.add(_owner(task))
+        if not self.pause.lasts(steady):
+            self.pause = _BACK_OFF.after(self.pause, reason, steady)
 
 
 class PodFailures:
@@ -44,7 +55,7 @@ class PodFailures:
         self.of_node: dict[str, NodeFailures] = {}
         self.of_owner: dict[Owner, dict[str, float]] = {}
 
-    def failed(self, task: Task, pod: Pod, steady: float) -> None:
+    def failed(self, task: Task, pod: Pod, now: float, steady: float) -> None:
         """Count a pod that has failed on its node. `task` still shows its previous version."""
         reason, job, name = pod.status.reason, task.job, pod.spec.node_name
         is_rejected = bool(reason) and task.pod.status.phase != "Running"
@@ -56,12 +67,12 @@ class PodFailures:
             del avoided[next(iter(avoided))]
         record = self.of_node.setdefault(name, NodeFailures())
         record.failed += 1
-        if is_rejected and task.came_unbound and not record.pause.lasts(steady):
+        if is_rejected and task.came_unbound:
             is_unfit = reason.startswith(_OUT_OF)
             record.unfit += is_unfit
             is_broken = reason == _DEVICE_ERROR and _BAD_REQUEST not in pod.status.message
             if is_broken or (is_unfit and record.unfit >= REPEATED):
-                record.pause = _BACK_OFF.after(record.pause, REJECTS_PODS, steady)
+                record.rejected(task, reason, now, steady)
         if record.pause.lasts(steady) or not record.pause.times:  # programs do not prolong the memory of a rejection
             record.expires = max(steady, record.pause.until) + MEMORY_S
 
@@ -78,12 +89,19 @@ class PodFailures:
     def avoided_by(self, task: Task) -> frozenset[str]:
         return frozenset(self.of_owner.get(_owner(task), ()) if self.of_owner else ())
 
+    def barring(self, task: Task, avoided: frozenset[str]) -> frozenset[str]:
+        """Return those of a pod's avoided nodes that it is barred from."""
+        return frozenset([name for name in avoided if self._bars(name, _owner(task))])
+
+    def _bars(self, name: str, owner: Owner) -> bool:
+        return name in self.of_node and owner in self.of_node[name].barred
+
     def expire(self, steady: float) -> None:
         self.of_node = {name: record for name, record in self.of_node.items() if record.expires > steady}
         self.of_owner = {
             owner: left
             for owner, avoided in self.of_owner.items()
-            if (left := {name: until for name, until in avoided.items() if until > steady})
+            if (left := {name: until for name, until in avoided.items() if until > steady or self._bars(name, owner)})
         }
 
 

@@ -14,6 +14,7 @@ from vcsched.kube.keys import DISRUPTION_TARGET
 from vcsched.model.health import HEALTHY, PODS_FAIL, REJECTS_PODS, UNEXPOSED, Exposure, Health
 from vcsched.model.maintenance import MARGIN_S, Window, window_of
 from vcsched.model.outages import outage_of
+from vcsched.model.waiting.words import wait_text
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -36,7 +37,7 @@ class NodeHealth:
         self.starts: list[float] = []
         self.next_change = inf
         self.is_active = False  # whether any pod is kept from any node, or avoids one
-        self._unread: dict[str, None] = {}  # nodes that have changed or are gone
+        self.unread: dict[str, None] = {}  # nodes that have changed or are gone
         self._conditions: dict[str, str] = {}
         self._windows: dict[str, Window] = {}
         self._repairs: dict[str, float] = {}
@@ -47,15 +48,15 @@ class NodeHealth:
 
     def configure(self, policy: HealthPolicy) -> None:
         self.policy = policy
-        self._unread.update(dict.fromkeys(self._state.nodes_by_name))
+        self.unread.update(dict.fromkeys(self._state.nodes_by_name))
 
     def node_changed(self, node: Node, *, is_gone: bool = False) -> None:
         """Note a change of a node. A cordon or a reboot clears its failures, since that is how nodes are repaired."""
-        self._unread[node.name] = None
+        self.unread[node.name] = None
         if node.name in self.failures.of_node and (is_gone or outage_of(node)):
             del self.failures.of_node[node.name]
 
-    def pod_ended(self, task: Task, pod: Pod, steady: float) -> None:
+    def pod_ended(self, task: Task, pod: Pod, now: float, steady: float) -> None:
         """Count a pod's end, unless it was told to end. `task` still shows its previous version."""
         if pod.metadata.deletion_timestamp is not None or not pod.spec.node_name:
             return
@@ -63,7 +64,7 @@ class NodeHealth:
             if self.is_active and self.failures.succeeded(task) and task.node_name in self.marked:
                 self._due = -inf
         elif not any(each.type == DISRUPTION_TARGET and each.status == "True" for each in pod.status.conditions):
-            self.failures.failed(task, pod, steady)
+            self.failures.failed(task, pod, now, steady)
             self._due, self.is_active = -inf, True
 
     # ------------------------------------------------------------------ pods
@@ -73,7 +74,7 @@ class NodeHealth:
         failed_on = self.failures.avoided_by(task)
         if not (avoids_repaired or failed_on or self.starts):
             return UNEXPOSED
-        return Exposure(avoids_repaired, failed_on, self.runs_into(task))
+        return Exposure(avoids_repaired, failed_on, self.failures.barring(task, failed_on), self.runs_into(task))
 
     def avoided_rows(self, exposure: Exposure) -> list[int]:
         """Return the rows of the nodes that rank lower for such pods."""
@@ -91,6 +92,14 @@ class NodeHealth:
             self.next_change = min(self.next_change, self.starts[passed] - needed_s)
         return self.starts[passed - 1] if passed else -inf
 
+    def version(self) -> object:
+        """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
+        return (
+            (tuple(self.starts), self._state.global_version, self._state.lengths.credit_changes)
+            if self.starts
+            else None
+        )
+
     def needed_s(self, task: Task) -> float:
         """Return how long a pod's node must stay up. A nominated pod may spend the margin waiting for its victims."""
         length_s = self._state.lengths.said_s(task)
@@ -101,10 +110,10 @@ class NodeHealth:
     def refresh(self, now: float, steady: float) -> list[tuple[Node, Health]]:
         """Update the nodes before a session, and return those that have changed with their previous health."""
         self._now, self.next_change = now, inf
-        if self._unread:
-            for name in self._unread:
+        if self.unread:
+            for name in self.unread:
                 self._read(name)
-            self._unread = {}
+            self.unread = {}
         if steady < self._due:
             return []
         if steady >= self._expiry:
@@ -116,7 +125,8 @@ class NodeHealth:
         self.starts = sorted({window.start for window in self._windows.values()})
         changed = self._mark(steady)
         self.is_active = bool(self.marked or self.failures.of_owner)
-        self._due = min(self._expiry, steady + self.reopens_in_s(now, steady))
+        waits = [self.reopens_in_s(now, steady), *[start - now for start in self.starts if start > now]]
+        self._due = min(self._expiry, steady + min(waits))
         return changed
 
     def reopens_in_s(self, now: float, steady: float) -> float:
@@ -124,6 +134,17 @@ class NodeHealth:
         waits = [window.end - now for window in self._windows.values()]
         waits += [record.pause.until - steady for record in self.failures.of_node.values()]
         return min([wait for wait in waits if wait > 0], default=inf)
+
+    def fault_of(self, node: Node, steady: float) -> str:
+        """Return how a node with a fault is treated and why, or ""."""
+        health, record = node.health, self.failures.of_node.get(node.name)
+        if not health.is_set_aside:
+            return f"tried last: {health.fault}" if health.fault else ""
+        if record is None or health.fault != REJECTS_PODS:
+            return f"set aside: {health.fault}"
+        return (
+            f"set aside for {wait_text(max(1.0, record.pause.until - steady))}: {health.fault} ({record.pause.cause})"
+        )
 
     def _read(self, name: str) -> None:
         """Read the conditions and the maintenance of a node's object."""
@@ -138,7 +159,7 @@ class NodeHealth:
                 self._repairs[name] = at
             for each in node.obj.status.conditions if bad else ():
                 if bad.get(each.type) == each.status:
-                    self._conditions[name] = f"it has the condition {each.type}={each.status}"
+                    self._conditions[name] = f"the condition {each.type} is {each.status}"
         if repair != self._repairs.get(name):
             self._due = self._expiry = -inf
         elif name in self.marked or name in self._windows or name in self._conditions:
@@ -155,10 +176,9 @@ class NodeHealth:
         names = dict.fromkeys([*self.marked, *faults, *self._repaired, *self._windows])
         changed, self.marked = [], {}
         for node in [nodes[name] for name in names if name in nodes]:
-            name = node.name
-            health = Health(
-                faults.get(name, ""), name in set_aside, self._repaired.get(name, 0), self._windows.get(name)
-            )
+            name, window = node.name, self._windows.get(node.name)
+            has_begun = window is not None and window.start <= self._now
+            health = Health(faults.get(name, ""), name in set_aside, self._repaired.get(name, 0), window, has_begun)
             if health != node.health:
                 changed.append((node, node.health))
                 node.health = health

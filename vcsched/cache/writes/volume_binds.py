@@ -247,6 +247,10 @@ class VolumeBinds:
         node, before, tolerations = held.node, held.node_obj, held.task.form.spec.tolerations
         if self._cluster_state.nodes_by_name.get(node.name) is not node:
             return f'node "{node.name}" was deleted'
+        if node.health.is_set_aside:
+            return f'node "{node.name}" was set aside'
+        if node.health.is_due_by(self._cluster_state.health.runs_into(held.task)):
+            return f'node "{node.name}" is due for maintenance before the pod would end'
         if node.obj is before:
             return ""
         if node.obj.spec.unschedulable and not before.spec.unschedulable and not tolerates_unschedulable(tolerations):

@@ -10,15 +10,15 @@ from vcsched.cli.explain import words
 def lines(answer: dict[str, Any], _: bool = False) -> list[str]:
     """The answer as a person reads it."""
     outage = answer.get("outage", "")
-    against = [outage] if outage == "not ready" else []
+    against = [outage] if outage in ("not ready", "set aside") else []
+    against += [f"maintenance {answer['maintenance']}"] if answer.get("maintenance") else []
     against += ["cordoned"] if answer["cordoned"] else []
     against += [f"taint {taint}" for taint in answer["taints"]]
     against += ["the API server refuses binds to it"] if answer["refusesBinds"] else []
     against += [f"held for {key}" for key in answer["keptFor"]]
-    shown = [
-        answer["node"],
-        words.row("takes", f"not every pod: {' · '.join(against)}" if against else "any pod that fits"),
-    ]
+    takes = "no pod" if outage in ("set aside", "in maintenance") else "not every pod"
+    shown = [answer["node"], words.row("takes", f"{takes}: {' · '.join(against)}" if against else "any pod that fits")]
+    shown += [words.row("" if number else "health", note) for number, note in enumerate(answer.get("health", ()))]
     label = "unused" if outage else "free"
     for number, each in enumerate(answer["resources"]):
         shown.append(words.row("" if number else label, f"{each['resource']} {each['free']} of {each['of']}"))

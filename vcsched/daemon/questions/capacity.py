@@ -11,7 +11,7 @@ from vcsched.daemon.questions.schema import Capacity, NodeGroup
 from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
-from vcsched.model.outages import outage_of
+from vcsched.model.outages import closure_of
 from vcsched.model.rules.selectors import compile_label_selector
 
 if TYPE_CHECKING:
@@ -25,9 +25,12 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     state, by = cache.cluster_state, args.get("by") or ZONE
     rule, shown = compile_label_selector(parse_selector(args.get("selector", ""))), resources_shown(state)
     groups: dict[tuple[str, str], list[Node]] = defaultdict(list)
+    marked: dict[str, list[str]] = {}
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
             groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
+            for mark, detail in node.health.marks().items():
+                marked.setdefault(f"{mark} ({detail})", []).append(node.name)
     alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index
     free = cache.withheld.unused()
 
@@ -38,8 +41,8 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     found = []
     for (gpu_type, domain), nodes in sorted(groups.items()):
         rows = [node.row for node in nodes]
-        usable = [node.row for node in nodes if not outage_of(node)]
+        usable = [node.row for node in nodes if not closure_of(node)]
         idle = int(((free[main, usable] >= alloc[main, usable]) & (alloc[main, usable] > 0)).sum())
         amounts = summed(alloc, rows), summed(used, rows), summed(free, usable), summed(held, usable)
         found.append(NodeGroup(gpu_type, domain, len(rows), len(rows) - len(usable), idle, *amounts))
-    return Capacity(by, shown, found)
+    return Capacity(by, shown, found, marked)

@@ -52,7 +52,7 @@ def with_warnings(ask: Ask, read: Read) -> Ask:
     async def warned(group: AboutPodGroup) -> AboutPodGroup:
         if not group.batch_job or group.state in ENDED:
             return group
-        return replace(group, warnings=await asyncio.to_thread(warnings, group, read))
+        return replace(group, warnings=group.warnings + await asyncio.to_thread(warnings, group, read))
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         answer = await ask(question, args, *more, **named)

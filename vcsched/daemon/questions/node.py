@@ -6,16 +6,19 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.health.lost_devices import losses_of
 from vcsched.cache.sharing.reporting import cards_of
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
+from vcsched.model.health import LAST_DAY
 from vcsched.model.job_names import called
-from vcsched.model.outages import outage_of
+from vcsched.model.outages import closure_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.scheduler import Scheduler
+    from vcsched.model.node import Node
 
 SHOWN = 10
 """So many of its jobs are listed, those with most pods."""
@@ -53,5 +56,18 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
             for kind, name, card, use in cards_of(cache.cluster_state.shared, found)
         ],
         card_problems=cache.cluster_state.shared.flaws(found),
-        outage=outage_of(found),
+        outage=closure_of(found),
+        maintenance=found.health.maintenance.words() if found.health.maintenance is not None else "",
+        health=health_of(cache, found),
     )
+
+
+def health_of(cache: SchedulerCache, found: Node) -> list[str]:
+    """Return what is wrong with a node, or was lately."""
+    state, repaired = cache.cluster_state, found.health.repaired
+    notes = [state.health.fault_of(found, cache.steady()), *losses_of(state, found)]
+    if repaired:
+        notes.append(
+            f"gangs prefer other nodes: it had an outage in the last {'day' if repaired == LAST_DAY else 'week'}"
+        )
+    return [note for note in notes if note]

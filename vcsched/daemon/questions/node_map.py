@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING, Any
 from vcsched.daemon.questions.board import UNITS, resources_shown
 from vcsched.daemon.questions.domains import name_of, network_of
 from vcsched.daemon.questions.names import shown
+from vcsched.daemon.questions.node import health_of
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, GPU_PRODUCT, IMPLICIT_DEVICE_PREFIX, ZONE
 from vcsched.model.amounts import resources
-from vcsched.model.outages import outage_of
+from vcsched.model.outages import closure_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -42,7 +43,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
     found = sorted(domains, key=lambda node: (not domains[node], domains[node], node.name))
     rows, table = [node.row for node in found], state.nodes
     column, cpu, unit = state.space.index[resource], state.space.index[resources.CPU], UNITS.get(resource, 1000.0)
-    outages, free = [outage_of(node) for node in found], cache.withheld.unused()
+    outages, free = [closure_of(node) for node in found], cache.withheld.unused()
     return {
         "resource": resource,
         "resources": offered,
@@ -60,6 +61,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         "pods": [len(node.tasks) for node in found],
         "closed": [bool(outage) for outage in outages],
         "outage": outages,
+        "mark": [", ".join(node.health.marks()) for node in found],
     }
 
 
@@ -82,7 +84,9 @@ def node_detail(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) ->
             }
         )
     amounts = [[name, _whole(name, max(0.0, free.get(name, 0.0))), _whole(name, has[name])] for name in offered]
-    return {"resources": amounts, "pods": pods}
+    window = node.health.maintenance
+    health = health_of(cache, node) + ([] if window is None else [f"maintenance {window.words()}"])
+    return {"resources": amounts, "pods": pods, "health": health}
 
 
 def _whole(resource: str, amount: float) -> float:

@@ -259,7 +259,7 @@ class SharedCard(Answer):
 
 
 class AboutNode(Versioned):
-    """`explain` of a node."""
+    """`explain` of a node. `outage`: why it takes no pods. `maintenance`: when it is down. `health`: its faults."""
 
     node: str
     cordoned: bool
@@ -272,6 +272,8 @@ class AboutNode(Versioned):
     cards: list[SharedCard] = msgspec.field(default_factory=list)
     card_problems: list[str] = msgspec.field(default_factory=list)
     outage: str = ""
+    maintenance: str = ""
+    health: list[str] = []
 
 
 # ------------------------------------------------------------------ who holds what
@@ -398,7 +400,7 @@ class JobList(Versioned):
 
 
 class NodeGroup(Answer):
-    """The nodes of one GPU type in one domain. `down`: cordoned or not ready; nothing on them is free. `idle`: none of
+    """The nodes of one GPU type in one domain. `down`: they take no pods, so nothing on them is free. `idle`: none of
     the first resource is used. `held`: the part of `free` that is withheld for jobs that do not run yet."""
 
     gpu_type: str
@@ -413,11 +415,12 @@ class NodeGroup(Answer):
 
 
 class Capacity(Versioned):
-    """`nodes`: the domains are the values of the label `by`."""
+    """`nodes`: the domains are the values of the label `by`. `marked`: nodes by their fault or maintenance."""
 
     by: str
     resources: list[str]
     groups: list[NodeGroup]
+    marked: dict[str, list[str]] = {}
 
 
 ANSWERS = {

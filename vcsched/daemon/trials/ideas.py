@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
 from vcsched.framework.reporting.needs import needed_tasks
-from vcsched.kube.keys import COMPLETION_INDEX, HOSTNAME, TAINT_UNSCHEDULABLE
+from vcsched.kube.keys import COMPLETION_INDEX, HOSTNAME, MAINTENANCE, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
@@ -252,6 +252,7 @@ def copies_of(node: Node, count: int) -> list[Object]:
     """Return nodes like this one, each with the DaemonSet pods and static pods that a new node would get."""
     copies: list[Object] = []
     meta = node.obj.metadata
+    meta = replace(meta, annotations={key: text for key, text in meta.annotations.items() if key != MAINTENANCE})
     pods = [task.pod for task in node.tasks.values() if is_daemon(task.pod)]
     for number in range(count):
         name = f"{node.name}-more-{number}"

@@ -175,9 +175,9 @@ class Future:
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
 
     def has_stated_ends(self) -> bool:
-        """Return whether any pod is terminating, or has a stated run time or a deadline."""
+        """Return whether a node reopens, or any pod is terminating, or has a stated run time or a deadline."""
         state = self._life.cache.cluster_state
-        return any(
+        return self._reopens() < math.inf or any(
             task.status == RELEASING or state.lengths.said_s(task) or self._deadline(task)
             for task in state.tasks.values()
         )
@@ -191,9 +191,12 @@ class Future:
             elif task.status == PENDING and (deadline := self._deadline(task)) is not None:
                 heapq.heappush(self._ends, (deadline - self._began, task.uid, True))
         yield from self._decide()
-        while self._ends and self._passed <= HORIZON_S:
+        while ((reopens := self._reopens()) < math.inf or self._ends) and self._passed <= HORIZON_S:
             next_tasks: list[Pod] = []
-            if (later := _step_after(self._passed)) < self._ends[0][0]:
+            self._states |= reopens < math.inf
+            if not self._ends:
+                self._passed = reopens
+            elif (later := min(reopens, _step_after(self._passed))) < self._ends[0][0]:
                 self._passed = later
             else:
                 next_tasks = self._end_pods()
@@ -201,6 +204,11 @@ class Future:
             if next_tasks:  # the Job controller takes a second, in which a session sees what has become free
                 life.happen(upserts(next_tasks))
                 yield from self._decide()
+
+    def _reopens(self) -> float:
+        """Return the seconds passed when the next maintenance or back-off of a node ends; infinity if none does."""
+        cache = self._life.cache
+        return self._passed + max(1.0, cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady()))
 
     def _end_pods(self) -> list[Pod]:
         """End the next pods, and return the tasks of arrays that follow them. With fewer than `MANY_PODS`, such tasks

@@ -1,4 +1,4 @@
-"""Which nodes a pod could ever run on, judged by taints, node affinity, node groups and size alone.
+"""Which nodes a pod could ever run on, judged by taints, node affinity, node groups, health and size alone.
 
 The answers are upper bounds: other filters may still refuse a node. They do not depend on which pods run, so they
 hold until a node changes.
@@ -6,6 +6,7 @@ hold until a node changes.
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -48,6 +49,22 @@ def filters_of(configuration: Configuration) -> Filters:
     return Filters(False, False, False)
 
 
+class Pool(NamedTuple):
+    """What the nodes of a pool share. They take only pods that end before the unix time `closes`."""
+
+    taints: tuple[Taint, ...] = ()
+    closes: float = inf
+    is_closed: bool = False
+
+
+class ClosedNodes(NamedTuple):
+    """The rows that would take `slots` pods of a form if they were not set aside or `due` for maintenance."""
+
+    set_aside: IntArray
+    due: IntArray
+    slots: int
+
+
 class FormReach(NamedTuple):
     """Where pods of one form could run. `slots` of them fit the `allowed` nodes when empty. `pools` are the tainted
     pools among those. `is_confined` is set if affinity or node groups exclude an untainted node."""
@@ -56,10 +73,12 @@ class FormReach(NamedTuple):
     pools: tuple[int, ...]
     is_confined: bool
     allowed: BoolArray
+    closed: ClosedNodes | None = None
 
 
 class NodePools:
-    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint.
+    """The nodes at one moment, grouped into pools of equal taints. A cordon counts as a taint, and so do a
+    maintenance and being set aside. `runs_into` is that of a pod's `Exposure`.
 
     `tainted` has the rows of tainted nodes and `pool_of` their pools. `out_of_service[pool]` is set for nodes that are
     cordoned, unhealthy or part of the control plane, as opposed to nodes dedicated to some workload.
@@ -71,39 +90,47 @@ class NodePools:
         self._filters = filters
         n = self._n = cluster_state.nodes.n
         self._alive: BoolArray = cluster_state.nodes.alive[:n].copy()
-        column = cluster_state.attribute(_taints if filters.taints else _cordon)
-        self._taints: list[tuple[Taint, ...]] = [(each or ()) if filters.cordons else () for each in column.values]
+        column = cluster_state.attribute(_pool if filters.taints else _pool_without_taints)
+        pools: list[Pool] = [each or Pool() for each in column.values]
+        self._taints: list[tuple[Taint, ...]] = [each.taints if filters.cordons else () for each in pools]
         self._ids = column.ids[:n].copy()
-        is_tainted = np.array([bool(taints) for taints in self._taints])[self._ids]
+        self._closes: FloatArray = np.array([each.closes for each in pools])[self._ids]
+        self._first_close = float(self._closes.min(initial=inf, where=self._alive))
+        is_tainted = np.array([bool(taints) for taints in self._taints])[self._ids] | (self._closes < inf)
         self._untainted: BoolArray = self._alive & ~is_tainted
         self.tainted: IntArray = np.flatnonzero(self._alive & is_tainted)
         self.pool_of: IntArray = self._ids[self.tainted].astype(np.int64)
         self.out_of_service: BoolArray = np.array([_is_out_of_service(taints) for taints in self._taints])
+        self.out_of_service |= np.array([each.is_closed for each in pools])
         self.in_service: BoolArray = self._alive & ~self.out_of_service[self._ids]
         self._allowed: dict[tuple[tuple[Toleration, ...], NodeRule, Groups | None], BoolArray] = {}
+        self._open: dict[tuple[int, float], BoolArray] = {}  # by the id of a mask in `_allowed`, and `runs_into`
         # An entry goes with the last pod of its form.
-        self._reach: WeakKeyDictionary[Form, dict[Groups | None, FormReach]] = WeakKeyDictionary()
+        self._reach: WeakKeyDictionary[Form, dict[tuple[Groups | None, float], FormReach]] = WeakKeyDictionary()
 
-    def reach(self, form: Form, groups: Groups | None) -> FormReach:
+    def reach(self, form: Form, groups: Groups | None, runs_into: float = -inf) -> FormReach:
         """Return where pods of a form could run within some node groups, or with None in the whole cluster."""
         by_groups = self._reach.get(form)
         if by_groups is None:
             by_groups = self._reach[form] = {}
-        found = by_groups.get(groups)
+        found = by_groups.get((groups, runs_into))
         if found is None:
             if len(self._allowed) > _CACHED:
                 self._allowed.clear()
-            slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n])
+                self._open.clear()
+            slots = self.slots(form, groups, self._cluster_state.nodes.alloc[:, : self._n], runs_into)
             pools = np.unique(self.pool_of[slots[self.tainted] > 0]).tolist() if len(self.tainted) else []
-            allowed = self._allowed_for(form, groups)
+            allowed, closed = self._open_to(form, groups, runs_into), self._closed_to(form, groups, runs_into)
             is_confined = bool((self._untainted & ~allowed).any())
-            found = by_groups[groups] = FormReach(int(slots.sum()), tuple(pools), is_confined, allowed)
+            found = by_groups[groups, runs_into] = FormReach(
+                int(slots.sum()), tuple(pools), is_confined, allowed, closed
+            )
         return found
 
-    def slots(self, form: Form, groups: Groups | None, capacity: FloatArray) -> FloatArray:
+    def slots(self, form: Form, groups: Groups | None, capacity: FloatArray, runs_into: float = -inf) -> FloatArray:
         """Return how many pods of a form each node could take, if the nodes had `capacity` (float64[C, n]) free."""
         slots = slots_in(capacity, [item for item in form.request.items if item[0] != PODS])
-        return np.where(self._allowed_for(form, groups), np.minimum(slots, _MANY), 0.0)
+        return np.where(self._open_to(form, groups, runs_into), np.minimum(slots, _MANY), 0.0)
 
     def selected(self, form: Form, groups: Groups | None) -> BoolArray:
         """Return the nodes that a form's node affinity and some node groups select, whatever their taints are."""
@@ -130,6 +157,23 @@ class NodePools:
         is_down = np.array([_only_outage_excludes(taints, tolerations) for taints in self._taints])
         rows: IntArray = self.tainted[is_down[self.pool_of]]
         return rows if form is None or not len(rows) else rows[self.selected(form, groups)[rows]]
+
+    def _open_to(self, form: Form, groups: Groups | None, runs_into: float) -> BoolArray:
+        allowed = self._allowed_for(form, groups)
+        if runs_into < self._first_close:
+            return allowed
+        if (id(allowed), runs_into) not in self._open:
+            self._open[id(allowed), runs_into] = allowed & (self._closes > runs_into)
+        return self._open[id(allowed), runs_into]
+
+    def _closed_to(self, form: Form, groups: Groups | None, runs_into: float) -> ClosedNodes | None:
+        if runs_into < self._first_close:
+            return None
+        rows = np.flatnonzero(self._allowed_for(form, groups) & (self._closes <= runs_into))
+        slots = np.minimum(slots_in(self._cluster_state.nodes.alloc[:, rows], form.request.items), _MANY)
+        rows = rows[slots > 0]
+        is_due = self._closes[rows] > -inf
+        return ClosedNodes(rows[~is_due], rows[is_due], int(slots.sum())) if len(rows) else None
 
     def _allowed_for(self, form: Form, groups: Groups | None) -> BoolArray:
         tolerations, rule = form.spec.tolerations, rule_of(form)
@@ -160,12 +204,16 @@ def _only_outage_excludes(taints: tuple[Taint, ...], tolerations: tuple[Tolerati
     return untolerated(taints, tolerations) is not None and untolerated(lasting, tolerations) is None
 
 
-def _cordon(node: Node) -> tuple[Taint, ...]:
-    return (UNSCHEDULABLE,) if node.obj.spec.unschedulable else ()
+def _pool_without_taints(node: Node) -> Pool:
+    health, cordon = node.health, (UNSCHEDULABLE,) if node.obj.spec.unschedulable else ()
+    closes = -inf if health.is_set_aside else inf if health.maintenance is None else health.maintenance.start
+    return Pool(cordon, closes, health.is_set_aside or health.is_in_maintenance)
 
 
-def _taints(node: Node) -> tuple[Taint, ...]:
-    return (*_cordon(node), *[taint for taint in node.obj.spec.taints if taint.effect in (NO_SCHEDULE, NO_EXECUTE)])
+def _pool(node: Node) -> Pool:
+    pool = _pool_without_taints(node)
+    taints = [taint for taint in node.obj.spec.taints if taint.effect in (NO_SCHEDULE, NO_EXECUTE)]
+    return Pool((*pool.taints, *taints), pool.closes, pool.is_closed) if taints else pool
 
 
 def _name(node: Node) -> str:

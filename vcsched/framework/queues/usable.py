@@ -42,6 +42,7 @@ class Demand(NamedTuple):
     row: int
     form: Form
     can_be_met: bool
+    runs_into: float = -math.inf  # as in `Exposure`; only for demand that can be met
 
 
 class Usable:
@@ -65,7 +66,7 @@ class Usable:
         self.shared_groups: tuple[FloatArray, BoolArray] = _NO_GROUPS
         self._pools: NodePools | None = None
         self._nodes_version: tuple[int, ...] = ()
-        self._version: tuple[int, ...] = ()
+        self._version: tuple[object, ...] = ()
         self._touched: dict[str, Job] | None = None  # `ClusterState.touched` of the last refresh
         self._of_job: dict[str, dict[Demand, int]] = {}  # without pods that may run on just the untainted nodes
         self._pods: dict[Demand, int] = {}  # the sum of `_of_job`
@@ -92,7 +93,7 @@ class Usable:
             self.in_service = state.total("alloc")
             return
         pools = self.pools()
-        version = (*self._nodes_version, state.global_version, state.queue_table.n)
+        version = (*self._nodes_version, state.global_version, state.queue_table.n, state.health.version())
         if is_next and version == self._version:
             for key in state.departed:
                 self._replace(key, {})
@@ -169,7 +170,11 @@ class Usable:
     def could_start(self, job: Job, now_s: float) -> bool:
         """Return whether the nodes could take a job's minimum if only the pods of DaemonSets ran on them."""
         pools, capacity, free = self.pools(), self.beside_daemons(now_s), _by_form(job)[0]
-        fitting = sum(min(pods, int(pools.slots(form, None, capacity).sum())) for form, pods in free.items())
+        ends = self._runs_into(job)
+        fitting = sum(
+            min(pods, int(pools.slots(form, None, capacity, ends.get(form, -math.inf)).sum()))
+            for form, pods in free.items()
+        )
         return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
 
     # ------------------------------------------------------------------ demand
@@ -196,21 +201,27 @@ class Usable:
         if queue is None or not job.pending:
             return {}
         free, held = _by_form(job)
-        fitting, groups = 0, self._groups.get(queue.row)
+        fitting, groups, ends = 0, self._groups.get(queue.row), self._runs_into(job)
         for form, pods in free.items():
-            fitting += min(pods, pools.reach(form, groups).slots)
+            fitting += min(pods, pools.reach(form, groups, ends.get(form, -math.inf)).slots)
         to_come = job.min_available - readiness.valid(job.counts)
         if to_come < 0 or job.key in self._cluster_state.passed_over:
             to_come = 0
         can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self._is_held_back(job)
         found = {Demand(queue.row, form, False): pods for form, pods in held.items()}
         for form, pods in free.items():
-            reach = pools.reach(form, groups)
+            runs_into = ends.get(form, -math.inf)
+            reach = pools.reach(form, groups, runs_into)
             can_be_met = can_start and reach.slots > 0
             if not can_be_met or reach.pools or reach.is_confined:
-                demand = Demand(queue.row, form, can_be_met)
+                demand = Demand(queue.row, form, can_be_met, runs_into if can_be_met else -math.inf)
                 found[demand] = found.get(demand, 0) + pods
         return found
+
+    def _runs_into(self, job: Job) -> dict[Form, float]:
+        """Return the maintenance that the pending pods of each form run into. It is empty if none is planned."""
+        health = self._cluster_state.health
+        return {task.form: health.runs_into(task) for task in job.pending.values()} if health.starts else {}
 
     def _is_held_back(self, job: Job) -> bool:
         """Return whether a job's queue is closed to it, or has a capability below the minimum that the job needs."""
@@ -245,7 +256,7 @@ class Usable:
         self._for_pool, self._for_any_pool = np.zeros((width, len(pools.out_of_service))), np.zeros(width)
         asked: dict[tuple[int, tuple[int, ...]], float] = {}  # by resource and the pools that the pods may use
         for demand, pods in self._pods.items():
-            reach = pools.reach(demand.form, self._groups.get(demand.row))
+            reach = pools.reach(demand.form, self._groups.get(demand.row), demand.runs_into)
             met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
             if met < pods:
                 self._unmet_rows.add(demand.row)

@@ -34,6 +34,8 @@ def misfit(supply: Supply, demand: JobDemand) -> Why | None:
     if missing := [name for name, amount in demand.needs.amounts.items() if amount and not usage.total(name)]:
         return messages.NOT_OFFERED(resources=", ".join(missing))
     for kind in demand.kinds:
+        if not kind.reach.slots and kind.reach.closed is not None:
+            continue  # `too_few_nodes` says so
         if not kind.reach.slots:
             return _unreachable(supply, demand.job, kind.task)
         if kind.is_narrowed and not _capacity(supply, kind):

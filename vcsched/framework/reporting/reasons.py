@@ -18,6 +18,7 @@ from vcsched.cache.volumes.reporting import about_claims, about_their_nodes
 from vcsched.framework.queues.capabilities import Capabilities
 from vcsched.framework.reporting import preconditions, progress
 from vcsched.framework.reporting.capability import over_capability, would_get_a_raise
+from vcsched.framework.reporting.closed_nodes import closed_nodes, would_suffice
 from vcsched.framework.reporting.domains import is_confined, recounted
 from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.findings import Findings
@@ -44,6 +45,7 @@ if TYPE_CHECKING:
 OF_RESOURCES: Final = (codes.LIMIT, codes.SHARE, codes.QUOTA, codes.NO_ROOM, codes.TOPOLOGY, codes.HELD)
 """The codes of the refusals that are judged again."""
 
+_OF_NODES: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
 _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 
@@ -100,11 +102,13 @@ class Diagnoser:
         if lasting := self._flaw_of_pods(job, task, fit) or finding.misfit:
             found = Diagnosis([lasting, *limits])
         elif lasting := finding.too_few_nodes:
-            found = Diagnosis([*limits, lasting])
+            found = Diagnosis([*limits, messages.NEEDS_CLOSED_NODES() if would_suffice(demand) else lasting])
         else:
             short = finding.shortage
             found = Diagnosis(self._passing_causes(demand, limits, short, fit))
         self._add_context(found, demand, task)
+        if any(cause.stage in _OF_NODES for cause in found.causes):
+            found.notes += closed_nodes(self._state, demand)
         if short is not None and not (is_brief or limits):
             found.notes += self._whereabouts(demand, str(short.facts["resource"]))
         if job.deferral is not None and job.deferral.holds(self._cache.clock()):

@@ -103,7 +103,8 @@ class Supply:
         kinds: dict[tuple[UsableNodes, Request], PodKind] = {}
         for task in needed_tasks(job):
             if task.form not in by_form:
-                reach, fit = pools.reach(task.form, self.usable.groups_of(job)), fits.get(task.form)
+                reach = pools.reach(task.form, self.usable.groups_of(job), self.state.health.runs_into(task))
+                fit = fits.get(task.form)
                 nodes = self._nodes(reach.allowed, None if task.volume_claims and len(job.pending) > 1 else fit)
                 by_form[task.form] = kinds.setdefault((nodes, task.request), PodKind(task, reach, nodes, fit))
             by_form[task.form].count += 1

@@ -47,6 +47,11 @@ UNMET: Final[str] = _code("unmet need", "Create or correct what the pod refers t
 UNFIT: Final[str] = _code(
     "does not fit", "Check the pods' requests, selectors, tolerations, affinity and volumes.", nodes_help=True
 )
+UNAVAILABLE: Final[str] = _code(
+    "nodes unavailable",
+    "Nodes are set aside or due for maintenance. Wait, or state a run time that ends before the maintenance.",
+    nodes_help=True,
+)
 QUOTA: Final[str] = _code(
     "quota",
     "Wait for jobs of the namespace to end, or raise its ResourceQuota. Without the plugin `resourcequota`, "

@@ -11,8 +11,6 @@ from typing import Any, NamedTuple
 from vcsched.columns.table import BoolArray
 from vcsched.model.waiting.notes import Why
 
-SET_ASIDE = "node(s) were set aside"
-DUE_FOR_MAINTENANCE = "node(s) had maintenance planned before the pod would end"
 INSUFFICIENT = "Insufficient "
 """Begins the reason of a node that has too little of the resource named after it."""
 

@@ -70,6 +70,11 @@ NO_MATCH: Final = Message(codes.UNFIT, "no node matches its {rule}")
 NO_NODE_GROUP: Final = Message(codes.UNFIT, "no node that could run it is in a node group of queue {queue}")
 TAINTED: Final = Message(codes.UNFIT, "the nodes that could run it have the taint {taint}, which it does not tolerate")
 OUT_OF_SERVICE: Final = Message(codes.UNFIT, "the nodes that could run it are cordoned or not ready")
+NEEDS_CLOSED_NODES: Final = Message(
+    codes.UNAVAILABLE,
+    "it needs nodes that are unavailable to it",
+    "it needs nodes that are set aside or due for maintenance",
+)
 TOO_LARGE: Final = Message(
     codes.UNFIT, "pod {pod} asks {resource} {needs}; the largest node{usable} has {most}: it can never start as it is"
 )
@@ -233,6 +238,14 @@ WITH_LATER_PODS: Final = Message("", "with {pods} that its operator creates late
 CLAIMS: Final = Message("", "{claims}{nodes}", "{claims}")
 EXCLUDED: Final = Message("", "other nodes are ruled out: {reasons}")
 NODES_DOWN: Final = Message("", "{nodes} {verb} cordoned or not ready", "")
+NODES_SET_ASIDE: Final = Message("", "{nodes} set aside: {fault}", "")
+IN_MAINTENANCE: Final = Message("", "{nodes} in maintenance {times}", "a maintenance is in progress")
+_DUE: Final = "{nodes} due for maintenance {times}"
+_DUE_BRIEF: Final = "it is not known to end before a planned maintenance"
+MAINTENANCE_TOO_SOON: Final = Message("", _DUE + ", before it would end", _DUE_BRIEF)
+MAINTENANCE_NO_END: Final = Message(
+    "", _DUE + ", and its run time is unknown: set `submit --time` or the pods' activeDeadlineSeconds", _DUE_BRIEF
+)
 BORROWED: Final = Message("", "queue {queue} is below its share, which others have borrowed: {borrowers}", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")

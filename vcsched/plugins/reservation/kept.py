@@ -89,7 +89,7 @@ class ActiveReservation:
             self.spare.append(spare)
             for column, amount in part.amounts.items():
                 spare[column] -= amount
-            basis.append(node.obj)
+            basis += [node.obj, node.health.is_set_aside]
             basis += [task.uid for task in node.tasks.values() if never_ends(task)]
             for task in self.leaving_from(node, ssn.now):
                 own = task.job is not None and task.job.queue is self.job.queue

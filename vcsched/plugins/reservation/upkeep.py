@@ -326,16 +326,26 @@ class Upkeep:
             if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
                 return None
             taken = budget.closed_to(ssn, self._table, job) if avoids_reserved else set()
-            if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
-                return plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among)
-            if among is not None:
-                return make_plan(ssn, tasks, taken, self._outlook(job), among)
-            return self._plan_anywhere(job, tasks, taken)
+            plan = self._plan_without(job, tasks, taken, among)
+            while plan is not None and (late := _too_late(ssn, plan)):
+                taken = {*taken, *late}
+                plan = self._plan_without(job, tasks, taken, among)
+            return plan
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
         finally:
             self.is_planning = False
         return None
+
+    def _plan_without(
+        self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None
+    ) -> Plan | None:
+        ssn = self._ssn
+        if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
+            return plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among)
+        if among is not None:
+            return make_plan(ssn, tasks, taken, self._outlook(job), among)
+        return self._plan_anywhere(job, tasks, taken)
 
     def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
         """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
@@ -381,6 +391,16 @@ class Upkeep:
             return ends
         of_others = dict(zip(others, ends, strict=True))
         return [of_others[task] if task in of_others else guests.end_of(task) for task in tasks]
+
+
+def _too_late(ssn: Session, plan: Plan) -> list[str]:
+    """If a plan's pods would run into a maintenance, return all nodes that go down before they would end."""
+    health = ssn.cluster_state.health
+    for name, part in plan.parts.items() if health.starts else ():
+        end = plan.at + max([health.needed_s(task) for task in part.tasks])
+        if ssn.nodes[name].health.is_due_by(end):
+            return [other for other, node in health.marked.items() if node.health.is_due_by(end)]
+    return []
 
 
 def _lacking(ssn: Session, plan: Plan) -> float:

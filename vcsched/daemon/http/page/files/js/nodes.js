@@ -54,7 +54,8 @@ export async function nodes({ path, query }) {
           ${held ? html`<span><i class="glass withheld"></i>held for waiting jobs</span>` : ""}
           <span><i class="glass"></i>in use</span>
           <span><i class="glass none"></i>has no ${all.resource === "memory" ? "memory" : title(all.resource)}</span>
-          <span><i class="glass closed"></i>cordoned or not ready</span>
+          <span><i class="glass closed"></i>out of service</span>
+          ${open.some((row) => all.mark?.[row]) ? html`<span><i class="glass marked"></i>tried last, or maintenance due</span>` : ""}
           ${isNamed ? "" : html`<span>Choose a domain or search to see names.</span>`}
         </p>
         ${[...domains].map(
@@ -85,7 +86,7 @@ export async function nodes({ path, query }) {
             </tr>`;
           })}
         </table>
-        ${open.length < rows.length ? html`<p class="soft">${count(rows.length - open.length, "node")} cordoned or not ready.</p>` : ""}
+        ${open.length < rows.length ? html`<p class="soft">${count(rows.length - open.length, "node")} out of service.</p>` : ""}
       </aside>
     </div>
   `;
@@ -108,16 +109,19 @@ function cell(all, row, isChosen, isNamed, query) {
   const state = all.closed[row] ? "closed" : has ? "" : "none";
   const held = all.held[row] ? `, ${number(all.held[row])} held` : "";
   const percent = (part) => (has ? Math.round((100 * part) / has) : 0);
-  const said = { closed: all.outage[row], none: "none" }[state] ?? `${number(free)} of ${number(has)} free${held}`;
+  const mark = all.closed[row] ? "" : all.mark?.[row];
+  const use = { closed: all.outage[row], none: "none" }[state] ?? `${number(free)} of ${number(has)} free${held}`;
+  const said = mark ? `${use}, ${mark}` : use;
   return html`<a href="#/nodes/${name}${tail(query)}" aria-current=${isChosen} title="${name}: ${said}" aria-label=${isNamed ? nothing : `${name}: ${said}`}>
-    <i class="glass ${state}" .style=${`--free:${percent(free - all.held[row])}%;--unused:${percent(free)}%`}></i>
+    <i class="glass ${state} ${mark ? "marked" : ""}" .style=${`--free:${percent(free - all.held[row])}%;--unused:${percent(free)}%`}></i>
     ${isNamed ? html`<span>${name}</span> <small>${said}</small>` : ""}
   </a>`;
 }
 
-const about = (all, row, { resources, pods }) => html`
+const about = (all, row, { resources, pods, health = [] }) => html`
   <h2>${all.name[row]}</h2>
   <p class="soft">${[all.domain[row], all.kind[row], all.outage[row]].filter(Boolean).join(" · ")}</p>
+  ${health.map((note) => html`<p class="over">${note}</p>`)}
   <table>
     ${resources.map(([name, free, has]) => html`<tr><td>${title(name)}</td><td><b>${number(free)}</b> of ${number(has)} ${all.closed[row] ? "unused" : "free"}</td></tr>`)}
   </table>

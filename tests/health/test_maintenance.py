@@ -1,0 +1,175 @@
+"""Nodes that go down at an announced time take only the jobs that are known to end before it."""
+
+import pytest
+import yaml
+
+from tests.health.worlds import DAY, EVICTING, GPU, HOUR, WHOLE, Cluster
+from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.plan import plan
+from vcsched.daemon.trials.when import when
+from vcsched.kube import keys
+from vcsched.simulator.world import World
+
+DUE = "node n-0 is due for maintenance from 2027-01-15 10:00 to 11:00 UTC"
+
+
+def lasting(hours: float) -> dict:
+    return WHOLE | {"spec": {"activeDeadlineSeconds": int(hours * HOUR)}}
+
+
+def due(nodes: int, actions: str = "") -> Cluster:
+    """Return a cluster whose node n-0 goes down in two hours, for one."""
+    world = Cluster(nodes, actions)
+    world.priority_class("high", 100)
+    world.maintain("n-0", in_s=2 * HOUR, for_s=HOUR)
+    return world
+
+
+@pytest.mark.parametrize("short", [lasting(1), WHOLE | {"annotations": {keys.RUNNING_ESTIMATE: "1h"}}])
+def test_only_a_job_that_ends_in_time_gets_the_node(short):
+    world = due(2)
+    world.restart()
+
+    assert world.start("first", **WHOLE) == {"n-1"}
+    assert not world.start("unknown", **WHOLE)
+    assert not world.start("long", **lasting(2))
+    full = "no GPU is free on the only node that it can use; this pod needs 8"
+    assert world.why("long") == f"{full}; {DUE}, before it would end"
+    assert world.why("unknown").startswith(f"{full}; {DUE}, and its run time is unknown")
+    assert world.start("short", **short) == {"n-0"}
+
+
+@pytest.mark.parametrize("nodes", [1, 2])
+def test_a_job_without_pods_is_admitted_for_the_node_while_long_jobs_wait(nodes):
+    world = due(nodes)
+    for name in "abc":
+        world.start(name, **WHOLE)
+
+    world.start("short", pods=0, min_member=1, min_resources={"cpu": 1, GPU: 8})
+
+    assert world.job("short").phase == "Inqueue"
+    assert world.retry("short", "short-0", **lasting(1)) == {"n-0"}
+
+
+def test_a_job_that_has_waited_too_long_starts_after_the_maintenance():
+    world = due(1)
+    world.start("first", **lasting(1.5))
+    world.start("late", **lasting(1))
+    assert "maintenance" not in world.why("late")
+
+    world.after(1.4 * HOUR)
+    world.end("first-0", "Succeeded")
+    world.after(1)
+    assert world.why("late") == f"it needs nodes that are unavailable to it; {DUE}, before it would end"
+    assert "maintenance due (from 2027-01-15 10:00 to 11:00 UTC): n-0" in world.listed()
+    world.after(HOUR)
+    assert "node n-0 is in maintenance" in world.why("late")
+    assert "no pod: maintenance from" in world.explained("n-0")
+    assert world.ask(capacity)["groups"][0]["down"] == 1
+    world.after(HOUR)
+    assert world.nodes_of("late") == {"n-0"}
+
+
+def test_a_maintenance_without_an_end_lasts_until_it_is_cleared():
+    world = Cluster(1)
+    world.maintain("n-0", in_s=0)
+    world.start("train", **lasting(1))
+    world.after(30 * DAY)
+    estimate = world.simulate(when, key="default/train")
+    assert (estimate["seconds"], estimate["why"]["stage"]) == (None, "nodes unavailable")
+
+    world.annotate("n-0", {})
+    world.after(1)
+
+    assert world.nodes_of("train") == {"n-0"}
+
+
+def test_each_node_has_its_own_time():
+    world = due(2)
+    world.maintain("n-1", in_s=DAY)
+
+    assert not world.start("long", **lasting(30))
+    assert world.start("medium", **lasting(5)) == {"n-1"}
+
+
+def test_when_and_jobs_give_the_end_of_the_maintenance():
+    world = due(2)
+    world.start("train", pods=2, **lasting(5))
+
+    assert world.simulate(when, key="default/train")["seconds"] == 3 * HOUR
+    assert world.simulate(listing, start=True)["jobs"][0]["startsInSeconds"] == 3 * HOUR
+
+
+@pytest.mark.parametrize(("hours", "starts"), [(1, True), (5, False)])
+def test_plan_knows_of_it(hours, starts):
+    world = due(1)
+    world.session()
+
+    (planned,) = world.simulate(plan, manifest=yaml.safe_dump(World().pod("train", **lasting(hours))))
+
+    assert (planned["starts"], DUE in str(planned)) == (starts, not starts)
+
+
+@pytest.mark.parametrize("actions", [EVICTING, "enqueue, allocate, gangpreempt"])
+def test_only_a_job_that_ends_in_time_evicts_there(actions):
+    world = due(1, actions)
+    world.running("low", on="n-0", **WHOLE)
+
+    world.start("long", priority_class="high", min_resources=None, **lasting(5))
+    assert not world.evicted()
+    world.start("short", priority_class="high", min_resources=None, **lasting(1))
+    assert world.evicted() == ["default/low-0"]
+
+
+@pytest.mark.parametrize("is_announced_later", [False, True])
+def test_a_gang_reserves_no_node_that_it_would_get_too_late(is_announced_later):
+    world = Cluster(3) if is_announced_later else due(3)
+    for name, hours in (("a", 1.5), ("b", 1.5), ("c", 1.8)):
+        world.start(name, **lasting(hours))
+    world.confirm()
+    world.start("gang", pods=2, **lasting(1))
+    world.after(600)
+    world.after(60)
+    if is_announced_later:
+        assert set(world.job("gang").reserved.nodes) == {"n-0", "n-1"}
+        world.maintain("n-0", in_s=2 * HOUR)
+        world.after(1)
+
+    assert set(world.job("gang").reserved.nodes) == {"n-1", "n-2"}
+    world.now += 1.5 * HOUR
+    for name in "abc":
+        world.end(f"{name}-0", "Succeeded")
+        world.start(f"after-{name}", **WHOLE)
+    assert world.nodes_of("gang") == {"n-1", "n-2"}
+
+
+@pytest.mark.parametrize(("hours", "bound"), [(5, (2, 2)), (1, (4, 4))])
+def test_queues_share_the_nodes_that_their_jobs_can_use(hours, bound):
+    world = Cluster(8)
+    world.maintain("n-0", "n-1", "n-2", "n-3", in_s=2 * HOUR)
+    for name, length in (("long", 5), ("other", hours)):
+        world.queue(name)
+        world.gang(name, queue=name, pods=8, min_member=1, **lasting(length))
+
+    world.after(0)
+
+    assert (world.bound("long"), world.bound("other")) == bound
+
+
+def test_a_short_job_leaves_the_other_nodes_to_long_ones():
+    world = Cluster(2)
+    world.maintain("n-1", in_s=2 * HOUR)
+
+    assert world.start("short", **lasting(1)) == {"n-1"}
+
+
+@pytest.mark.parametrize(
+    "text", ["", "soon", "2027-01-15T10:00", "2027-01-16T10:00Z/2027-01-15T10:00Z", "0001-01-01T00:00+10:00"]
+)
+def test_an_unreadable_time_is_reported_and_ignored(text):
+    world = Cluster(1)
+    world.annotate("n-0", {keys.MAINTENANCE: text})
+
+    assert world.start("train", **WHOLE)
+    assert "is ignored; it must be a time such as" in world.events(keys.REASON_INVALID)[0].message

@@ -180,3 +180,15 @@ def test_a_broken_gang_within_its_share_reclaims_a_node_without_patience(cluster
     assert cluster.starts(gang, 2 * MINUTE), cluster.why(gang)
     assert len(cluster.evicted) == 1
     assert cluster.evicted[0] in borrowers
+
+
+def test_no_gang_is_released_for_another_whose_pod_is_stuck_on_a_dead_node(cluster_of):
+    cluster = cluster_of("shipped", h100=4, period_s=30)
+    drained, stuck = (running_gang(cluster, name, size=2) for name in ("drained", "stuck"))
+    cluster.nodes.drain(drained.pods[0].node)
+    cluster.run(MINUTE)
+
+    cluster.nodes.fail(stuck.pods[0].node)
+
+    assert cluster.starts(drained, 10 * MINUTE)
+    assert cluster.evicted == [stuck]

@@ -68,7 +68,7 @@ class ReleaseSearch:
 
     def _for_broken(self, gang: Job) -> Release | None:
         """Move a gang, or else complete it on the nodes of the others, or else do both."""
-        if self._ssn.cache.stranded.running(gang) or not self._may_start(gang):
+        if not self._may_start(gang):
             return None
         others = [other for other in self._survivors if other is not gang]
         for gangs in [[gang], others, [gang, *others]] if others else [[gang]]:
@@ -109,6 +109,8 @@ class ReleaseSearch:
 
     def _may_start(self, job: Job) -> bool:
         ssn, layout = self._ssn, self._ssn.topology.request(job)
+        if job in ssn.cache.successors.expected or ssn.cache.stranded.running(job):
+            return False  # a pod on a dead node may never be replaced
         if job.pause.lasts(ssn.steady) or ssn.topology.is_searched_as_in_volcano(job):
             return False
         return (layout is None or not layout.flaw) and ssn.valid(job)

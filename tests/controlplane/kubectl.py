@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import time
 from pathlib import Path
 
 from tests.controlplane import build
@@ -23,4 +24,12 @@ def install(admin: Path) -> None:
     """Apply `deploy/` and wait until the CRDs are served."""
     kubectl(admin, "apply", "-k", str(DEPLOY / "first"))
     kubectl(admin, "apply", "-k", str(DEPLOY))
-    kubectl(admin, "wait", "--for=condition=Established", "crd", "--all", "--timeout=120s")
+    wait_for_crds(admin)
+
+
+def wait_for_crds(admin: Path) -> None:
+    """Wait until all CRDs are served. kubectl fails on one that has no conditions yet."""
+    words = "wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"
+    while "accessor error" in (done := kubectl(admin, *words, ok=False)).stderr:
+        time.sleep(0.1)
+    assert done.returncode == 0, done.stderr

@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from tests.controlplane.kubectl import kubectl
+from tests.controlplane.kubectl import wait_for_crds
 from tests.controlplane.launch import ControlPlane, ports_of, reserve_ports
 from tests.e2e.api import Obj
 from tests.e2e.controllers.process import wait
@@ -164,7 +164,7 @@ def operators(plane: ControlPlane, settings: Mapping[str, Obj]) -> Iterator[dict
         running = [stack.enter_context(closing(Operator(name, plane, own, proxy))) for name, own in settings.items()]
         for operator in running:
             operator.install()
-        kubectl(plane.admin, "wait", "--for=condition=Established", "crd", "--all", "--timeout=120s")
+        wait_for_crds(plane.admin)
         for operator in running:
             operator.start()
         for operator in running:

@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from tests.controlplane.kubectl import kubectl
+from tests.controlplane.kubectl import wait_for_crds
 from tests.operators import manifests as m
 from tests.workloads.operators import EXAMPLES, operate
 
@@ -26,7 +26,7 @@ def serve_kind_of(obj, plane):
     crd = m.manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural}.{group}", **spec)
     crd = m.with_metadata(crd, annotations={"api-approved.kubernetes.io": "unapproved"})  # for a group in k8s.io
     plane.request("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd)
-    kubectl(plane.admin, "wait", "--for=condition=Established", f"crd/{plural}.{group}")
+    wait_for_crds(plane.admin)
 
 
 @pytest.mark.parametrize("name", sorted({file.stem for file in EXAMPLES.iterdir()} - set(STAND_INS)))

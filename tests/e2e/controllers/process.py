@@ -5,7 +5,7 @@ import sys
 import time
 import urllib.request
 
-from tests.controlplane.kubectl import DEPLOY, kubectl
+from tests.controlplane.kubectl import DEPLOY, kubectl, wait_for_crds
 from tests.controlplane.launch import ports_of, reserve_ports
 from vcsched.cli import shipped
 
@@ -17,7 +17,7 @@ def install(plane):
     """Apply the CRDs and the controllers' role; returns a kubeconfig of their account."""
     kubectl(plane.admin, "apply", "-k", str(DEPLOY / "first"))
     kubectl(plane.admin, "apply", "-k", str(DEPLOY / "controllers"))
-    kubectl(plane.admin, "wait", "--for=condition=Established", "crd", "--all", "--timeout=120s")
+    wait_for_crds(plane.admin)
     return plane.service_account_kubeconfig("volcano-system", ACCOUNT)
 
 

@@ -126,9 +126,43 @@ def test_the_back_off_doubles_and_a_job_spends_only_two_attempts_on_the_node():
 
     world.after(600)
     assert (world.nodes_of("other"), world.nodes_of("train")) == ({"n-0"}, set())
+    world.run("other-0")
     assert "rejected the pods of this job twice" in world.why("train")
     world.after(HOUR)
     assert world.nodes_of("train") == {"n-0"}
+
+
+def test_each_trial_of_a_broken_node_costs_a_backlog_one_job_and_a_repaired_node_fills_up():
+    world = rejecting(1, actions=EVICTING)
+    for number in range(40):
+        world.gang(f"job-{number}", **ONE)
+    tasks, rejected = world.cache.cluster_state.nodes_by_name["n-0"].tasks, []
+    for minute in range(5, 40, 5):
+        world.after(300)
+        for task in list(tasks.values()):
+            rejected.append(minute)
+            world.end(task.name, reason=REJECTED)
+    assert rejected == [5, 15, 35]
+
+    world.after(2400)
+    for _ in range(8):
+        for task in list(tasks.values()):
+            world.run(task.name)
+        world.after(1)
+    assert len(tasks) == 8
+
+
+def test_the_job_that_tries_a_node_is_not_evicted_for_one_that_fits_beside_it():
+    world = rejecting(1, actions=EVICTING)
+    world.priority_class("high", 100)
+    world.after(300)
+    assert world.start("low", **ONE)
+
+    assert not world.start("urgent", priority_class="high", **ONE)
+    assert "take one job at a time" in world.why("urgent")
+    world.run("low-0")
+    world.after(1)
+    assert (world.nodes_of("urgent"), world.evicted()) == ({"n-0"}, [])
 
 
 def test_a_cordon_clears_the_back_off():

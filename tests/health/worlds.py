@@ -61,12 +61,16 @@ class Cluster(SessionWorld):
     def nodes_of(self, gang: str) -> set[str]:
         return {task.node.name for task in self.job(gang).tasks.values() if task.node is not None}
 
+    def run(self, name: str) -> None:
+        pod = self.get("Pod", name)
+        start_pod(pod, pod["spec"]["nodeName"], self.now)
+        self.upsert([pod])
+
     def end(self, name: str, phase: str = "Failed", **status) -> None:
         """End a bound pod. With a `reason` its kubelet rejects it; otherwise it runs first."""
         pod = self.get("Pod", name)
         if "reason" not in status:
-            start_pod(pod, pod["spec"]["nodeName"], self.now)
-            self.upsert([pod])
+            self.run(name)
         pod["status"] |= {"phase": phase, **status}
         self.upsert([pod])
 

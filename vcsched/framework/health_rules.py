@@ -5,15 +5,20 @@ from __future__ import annotations
 from math import inf
 from typing import TYPE_CHECKING, Any, Final
 
+import numpy as np
+
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
-from vcsched.model.health import LAST_DAY, LAST_WEEK, Health
+from vcsched.model.health import LAST_DAY, LAST_WEEK, REJECTS_PODS, Health
+from vcsched.model.status import PIPELINED
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
+    from vcsched.kube.objects import Pod
 
 SET_ASIDE: Final = "node(s) were set aside"
 DUE_FOR_MAINTENANCE: Final = "node(s) had maintenance planned before the pod would end"
 BARRED: Final = "node(s) had rejected the pods of this job twice"
+ON_TRIAL: Final = "node(s) had rejected pods lately and take one job at a time"
 
 # A fault outweighs all scores but that of a NodeShard. A repair outweighs image locality, but not the 200 points of a
 # preferred affinity.
@@ -32,14 +37,21 @@ class HealthRules(Plugin):
     name = "node-health"
 
     def open(self, ssn: Session) -> None:
-        self._repair_weight = ssn.cluster_state.health.policy.repair_weight
+        health = ssn.cluster_state.health
+        self._repair_weight = health.policy.repair_weight
+        self._on_trial = [node for node in health.marked.values() if _is_on_trial(node.health)]
         ssn.predicate.add(self, vector=self.refuse, reads="node")
+        if self._on_trial:
+            ssn.predicate.add(self, vector=self.refuse_second_job, reads="job")
         ssn.node_order.add(self, vector=self.score, reads="node")
 
     def close(self, ssn: Session) -> None:
-        """Have jobs tried again when a maintenance comes too near for one, or an estimate counts again."""
+        """Have jobs tried again when a maintenance ends or comes too near for one, or an estimate counts again."""
         health = ssn.cluster_state.health
-        if health.starts and (at := min(health.next_change, ssn.cluster.lengths.next_credit_at() or inf)) < inf:
+        if not health.starts:
+            return
+        reopens = ssn.now + health.reopens_in_s(ssn.now, ssn.steady)
+        if (at := min(reopens, health.next_change, ssn.cluster.lengths.next_credit_at() or inf)) < inf:
             ssn.wake_at(at)
 
     @shared_by(_nothing)
@@ -50,6 +62,15 @@ class HealthRules(Plugin):
         if barred := ask.shape.exposure.barred_from:
             is_faulty = health.where(lambda each: each and each.fault)  # a blocked job still has its old shape
             verdict.fail(is_faulty & nodes.attribute(_name).where(barred.__contains__), BARRED, UNRESOLVABLE)
+
+    def refuse_second_job(self, ask: Ask, nodes: Nodes, verdict: Verdict) -> None:
+        """Refuse a node that has rejected pods while another job awaits its kubelet's answer, so that a node which is
+        still broken fails one job. Terminating pods count too, because an eviction must not seem to help."""
+        is_busy = np.zeros(nodes.table.n, dtype=np.bool_)
+        for node in self._on_trial:
+            others = [task for task in node.tasks.values() if task.job is not None and task.job is not ask.job]
+            is_busy[node.row] = any(task.status != PIPELINED and not _is_admitted(task.pod) for task in others)
+        verdict.fail(is_busy[nodes.rows], ON_TRIAL)
 
     @shared_by(_nothing)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
@@ -65,6 +86,14 @@ class HealthRules(Plugin):
         if exposure.failed_on:
             total = total + 2 * _FAULT * nodes.attribute(_name).where(exposure.failed_on.__contains__)
         return -total
+
+
+def _is_on_trial(health: Health) -> bool:
+    return health.fault == REJECTS_PODS and not health.is_set_aside
+
+
+def _is_admitted(pod: Pod) -> bool:
+    return pod.status.start_time is not None or pod.status.phase == "Running"
 
 
 def _health(node: Node) -> Health:

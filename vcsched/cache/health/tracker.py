@@ -42,7 +42,7 @@ class NodeHealth:
         self._windows: dict[str, Window] = {}
         self._repairs: dict[str, float] = {}
         self._repaired: dict[str, int] = {}
-        self._now = 0.0
+        self._now = 0.0  # the unix time of the last `refresh`
         self._due = inf  # the steady time of the next evaluation
         self._expiry = -inf
 

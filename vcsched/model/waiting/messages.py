@@ -42,11 +42,6 @@ PODS_DELETED: Final = Message(
     "it has {pods} of the {minimum} pods that it needs, with {leaving} being deleted; it goes on with new ones",
     "pods of its gang are being deleted; it goes on with new ones",
 )
-POD_STUCK: Final = Message(
-    codes.INCOMPLETE,
-    "pod {pod} cannot terminate, because node {node} is not ready; if that node is off, give it the taint "
-    "node.kubernetes.io/out-of-service:NoExecute",
-)
 EVICTED: Final = Message(codes.INCOMPLETE, "it was evicted{whom}, and its pods are not replaced yet")
 PODS_FAILED: Final = Message(
     codes.INCOMPLETE,

@@ -39,7 +39,7 @@ const STAGES = {
   bind: "The API server refuses it",
   volumes: "It waits for volumes",
   "no queue": "Its queue does not exist",
-  "nodes unavailable": "Nodes unavailable",
+  "nodes unavailable": "Nodes are unavailable to it",
   "does not fit": "The nodes cannot take it",
   "unmet need": "It cannot start as it is",
   "queue limit": "The queue is at its limit",

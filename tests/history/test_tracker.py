@@ -99,6 +99,16 @@ def test_a_failed_gang_has_the_cause_of_its_first_failure_after_it_is_deleted(wo
     assert (found.state, found.reason, found.exit_code, found.ended) == ("Failed", "OOMKilled", 137, world.now - HOUR)
 
 
+def test_an_eviction_for_memory_is_the_cause_of_a_failure_and_not_the_error_of_a_peer(world):
+    job, first, second = run_job(world)
+    world.exit(second, 137, "Error", reason="Evicted", message="The node was low on resource: memory. ")
+    world.now += 5
+    world.exit(first, 1, "Error")
+    world.set_status(job, conditions=true("Failed"))
+
+    assert "its node ran out of memory" in world.only_job().message
+
+
 @pytest.mark.parametrize("of_pod", [True, False])
 def test_a_time_limit_is_the_reason_of_an_end(world, of_pod):
     job, pod, _ = run_job(world)

@@ -19,6 +19,7 @@ from vcsched.kube.printable import printable
 _HOURS = {"gpuHours": "GPU-HOURS", "cpuHours": "CPU-HOURS", "lostGpuHours": "LOST-GPU-H", "lostCpuHours": "LOST-CPU-H"}
 _SUMS = ("jobs", *_HOURS, "evictions", "started")
 _WAITS = ("meanWaitSeconds", "maxWaitSeconds")
+_HARDWARE = {"hardwareLostGpuHours": "HW-LOST-GPU-H", "hardwareLostCpuHours": "HW-LOST-CPU-H"}
 
 
 @click.command(epilog="Example: vcsched usage --by label:project --since 2026-03-01 --until 2026-04-01 -o csv")
@@ -37,7 +38,8 @@ def usage(all_namespaces: bool, daemon: str, token: str, output: str, **query: s
     """Sum GPU-hours, CPU-hours, waits and work lost over a period.
 
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
-    evictions discarded. A wait lasts from a job's submission to its first start.
+    evictions and hardware failures discarded; HW-LOST appears if there were any of the latter.
+    A wait lasts from a job's submission to its first start.
     """
     answer = ask(daemon, token, "/history/usage", query | ({"namespace": ""} if all_namespaces else {}))
     if output == "csv":
@@ -51,6 +53,7 @@ def _lines(answer: dict[str, Any], _: bool) -> list[str]:
     rows, span = answer["rows"], f"from {moment(answer['since'])} to {moment(answer['until'])}"
     if not rows:
         return [f"No jobs found {span}."]
+    hardware = [name for name in _HARDWARE if any(row.get(name) for row in rows)]
     titles = (
         answer["by"].removeprefix("label:").upper(),
         "JOBS",
@@ -58,12 +61,15 @@ def _lines(answer: dict[str, Any], _: bool) -> list[str]:
         "EVICTIONS",
         "MEAN-WAIT",
         "MAX-WAIT",
+        *(_HARDWARE[name] for name in hardware),
     )
-    return [f"Usage {span}", *table(titles, map(_cells, [*rows, _total(rows)] if rows[1:] else rows))]
+    rows = [*rows, _total(rows)] if rows[1:] else rows
+    cells = ((*_cells(row), *(f"{row[name]:,.2f}" for name in hardware)) for row in rows)
+    return [f"Usage {span}", *table(titles, cells)]
 
 
 def _total(rows: list[dict[str, Any]]) -> dict[str, Any]:
-    sums = {name: sum(row[name] for row in rows) for name in _SUMS}
+    sums = {name: sum(row.get(name, 0) for row in rows) for name in (*_SUMS, *_HARDWARE)}
     mean_s = sum(row["meanWaitSeconds"] * row["started"] for row in rows) / max(1, sums["started"])
     longest_s = max(row["maxWaitSeconds"] for row in rows)
     return {"key": "<total>", **sums, "meanWaitSeconds": mean_s, "maxWaitSeconds": longest_s}
@@ -77,9 +83,9 @@ def _cells(row: dict[str, Any]) -> tuple[object, ...]:
 def _csv(answer: dict[str, Any]) -> str:
     text = io.StringIO()
     writer = csv.writer(text, quoting=csv.QUOTE_NONNUMERIC, lineterminator="\n")
-    writer.writerow([answer["by"], *_SUMS, *_WAITS])
+    writer.writerow([answer["by"], *_SUMS, *_WAITS, *_HARDWARE])
     for row in answer["rows"]:
-        writer.writerow([_inert(row["key"]), *(round(row[name], 4) for name in (*_SUMS, *_WAITS))])
+        writer.writerow([_inert(row["key"]), *(round(row.get(name, 0), 4) for name in (*_SUMS, *_WAITS, *_HARDWARE))])
     return text.getvalue()
 
 

@@ -136,7 +136,8 @@ class UsageRow(Part, kw_only=True):
 
     Hours are clipped to the period, and lost hours are the part of them that evictions discarded. `jobs` counts as
     `JobPage` does. The waits, from submission to first start, are those of the `started` jobs that first started in
-    the period.
+    the period. Hours lost to hardware are a part of the lost ones: those of pods on a failed node or device, and of the
+    pods of their gang that ended with them.
     """
 
     key: str
@@ -145,6 +146,8 @@ class UsageRow(Part, kw_only=True):
     cpu_hours: float = 0.0
     lost_gpu_hours: float = 0.0
     lost_cpu_hours: float = 0.0
+    hardware_lost_gpu_hours: float = 0.0
+    hardware_lost_cpu_hours: float = 0.0
     evictions: int = 0
     started: int = 0
     mean_wait_seconds: float = 0.0

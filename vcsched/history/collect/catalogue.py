@@ -6,7 +6,8 @@ from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.objects import Vcjob
-from vcsched.kube.objects import KINDS, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
+from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
+from vcsched.kube.objects.node import NodeCondition
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
 from vcsched.model.queue import is_restricted
@@ -22,6 +23,7 @@ class Catalogue:
         self.workloads = Workloads(gangs_from)
         self.by_uid: dict[str, Object] = {}
         self.restricted_queues: set[str] = set()  # uids; while there are any, the scheduler records queues on pods
+        self.down_nodes: dict[str, NodeCondition] = {}  # by name, the condition Ready where it is not true
         self._vcjobs: dict[str, Summary] = {}
         self._by_key: dict[tuple[type, str], Any] = {}
 
@@ -31,6 +33,11 @@ class Catalogue:
         self.restricted_queues.discard(obj.metadata.uid)
         if isinstance(obj, Queue) and is_restricted(obj):
             self.restricted_queues.add(obj.metadata.uid)
+        if isinstance(obj, Node):
+            self.down_nodes.pop(key_of(obj), None)
+            for each in obj.status.conditions:
+                if each.type == "Ready" and each.status != "True":
+                    self.down_nodes[key_of(obj)] = each
         if isinstance(obj, Vcjob):
             self._vcjobs[obj.metadata.uid] = obj.summary
         elif isinstance(obj, Workload):
@@ -50,6 +57,8 @@ class Catalogue:
             self.workloads.remove(workload)
         if (obj := self.by_uid.pop(uid, None)) is not None and self.get(type(obj), key_of(obj)) is obj:
             del self._by_key[type(obj), key_of(obj)]
+            if isinstance(obj, Node):
+                self.down_nodes.pop(key_of(obj), None)
 
     def get(self, kind: type[T], key: str) -> T | None:
         """Return an object that owns no pods by its key."""

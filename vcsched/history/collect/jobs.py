@@ -29,7 +29,12 @@ from vcsched.model.work import unix_time
 
 FIRST_NOTES, LAST_NOTES = 10, 20
 _DEADLINE = "DeadlineExceeded"
-_FAILURES = {"OOMKilled": "ran out of memory", _DEADLINE: "reached its time limit", "Error": "failed"}
+_FAILURES = {
+    "OOMKilled": "ran out of memory",
+    _DEADLINE: "reached its time limit",
+    "Error": "failed",
+    EVICTED: "was evicted because its node ran out of memory",
+}
 _ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
 _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
 
@@ -59,7 +64,7 @@ def refresh(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now:
                 job.reason, job.message = ("Error", f"its shell ended with exit code {code}") if code else ("", "")
     else:
         if state == SUSPENDED != job.state:
-            _note(job, Entry(at=int(now), what="suspended"))
+            add_note(job, Entry(at=int(now), what="suspended"))
         job.state, job.ended, job.reason, job.message, job.exit_code = state, OPEN, "", "", None
         if state == PENDING:
             _wait(job, pods, group, now)
@@ -136,7 +141,7 @@ def _wait(job: JobRecord, pods: Collection[TrackedPod], group: PodGroup | None, 
     job.reason, job.message = keys.REASON_UNSCHEDULABLE, as_text(said.message.split(DASH, 1)[-1])
     last = job.notes[-1] if job.notes else None
     if last is None or last.at <= job.progress.last_start < int(now) or is_news(last.message, job.message):
-        _note(job, Entry(at=int(now), what="waiting", reason=job.reason, message=job.message))
+        add_note(job, Entry(at=int(now), what="waiting", reason=job.reason, message=job.message))
 
 
 def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> None:
@@ -144,10 +149,10 @@ def _note_images(job: JobRecord, pods: Collection[TrackedPod], now: float) -> No
     for image in sorted({pod.missing_image for pod in pods} - {""}):
         message = f"the image {image} cannot be pulled"
         if all(note.message != message for note in job.notes):
-            _note(job, Entry(at=now, what="waiting", reason="ErrImagePull", message=message))
+            add_note(job, Entry(at=now, what="waiting", reason="ErrImagePull", message=message))
 
 
-def _note(job: JobRecord, entry: Entry) -> None:
+def add_note(job: JobRecord, entry: Entry) -> None:
     """Add an entry. It is sorted among times of the API, which are in whole seconds."""
     notes = [*job.notes, entry]
     job.notes = notes[:FIRST_NOTES] + notes[FIRST_NOTES:][-LAST_NOTES:]

@@ -47,6 +47,7 @@ class TrackedPod:
         self.missing_image = ""
         self.queue: str | None = None  # as the scheduler has recorded it
         self.is_leaving = False  # it has ended or is being deleted
+        self.is_safe_to_delete = False
         self._is_measured = run is not None
         self._is_stopped = False  # it was deleted before it had ended
         self._is_driver = False
@@ -71,7 +72,10 @@ class TrackedPod:
         self._measure(pod, known)
         if (run := self.run) is None or not self.is_running:
             return
+        self.is_safe_to_delete = pod.metadata.annotations.get(keys.SAFE_TO_FORCE_DELETE) == "true"
         self._note_eviction(run, pod, job_of, now)
+        if (self._is_stopped or run.cause) and (down := known.down_nodes.get(run.node)) is not None:
+            self.lose(seconds(down.last_transition_time, self._disrupted))
         statuses = pod.status.container_statuses + pod.status.init_container_statuses
         missing = (each.image for each in statuses if each.state.waiting.reason in _PULL_ERRORS)
         self.missing_image = as_text(next(missing, ""))
@@ -80,6 +84,11 @@ class TrackedPod:
         elif crashes := [end for each in statuses if (end := each.last_state.terminated) and end.exit_code]:
             # With restartPolicy OnFailure no pod fails: its Job deletes it after some of these.
             self._note_failure(run, seconds(crashes[0].finished_at, now), crashes[0].reason, crashes[0].exit_code)
+
+    def lose(self, since: float) -> None:
+        """Note that the pod's work was lost with its node, whoever ends the pod."""
+        if self.run is not None:
+            self.run.cause, self.run.beneficiary, self._disrupted = keys.REASON_NODE_LOST, "", since
 
     def end(self, at: float, reason: str) -> None:
         """End the run or the wait, unless that is done. A pod that is marked as evicted ends as such."""
@@ -142,6 +151,8 @@ class TrackedPod:
         at = min(now, seconds(max(times, default=pod.status.start_time), now))
         if self._is_stopped or (run.cause and pod.status.phase == FAILED):
             self.end(at, DELETED)
+            if self.job.progress.owner and "low on resource: memory" in pod.status.message:  # this can use a retry
+                self._note_failure(run, run.ended, EVICTED, None)
         elif pod.status.phase == FAILED:
             crash = next((end for end in ends if end.exit_code), Terminated())
             run.exit_code = crash.exit_code or None

@@ -12,7 +12,7 @@ from uuid import NAMESPACE_OID, uuid5
 from msgspec.structs import replace
 
 from vcsched.history.answers import UNKNOWN
-from vcsched.history.collect import identity, jobs
+from vcsched.history.collect import identity, jobs, lost_nodes
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.cluster import exported
 from vcsched.history.collect.objects import DetailedPod, seconds
@@ -67,7 +67,12 @@ class Tracker:
         """
         upserts = [each.obj for each in messages if type(each) is Upsert]
         others = [obj for obj in upserts if type(obj) is not DetailedPod]
+        were_down = set(self._known.down_nodes)
         _for_each(lambda obj, _: self._known.add(obj), others, now)
+        if down := self._known.down_nodes.keys() - were_down:
+            self._changed.update(
+                pod.job.progress.key for pod in self._pods.values() if pod.run and pod.run.node in down
+            )
         pods = [obj for obj in upserts if type(obj) is DetailedPod]
         _for_each(self._place, pods, now)
         _for_each(self._take_owner, others, now)
@@ -177,6 +182,8 @@ class Tracker:
         while self._changed:
             job = self._jobs[key := self._changed.pop()]
             try:
+                for run in lost_nodes.follow(job, self._members[key].values(), self._known, now):
+                    self._batch.runs[run.uid] = copy(run)
                 jobs.refresh(job, self._members[key].values(), self._known, now, gap)
             except Exception:
                 log.exception("the state of job %s/%s could not be recorded", job.namespace, job.name)

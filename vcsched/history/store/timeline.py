@@ -13,7 +13,7 @@ from vcsched.history.records import OPEN, JobRecord
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
-from vcsched.kube.keys import DISRUPTION_TARGET, REASON_PREEMPTION
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_NODE_LOST, REASON_PREEMPTION
 from vcsched.model.work import hours_text
 
 MOST_RUNS = 1_000
@@ -25,6 +25,8 @@ _CAUSES = {
     "DeletionByTaintManager": "a NoExecute taint of the node",
     "DeletionByDeviceTaintManager": "a NoExecute taint of a device",
     "DeletionByPodGC": "the loss of the node",
+    REASON_NODE_LOST: "the loss of the node",
+    "gang": "the scheduler, because the gang was incomplete",
     "TerminationByKubelet": "the kubelet (node pressure, shutdown or a critical pod)",
     DISRUPTION_TARGET: "an unknown cause",
 }
@@ -39,7 +41,7 @@ def timeline(query: Query) -> Timeline:
     notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
     by = f" by {job.user}" if job.user else ""
     entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
-    entries += sorted([*_evictions(query, job), *notes, *_starts(first)], key=lambda entry: entry.at)
+    entries += sorted([*_evictions(query, job), *notes, *_starts(first)], key=_order)
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state
@@ -47,6 +49,11 @@ def timeline(query: Query) -> Timeline:
     count = query.db.execute(select(func.count()).where(own)).scalar_one()
     covered = query.coverage(job.submitted, job.ended)
     return Timeline(job=shown, labels=job.labels, entries=entries, runs=first, run_count=count, **covered)
+
+
+def _order(entry: Entry) -> tuple[float, bool]:
+    """The loss of a node's pods is dated to its outage, and follows it."""
+    return entry.at, entry.reason == REASON_NODE_LOST
 
 
 def _find(query: Query) -> JobRecord:

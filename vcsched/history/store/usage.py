@@ -7,13 +7,17 @@ from math import ceil
 
 from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
 
-from vcsched.history.answers import Bucket, Usage, UsageRow
+from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
 from vcsched.history.store.query import Query, QueryError, label
 from vcsched.history.store.tables import jobs, runs
+from vcsched.kube.keys import REASON_NODE_LOST
 
 MOST_BUCKETS = 400
 MOST_VALUES = 200_000
 """Rows times buckets of one answer."""
+_HARDWARE = (REASON_NODE_LOST, "DeletionByPodGC", "DeletionByDeviceTaintManager")
+_PEERS_BEFORE_S = 120.0  # a peer can fail before Kubernetes notices the dead node
+_PEERS_AFTER_S = 1800.0  # or as late as PyTorch's default timeout
 
 
 class _Rows(dict[str, UsageRow]):
@@ -46,6 +50,10 @@ def usage(query: Query) -> Usage:
         for sums in query.db.execute(statement).mappings():
             for name, value in sums.items():
                 setattr(rows[sums["key"]], name, value)
+    for name, gpu_hours, cpu_hours, more_gpu_hours, more_cpu_hours in query.db.execute(_hardware(spans, since)):
+        rows[name].hardware_lost_gpu_hours, rows[name].hardware_lost_cpu_hours = gpu_hours, cpu_hours
+        rows[name].lost_gpu_hours += more_gpu_hours
+        rows[name].lost_cpu_hours += more_cpu_hours
     for name, evictions in query.db.execute(_evictions(spans, since, until)):
         rows[name].evictions = evictions
     for name, first, last, *parts in query.db.execute(_by_buckets(spans, step)) if count else ():
@@ -83,7 +91,7 @@ def _spans(query: Query, key: ColumnElement[str], since: float, until: float) ->
         (case((time < since, since), (time > until, until), else_=time) - since).label(time.name)
         for time in (runs.c.started, runs.c.ended, runs.c.lost_since)
     ]
-    statement = select(key, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped)
+    statement = select(key, runs.c.uid, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped)
     statement = statement.join_from(runs, jobs, runs.c.job == jobs.c.uid)
     return statement.where(runs.c.ended >= since, runs.c.started < until, *query.filters(runs)).subquery()
 
@@ -99,6 +107,33 @@ def _hours(spans: Subquery) -> Executable:
         func.sum(span.gpus * lost).label("lost_gpu_hours"),
         func.sum(span.cpus * lost).label("lost_cpu_hours"),
     ).group_by(span.key)
+
+
+def _hardware(spans: Subquery, since: float) -> Executable:
+    """Select the GPU- and CPU-hours lost to hardware, and those of them that no eviction accounts for.
+
+    Peers are matched here and not when they end, because they can be gone before the node is known to be dead.
+    """
+    lost, peer, job = runs.alias("lost"), runs.alias("peer"), jobs.alias("gang")
+    ended_with_it = peer.c.ended.between(lost.c.evicted - _PEERS_BEFORE_S, lost.c.ended + _PEERS_AFTER_S)
+    ran_with_it = (peer.c.started <= lost.c.evicted) & (peer.c.ended > lost.c.started)
+    has_no_other_cause = (peer.c.reason != COMPLETED) & peer.c.cause.in_(("", "gang"))
+    is_peer = (job.c.min_member > 1) & ran_with_it & ended_with_it & has_no_other_cause
+    found = (
+        select(peer.c.uid, (func.min(lost.c.lost_since) - since).label("saved"))
+        .join_from(lost, job, lost.c.job == job.c.uid)
+        .join(peer, peer.c.job == lost.c.job)
+        .where(lost.c.cause.in_(_HARDWARE), lost.c.evicted.is_not(None), lost.c.ended >= since - _PEERS_AFTER_S)
+        .where((peer.c.uid == lost.c.uid) | is_peer)
+        .group_by(peer.c.uid)
+        .subquery()
+    )
+    span, saved = spans.c, found.c.saved
+    begin = case((span.evicted.is_not(None), span.lost_since), (saved > span.started, saved), else_=span.started)
+    hours = case((begin < span.ended, span.ended - begin), else_=0.0) / 3600
+    more = case((span.evicted.is_(None), hours), else_=0.0)
+    sums = [func.sum(amount * time) for time in (hours, more) for amount in (span.gpus, span.cpus)]
+    return select(span.key, *sums).join_from(found, spans, found.c.uid == span.uid).group_by(span.key)
 
 
 def _evictions(spans: Subquery, since: float, until: float) -> Executable:

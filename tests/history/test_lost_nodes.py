@@ -1,0 +1,69 @@
+"""What the history makes of a node that dies under a gang."""
+
+import msgspec
+import pytest
+
+from tests.history.served import HOUR
+from tests.history.test_tracker import run_job, timeline, true
+from tests.history.world import HistoryWorld
+from vcsched.cli.usage import _lines
+from vcsched.kube import keys
+from vcsched.simulator.storage.registry import stamp_of
+
+
+@pytest.fixture
+def world(engine):
+    return HistoryWorld(engine)
+
+
+@pytest.fixture
+def gang(world):
+    """A Job, its pod on a dead node, and its other pod, which has failed a minute before that node was marked."""
+    nodes = {node["metadata"]["name"]: node for node in world.nodes(2, cpu=1)}
+    job, lost, peer = run_job(world)
+    world.exit(peer, 1, "Error")
+    world.now += 60
+    unknown = {"type": "Ready", "status": "Unknown", "lastTransitionTime": stamp_of(world.now)}
+    world.set_status(nodes[lost["spec"]["nodeName"]], conditions=[unknown])
+    return job, lost, peer
+
+
+def test_the_timeline_names_the_node_and_the_remedies_at_once_and_only_once(world, gang):
+    said = f"node {gang[1]['spec']['nodeName']} is not ready", keys.SAFE_TO_FORCE_DELETE, keys.TAINT_OUT_OF_SERVICE
+    assert [timeline(world).count(each) for each in said] == [1, 1, 1]
+
+    world.restart_history()
+
+    assert timeline(world).count(said[0]) == 1
+
+
+@pytest.mark.parametrize("is_deleted", [True, False])
+def test_a_pod_on_a_dead_node_stops_counting_at_the_end_of_its_job(world, gang, is_deleted):
+    job, lost, _ = gang
+    lost["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+    world.upsert([lost])
+    if is_deleted:
+        world.delete(job)
+    else:
+        world.set_status(job, conditions=true("FailureTarget"))
+    at_the_end = world.only_job()
+
+    world.now += HOUR
+    world.restart_history()
+
+    assert (at_the_end.state, at_the_end.ended) == ("Cancelled" if is_deleted else "Failed", world.now - HOUR)
+    assert world.only_job() == at_the_end
+
+
+def test_the_work_of_the_whole_gang_since_its_checkpoint_is_lost_to_hardware(world, gang):
+    _, lost, peer = gang
+    lost["metadata"]["annotations"][keys.LAST_CHECKPOINT] = stamp_of(world.now - 60 - HOUR / 4)
+    world.delete(peer)
+    assert world.ask("usage").rows[0].lost_cpu_hours == 0
+
+    world.set_status(lost, conditions=true(keys.DISRUPTION_TARGET, "DeletionByTaintManager"))
+    world.delete(lost)
+
+    (row,) = (usage := world.ask("usage")).rows
+    assert [row.hardware_lost_cpu_hours, row.lost_cpu_hours] == pytest.approx([2 / 4 + 1 / 60] * 2)
+    assert [line.split()[-1] for line in _lines(msgspec.to_builtins(usage), False)[1:]] == ["HW-LOST-CPU-H", "0.52"]

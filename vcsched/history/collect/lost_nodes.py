@@ -1,0 +1,42 @@
+"""Follows the pods of a job on nodes that are not ready, whose kubelets may never report their end."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from vcsched.history.answers import ENDED, Entry
+from vcsched.history.collect.catalogue import Catalogue
+from vcsched.history.collect.jobs import add_note
+from vcsched.history.collect.objects import seconds
+from vcsched.history.collect.pods import TrackedPod
+from vcsched.history.records import DELETED, JobRecord, RunRecord
+from vcsched.kube import keys
+from vcsched.model.work import unix_time
+
+
+def follow(job: JobRecord, pods: Collection[TrackedPod], known: Catalogue, now: float) -> list[RunRecord]:
+    """Note each such node in the timeline. If the job has ended or is gone, end the runs there and return them."""
+    if not known.down_nodes:
+        return []
+    summary, ended = known.summary(job.progress.owner), []
+    stranded = [(pod, pod.run) for pod in pods if pod.run and pod.is_running and pod.run.node in known.down_nodes]
+    is_abandoned = summary is None and all(pod.is_leaving for pod in pods)
+    for pod, run in stranded:
+        since = min(now, max(run.started, seconds(known.down_nodes[run.node].last_transition_time, 0.0)))
+        subject = f"node {run.node} is not ready"
+        if not any(note.at >= since and note.message.startswith(subject) for note in job.notes):
+            message = f"{subject}; {_remedy(pod)}"
+            add_note(job, Entry(at=since, what="waiting", reason=keys.REASON_NODE_NOT_READY, message=message))
+        if is_abandoned or (summary is not None and summary.state in ENDED):
+            stated = unix_time(summary.ended) if summary is not None else 0.0
+            pod.lose(since)
+            pod.end(max(since, min(now, stated or now)), DELETED)
+            ended.append(run)
+    return ended
+
+
+def _remedy(pod: TrackedPod) -> str:
+    taint = f"once the machine is off, an administrator can taint it with {keys.TAINT_OUT_OF_SERVICE}"
+    if pod.is_safe_to_delete:
+        return f"the scheduler ends its pods if it stays unreachable; otherwise, {taint}"
+    return f"to have its pods ended, annotate them with {keys.SAFE_TO_FORCE_DELETE}=true; or, {taint}"

@@ -71,6 +71,11 @@ def test_volumes_and_secrets_reach_the_container(stage):
     assert (container["workingDir"], container["envFrom"]) == ("/a", [{"secretRef": {"name": "s"}}])
 
 
+@pytest.mark.parametrize(("flag", "value"), [("", "true"), ("--no-force-delete", "false")])
+def test_pods_on_a_dead_node_may_be_ended_unless_the_user_forbids_it(stage, flag, value):
+    assert job_of(stage, flag)["template"]["metadata"]["annotations"][keys.SAFE_TO_FORCE_DELETE] == value
+
+
 def test_a_failed_index_ends_a_gang_but_not_an_array(stage):
     fields = "completions", "parallelism", "backoffLimitPerIndex", "maxFailedIndexes"
 

@@ -28,6 +28,7 @@ from vcsched.controllers.jobtemplate import JobTemplateController
 from vcsched.controllers.podgroup import PodGroupController
 from vcsched.controllers.pods import Pods
 from vcsched.controllers.queue import QueueController
+from vcsched.controllers.retry.controller import RetryController
 from vcsched.controllers.settings import Settings, WebhookSettings
 from vcsched.controllers.store import Store
 from vcsched.controllers.watches import Reflection, StoreWatch
@@ -57,6 +58,7 @@ _CONTROLLERS: dict[str, tuple[Callable[[Cluster, Pods, Settings], Controller], t
     "cronjob": (CronJobController, (kinds.CRON_JOB, kinds.JOB)),
     "jobflow": (JobFlowController, (kinds.JOB_FLOW, kinds.JOB_TEMPLATE, kinds.JOB)),
     "jobtemplate": (JobTemplateController, (kinds.JOB_TEMPLATE, kinds.JOB)),
+    "retry": (RetryController, ()),
 }
 """Name -> the controller and the resources whose stores it reads."""
 

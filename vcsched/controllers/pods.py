@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 
 import msgspec
 
 from vcsched.controllers import kinds
 from vcsched.controllers.objects import seconds
+from vcsched.controllers.pod_status import BLAMELESS, WatchedPod, cause_of
 from vcsched.controllers.store import Tombstones
 from vcsched.kube import keys
 from vcsched.kube.objects import Pod
-from vcsched.kube.objects.base import OwnerReference, Wire, part
+from vcsched.kube.objects.base import OwnerReference
 from vcsched.kube.watch.known import Known, version_of
 from vcsched.model.gotext import parse_int
 
@@ -30,6 +31,7 @@ class JobPod(msgspec.Struct, gc=False):
     uid: str = ""
     job_uid: str = ""
     job_version: int = 0
+    node: str = ""
     phase: str = PENDING
     ready: bool = False
     exit_code: int = 0  # of the first container
@@ -40,6 +42,9 @@ class JobPod(msgspec.Struct, gc=False):
     deleting: bool = False
     interrupted: bool = False  # its deletion began before it had finished
     disrupted: bool = False  # Kubernetes ends it, as under node pressure or on a lost node
+    disrupted_s: float = 0.0
+    cause: str = ""  # see `cause_of`
+    removed: bool = False  # it stands in for a succeeded pod that was deleted
     marked: bool = False  # the controller itself deletes it
     replaces: str = ""  # the annotation `keys.REPLACES`
     version: int = 0
@@ -49,60 +54,18 @@ class JobPod(msgspec.Struct, gc=False):
     def finished(self) -> bool:
         return self.phase in (SUCCEEDED, FAILED)
 
+    @property
+    def is_done(self) -> bool:
+        """Whether it has done its work. A program may also exit with 0 because it is told to stop."""
+        return self.phase == SUCCEEDED and not self.interrupted
 
-class _Meta(Wire, frozen=True, kw_only=True):
-    name: str = ""
-    namespace: str = ""
-    uid: str = ""
-    resource_version: str = ""
-    creation_timestamp: str | None = None
-    deletion_timestamp: str | None = None
-    deletion_grace_period_seconds: int | None = None
-    labels: dict[str, str] | None = None
-    annotations: dict[str, str] | None = None
-    owner_references: tuple[OwnerReference, ...] = ()
+    @property
+    def is_blameless(self) -> bool:
+        """Whether it loses its work through no fault of its own."""
+        return self.cause in BLAMELESS and not self.is_done
 
 
-class _Terminated(Wire, frozen=True, kw_only=True):
-    exit_code: int = 0
-    finished_at: str | None = None
-
-
-class _State(Wire, frozen=True, kw_only=True):
-    terminated: _Terminated | None = None
-
-
-class _Container(Wire, frozen=True, kw_only=True):
-    name: str = ""
-    ready: bool = False
-    restart_count: int = 0
-    state: _State = part(_State)
-
-
-class _Spec(Wire, frozen=True, kw_only=True):
-    scheduler_name: str = ""
-    containers: tuple[_Container, ...] = ()
-
-
-class _Condition(Wire, frozen=True, kw_only=True):
-    type: str = ""
-    status: str = ""
-
-
-class _Status(Wire, frozen=True, kw_only=True):
-    phase: str = ""
-    conditions: tuple[_Condition, ...] = ()
-    container_statuses: tuple[_Container, ...] = ()
-    init_container_statuses: tuple[_Container, ...] = ()
-
-
-class _Pod(Wire, frozen=True, kw_only=True):
-    metadata: _Meta = part(_Meta)
-    spec: _Spec = part(_Spec)
-    status: _Status = part(_Status)
-
-
-_decode = msgspec.json.Decoder(_Pod).decode
+_decode = msgspec.json.Decoder(WatchedPod).decode
 
 
 class Pods(Known[Pod]):
@@ -110,7 +73,8 @@ class Pods(Known[Pod]):
 
     The listeners are set by the controllers that need them:
     `on_change(job key, departed pod or None)`, `on_ungrouped(pod JSON)` for an unfinished pod of one of
-    `scheduler_names` that names no PodGroup, and `on_volcano()` for a pod with `VOLCANO_LABEL`.
+    `scheduler_names` that names no PodGroup, `on_volcano()` for a pod with `VOLCANO_LABEL`, `on_judged(pod, whether
+    it exists)` for one with `keys.JUDGE_FAILURES`, and `on_listed(keys of all pods)` after each list.
     """
 
     def __init__(self, scheduler_names: Iterable[str] = ()) -> None:
@@ -118,6 +82,8 @@ class Pods(Known[Pod]):
         self.on_change: Callable[[str, JobPod | None], None] | None = None
         self.on_ungrouped: Callable[[bytes], None] | None = None
         self.on_volcano: Callable[[], None] = lambda: None
+        self.on_judged: Callable[[WatchedPod, bool], None] = lambda *_: None
+        self.on_listed: Callable[[Container[str]], None] = lambda _: None
         self._scheduler_names = frozenset(scheduler_names)
         self._by_job: dict[str, dict[str, JobPod]] = {}
         self._deleted = Tombstones()
@@ -147,6 +113,8 @@ class Pods(Known[Pod]):
         meta = pod.metadata
         if meta.labels and meta.labels.get(VOLCANO_LABEL[0]) == VOLCANO_LABEL[1]:
             self.on_volcano()
+        if self._is_judged(pod):
+            self.on_judged(pod, True)
         owner = _job_of(pod)
         if owner is not None:
             self._put_pod(pod, owner, watched=True)
@@ -159,6 +127,8 @@ class Pods(Known[Pod]):
     def remove(self, raw: msgspec.Raw | bytes) -> str:
         pod = _decode(raw)
         meta = pod.metadata
+        if self._is_judged(pod):
+            self.on_judged(pod, False)
         if (owner := _job_of(pod)) is not None:
             self._put_pod(pod, owner, watched=True)  # its last state may be news
             self._deleted.add(meta.uid)
@@ -167,6 +137,7 @@ class Pods(Known[Pod]):
 
     def only(self, keys: Iterable[str]) -> None:
         listed = set(keys)
+        self.on_listed(listed)
         for job_key, pods in list(self._by_job.items()):
             namespace = job_key.partition("/")[0]
             for pod in [pod for name, pod in pods.items() if f"{namespace}/{name}" not in listed]:
@@ -179,7 +150,11 @@ class Pods(Known[Pod]):
 
     # ---------------------------------------------------------------- parts
 
-    def _is_ungrouped(self, pod: _Pod) -> bool:
+    def _is_judged(self, pod: WatchedPod) -> bool:
+        is_asked = (pod.metadata.annotations or {}).get(keys.JUDGE_FAILURES) == "true"
+        return is_asked and pod.spec.scheduler_name in self._scheduler_names
+
+    def _is_ungrouped(self, pod: WatchedPod) -> bool:
         return (
             pod.spec.scheduler_name in self._scheduler_names
             and not (pod.metadata.annotations or {}).get(keys.GROUP_NAME)
@@ -187,7 +162,7 @@ class Pods(Known[Pod]):
             and pod.status.phase not in (SUCCEEDED, FAILED)
         )
 
-    def _put_pod(self, pod: _Pod, owner: OwnerReference, *, watched: bool) -> None:
+    def _put_pod(self, pod: WatchedPod, owner: OwnerReference, *, watched: bool) -> None:
         meta = pod.metadata
         if self.on_change is None or meta.uid in self._deleted:
             return
@@ -223,14 +198,14 @@ class Pods(Known[Pod]):
         self.on_change(job_key, pod if pod.watched else None)
 
 
-def _job_of(pod: _Pod) -> OwnerReference | None:
+def _job_of(pod: WatchedPod) -> OwnerReference | None:
     for owner in pod.metadata.owner_references:
         if owner.controller and owner.kind == kinds.JOB.kind and owner.api_version == kinds.JOB.api_version:
             return owner if keys.TASK_SPEC in (pod.metadata.annotations or ()) else None
     return None
 
 
-def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
+def _summary(pod: WatchedPod, owner: OwnerReference) -> JobPod:
     meta, statuses = pod.metadata, pod.status.container_statuses
     annotations = meta.annotations or {}
     ends = {status.name: status.state.terminated for status in statuses if status.state.terminated}
@@ -238,6 +213,8 @@ def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
     index = parse_int(meta.name.rpartition("-")[2])
     # A finished pod is deleted without a grace period, so one that has a grace period was deleted before it finished.
     was_unfinished = pod.status.phase not in (SUCCEEDED, FAILED) or bool(meta.deletion_grace_period_seconds)
+    cause, target = cause_of(pod), pod.condition(keys.DISRUPTION_TARGET)
+    began_s = seconds(pod.status.start_time or meta.creation_timestamp) if cause else 0.0
     return JobPod(
         name=meta.name,
         task=annotations[keys.TASK_SPEC],
@@ -245,15 +222,18 @@ def _summary(pod: _Pod, owner: OwnerReference) -> JobPod:
         uid=meta.uid,
         job_uid=owner.uid,
         job_version=parse_int(annotations.get(keys.JOB_VERSION, "")) or 0,
+        node=pod.spec.node_name,
         phase=pod.status.phase or PENDING,
         ready=all(status.ready for status in statuses),
         exit_code=first.exit_code if first else 0,
         restarts=sum(status.restart_count for status in (*statuses, *pod.status.init_container_statuses)),
         created_s=seconds(meta.creation_timestamp),
-        finished_s=max((seconds(end.finished_at) for end in ends.values()), default=0.0),
+        finished_s=pod.finished_s,
         deleting=bool(meta.deletion_timestamp),
         interrupted=bool(meta.deletion_timestamp) and was_unfinished,
-        disrupted=_Condition(type=keys.DISRUPTION_TARGET, status="True") in pod.status.conditions,
+        disrupted=target.status == "True" or cause in BLAMELESS,
+        disrupted_s=seconds(target.last_transition_time) or max(pod.finished_s, began_s),
+        cause=cause,
         marked=keys.OUT_OF_SYNC in annotations,
         replaces=annotations.get(keys.REPLACES, ""),
     )

@@ -4,7 +4,7 @@ The rules of deploy/controllers/rbac.yaml that an enabled controller needs. Ther
 */}}
 {{- if .Values.custom.controller_enable }}
 {{- $custom := .Values.custom }}
-{{- $all := list "queue" "podgroup" "hypernode" "job" "gc" "cronjob" "jobflow" "jobtemplate" }}
+{{- $all := list "queue" "podgroup" "hypernode" "job" "gc" "cronjob" "jobflow" "jobtemplate" "retry" }}
 
 {{- /* The enabled controllers, by the rules of --controllers. */}}
 {{- $named := list }}
@@ -44,7 +44,7 @@ The rules of deploy/controllers/rbac.yaml that an enabled controller needs. Ther
 {{- if and (has "configmaps" $rule.resources) $rule.resourceNames $custom.controller_config_override }}
 {{- $_ := set $rule "resourceNames" (list (print $.Release.Name "-controllers-configmap")) }}
 {{- end }}
-{{- if and $needed (or $custom.leader_elect_enable (not (has "leases" $rule.resources))) }}{{ $rules = append $rules $rule }}{{ end }}
+{{- if and $needed (or $custom.leader_elect_enable (eq $object.kind "ClusterRole") (not (has "leases" $rule.resources))) }}{{ $rules = append $rules $rule }}{{ end }}
 {{- end }}
 {{- end }}
 {{- $_ := set $found $object.kind $rules }}

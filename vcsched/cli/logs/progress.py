@@ -150,14 +150,31 @@ class Progress:
         said = f"{self.found} {self.end}"
         if self.end != "failed":
             return int(self.end != "completed"), said
-        first = text(self.obj, "status.failedIndexes").replace("-", ",").partition(",")[0]
-        for pod in reversed(self.pods):
-            if at(pod, "status.phase") == "Failed" and first in ("", str(rank(pod))):
-                ends = (mapping(each, "state.terminated") for each in items(pod, "status.containerStatuses"))
-                end = next((each for each in ends if each.get("exitCode")), {})
-                code, reason = end.get("exitCode", 1), text(pod, "status.reason") or end.get("reason", "")
-                causes = {"DeadlineExceeded": "reached its time limit", "OOMKilled": "ran out of memory"}
-                cause = causes.get(reason, f"exited with code {code}" if end else f"was stopped ({reason})")
-                detail = f": {end['message']}" if end.get("message") else ""
-                return code, f"{said}: rank {rank(pod)} {cause}{detail}"
-        return 1, said
+        if (pod := self._failed_pod()) is None:
+            return 1, said
+        end = _crash(pod)
+        code, reason = end.get("exitCode", 1), text(pod, "status.reason") or end.get("reason", "")
+        causes = {
+            "DeadlineExceeded": "reached its time limit",
+            "OOMKilled": "ran out of memory",
+            "Evicted": "was evicted",
+        }
+        cause = causes.get(reason, f"exited with code {code}" if end else f"was stopped ({reason})")
+        detail = text(pod, "status.message").strip() if reason == "Evicted" else end.get("message")
+        return code, f"{said}: rank {rank(pod)} {cause}" + (f": {detail}" if detail else "")
+
+    def _failed_pod(self) -> Obj | None:
+        """Return the last pod of the lowest failed index. In a gang it is that of the rank that failed first, since
+        the others follow with other errors."""
+        failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed"]
+        spans = [each.split("-") for each in text(self.obj, "status.failedIndexes").split(",") if each]
+        by_rank = {rank(pod): pod for pod in failed}
+        last = [by_rank[each] for span in spans for each in range(int(span[0]), int(span[-1]) + 1) if each in by_rank]
+        if at(self.obj, "spec.maxFailedIndexes") == 0:
+            last.sort(key=lambda pod: text(_crash(pod), "finishedAt"))
+        return next(iter(last if spans else failed[-1:]), None)
+
+
+def _crash(pod: Obj) -> Obj:
+    ends = (mapping(each, "state.terminated") for each in items(pod, "status.containerStatuses"))
+    return next((each for each in ends if each.get("exitCode")), {})

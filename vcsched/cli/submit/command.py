@@ -47,7 +47,7 @@ from vcsched.kube.workloads.outline import Obj, at
 @click.option(
     "--retries",
     type=click.IntRange(0, 1000),
-    help=f"Retries of each pod.  [default: {manifest.RETRIES}; with --time 0]",
+    help=f"Retries of each pod that fails by itself.  [default: {manifest.RETRIES}; with --time 0]",
 )
 @click.option(
     "--array",

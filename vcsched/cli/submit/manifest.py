@@ -8,6 +8,12 @@ from vcsched.kube.workloads.outline import Obj
 CONTAINER = "main"
 PORT = "29500"
 RETRIES = 3
+_FAILURE_RULES = (  # the first match decides; the controller `retry` writes our conditions
+    ("FailIndex", keys.TIME_LIMIT_REACHED, ["True"]),
+    ("Count", keys.OWN_FAILURE, ["True"]),
+    ("Ignore", keys.OWN_FAILURE, ["False", "Unknown"]),
+    ("Ignore", keys.DISRUPTION_TARGET, ["True"]),
+)
 
 
 def objects(wanted: Obj) -> list[Obj]:
@@ -18,7 +24,8 @@ def objects(wanted: Obj) -> list[Obj]:
 def interactive_job(wanted: Obj) -> Obj:
     """Return the Job of `shell`. It does not restart after an eviction, and is removed even if its client is gone."""
     job = _job(wanted)
-    del job["spec"]["podFailurePolicy"]
+    del job["spec"]["podFailurePolicy"], job["spec"]["backoffLimitPerIndex"], job["spec"]["maxFailedIndexes"]
+    del job["spec"]["template"]["metadata"]["annotations"][keys.JUDGE_FAILURES]
     job["spec"]["ttlSecondsAfterFinished"] = 60
     job["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 1  # as process 1, `sleep` ignores SIGTERM
     return job
@@ -32,6 +39,8 @@ def _job(wanted: Obj) -> Obj:
         keys.QUEUE_NAME: wanted["queue"],
         keys.TOPOLOGY_REQUIRED: wanted["rack"],
         keys.RUNNING_ESTIMATE: f"{time_s}s" if time_s else "",
+        keys.SAFE_TO_FORCE_DELETE: "false" if wanted["no_force_delete"] else "true",
+        keys.JUDGE_FAILURES: "true",
     }
     resources = {
         "requests": _set({keys.CPU: wanted["cpu"], keys.MEMORY: wanted["memory"]}),
@@ -61,19 +70,20 @@ def _job(wanted: Obj) -> Obj:
         "volumes": volumes,
     }
     retries = wanted["retries"] if wanted["retries"] is not None else 0 if time_s else RETRIES
-    disrupted = {"action": "Ignore", "onPodConditions": [{"type": keys.DISRUPTION_TARGET, "status": "True"}]}
+    rules = [
+        {"action": action, "onPodConditions": [{"type": condition, "status": status} for status in statuses]}
+        for action, condition, statuses in _FAILURE_RULES
+    ]
     completions, parallelism = wanted["array"] or (pods, pods)
-    limits = {"backoffLimit": retries * pods}
-    if wanted["array"]:
-        limits = {"backoffLimitPerIndex": retries}
-    elif pods > 1:  # the other ranks would hold their resources and wait for the failed one
-        limits |= {"backoffLimitPerIndex": retries, "maxFailedIndexes": 0}
+    limits = {"backoffLimitPerIndex": retries}
+    if not wanted["array"]:  # the other ranks would hold their resources and wait for the failed one
+        limits |= {"backoffLimit": retries * pods, "maxFailedIndexes": 0}
     spec = {
         "completionMode": "Indexed",
         "completions": completions,
         "parallelism": parallelism,
         **limits,
-        "podFailurePolicy": {"rules": [disrupted]},
+        "podFailurePolicy": {"rules": rules},
         "template": {
             "metadata": _set({"labels": dict(wanted["labels"]), "annotations": _set(annotations)}),
             "spec": _set(pod),

@@ -147,6 +147,11 @@ POD = together(
         metavar="KEY=VALUE",
         help="Label of the Job and its pods. Repeatable.",
     ),
+    click.option(
+        "--no-force-delete",
+        is_flag=True,
+        help="Do not end and replace a pod on an unreachable node, where it may still be running.",
+    ),
     click.option("--scheduler-name", default="volcano", show_default=True, help="The scheduler's --scheduler-name."),
     click.option("--force", is_flag=True, help="Create a job that cannot run yet, as in a cluster that scales up."),
     NAMESPACE,

@@ -16,7 +16,8 @@ from weakref import WeakValueDictionary
 from vcsched.controllers import kinds, metrics, min_runtime
 from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
 from vcsched.controllers.commands import Commands
-from vcsched.controllers.job import lifecycle, manifests, policies, validation
+from vcsched.controllers.heartbeats import POLL_S, Heartbeats
+from vcsched.controllers.job import disruptions, finished, lifecycle, manifests, policies, validation
 from vcsched.controllers.job.lifecycle import ACTIVE, RESTARTING, Step, phase_of
 from vcsched.controllers.job.plugins import plugins_of
 from vcsched.controllers.job.plugins.base import Plugin
@@ -65,6 +66,7 @@ class _Memory:
     plugins: list[Plugin] = field(default_factory=list)
     provisioned: bool = False  # claims, plugin objects and PodGroup are those of this generation
     departed: dict[str, JobPod] = field(default_factory=dict)  # pods that others deleted, until they are replaced
+    removed: list[str] = field(default_factory=list)  # see `manifests.pod_group`
     noticed: dict[tuple[str, str], float] = field(default_factory=dict)
     refusal: Note | None = None  # why the API server refuses to create something for the job
     tolerated: bool = False  # the refusal never ends the job: it is a quota's, or the job has its minimum
@@ -84,6 +86,7 @@ class JobController:
         self._jobs = cluster.stores[kinds.JOB]
         self._queues = cluster.stores[kinds.QUEUE]
         self._resources = Resources(cluster)
+        self._heartbeats = Heartbeats(cluster)
         self._memories: dict[str, _Memory] = {}
         self._pod_requests = asyncio.Semaphore(_POD_REQUESTS)
         self._namespace_requests: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
@@ -143,7 +146,11 @@ class JobController:
             await self._obey(memory, command)
             return
         now = time.time()
-        pods, departed = self._pods_of(memory.job), dict(memory.departed)
+        departed = dict(memory.departed)
+        pods = finished.with_removed(memory.job, self._pods_of(memory.job), departed.values())
+        if phase_of(obj) in ACTIVE and (pause_s := disruptions.pause_s(pods, now)):
+            self._work.add(key, pause_s)
+            return
         waiting = await self._follow_policies(memory, pods, departed, now)
         if waiting is not None:
             await self._sync(memory, pods, departed, waiting)
@@ -166,7 +173,8 @@ class JobController:
             memory.flaw = "; ".join(flaws[:_MOST_TEXTS])[:LONGEST_MESSAGE]
             memory.plugins = [one for one in plugins_of(memory.job) if one.name not in self._settings.disabled_plugins]
         if first_sight and not memory.flaw and phase_of(obj) in ACTIVE and at(obj, "status", "taskStatusCount"):
-            lost = policies.lost_pods(memory.job, self._pods_of(memory.job), time.time())
+            pods = finished.with_removed(memory.job, self._pods_of(memory.job), ())
+            lost = policies.lost_pods(memory.job, pods, time.time())
             memory.departed = {pod.name: pod for pod in lost}
         return memory
 
@@ -241,13 +249,29 @@ class JobController:
             if found:
                 self._work.add(key_of(job.obj), found[0].due_s - now)
             return found
+        await self._act(job, due, [*pods, *departed.values()], now)
+        return None
+
+    async def _act(self, job: Job, due: list[policies.Trigger], pods: list[JobPod], now: float) -> None:
+        """Apply the first action that is due. A gang's restart waits until it is known whether a node has died."""
         first = next((trigger for trigger in due if not trigger.target), due[0])
         targets = {trigger.target for trigger in due} if first.target else set()
-        status = lifecycle.apply_action(job, first.action, first.cause.text, now, targets)
+        why, disrupted_s = first.cause.text, disruptions.latest_s(job, pods)
+        if first.action not in policies.RESTARTS or not disruptions.excuses(disrupted_s, first):
+            disrupted_s = 0
+        if disrupted_s:
+            why += "; a disruption uses no retry"
+        elif disruptions.may_follow_a_lost_node(job, first):
+            nodes = await self._heartbeats.of({pod.node for pod in pods if pod.node and not pod.finished})
+            if nodes.lost:
+                why, disrupted_s = f"{why}; node {nodes.lost} is not ready, which uses no retry", int(now)
+            elif first.cause.since_s > nodes.until_s:
+                self._work.add(key_of(job.obj), POLL_S)
+                return
+        status = lifecycle.apply_action(job, first.action, why, now, targets, disrupted_s=disrupted_s)
         if status is not None:
             await self._write_status(job, status)
             self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
-        return None
 
     async def _sync(
         self, memory: _Memory, pods: list[JobPod], departed: dict[str, JobPod], waiting: list[policies.Trigger]
@@ -257,6 +281,10 @@ class JobController:
         job, key = memory.job, key_of(memory.job.obj)
         old: Obj = job.obj.get("status") or {}
         status = copy.deepcopy(old)
+        if disrupted_s := disruptions.latest_s(job, [*pods, *departed.values()]):
+            lifecycle.set_resource(status, disruptions.ENTRY, str(disrupted_s))
+        if (removed := sorted(pod.task for pod in pods if pod.removed)) != memory.removed:
+            memory.removed, memory.provisioned = removed, False
         self._report_timeouts(memory, waiting)
         backing_off = memory.refusal is not None and now < memory.retry_at_s
         if backing_off:
@@ -307,7 +335,7 @@ class JobController:
         for reason, request in (
             (lifecycle.CLAIM_ERROR, partial(self._resources.sync_claims, job, status)),
             (lifecycle.PLUGIN_ERROR, partial(self._resources.sync_plugins, job, memory.plugins, status)),
-            (lifecycle.GROUP_ERROR, partial(self._resources.sync_group, job)),
+            (lifecycle.GROUP_ERROR, partial(self._resources.sync_group, job, memory.removed)),
         ):
             try:
                 await request()

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from vcsched.conf.duration import format_duration
-from vcsched.controllers.job import policies
+from vcsched.controllers.job import disruptions, finished, policies
 from vcsched.controllers.job.spec import MOST_PODS, Job, Task
 from vcsched.controllers.objects import INVALID_SPEC, Note, Obj, at, created_s, timestamp, without_empty
 from vcsched.controllers.pods import FAILED, PENDING, RUNNING, SUCCEEDED, JobPod
@@ -32,7 +32,7 @@ _STOPPED = {ABORTING: ABORTED, COMPLETING: COMPLETED, TERMINATING: TERMINATED}
 RESTART = "restart"  # the targets of the restart in progress, separated by commas
 LAST_COMMAND = "last-command"  # UID of the Command that was applied last
 PLUGIN = "plugin-"
-_WHOLE_JOB, _FAILED_PODS = "job", "failed"
+_WHOLE_JOB, _ALL_PODS, _FAILED_PODS = "job", "pods", "failed"
 
 QUEUE_ERROR, CLAIM_ERROR, PLUGIN_ERROR = "QueueError", "PVCError", "PluginError"
 GROUP_ERROR, FAILED_CREATE = "PodGroupError", "FailedCreate"
@@ -59,8 +59,14 @@ def restart_targets(status: Obj) -> set[str]:
     return set(filter(None, (at(status, "controlledResources", RESTART) or "").split(",")))
 
 
-def apply_action(job: Job, action: str, why: str, now: float, targets: Collection[str] = ()) -> Obj | None:
-    """Return the status after an action; None if the action does nothing in the job's phase."""
+def apply_action(
+    job: Job, action: str, why: str, now: float, targets: Collection[str] = (), *, disrupted_s: int = 0
+) -> Obj | None:
+    """Return the status after an action; None if the action does nothing in the job's phase.
+
+    `disrupted_s` is the time of the disruption that has caused a restart. Such a restart is not counted, and the job
+    keeps its PodGroup and so its place in the queue, unless the group's phase could trigger another one.
+    """
     phase = phase_of(job.obj)
     status = copy.deepcopy(job.obj.get("status") or {})
     replaced = restart_targets(status)
@@ -74,11 +80,16 @@ def apply_action(job: Job, action: str, why: str, now: float, targets: Collectio
         replaced, new_phase = set(), _STOPS[action]
         _count_up(status, "version")
     else:
-        if phase != RESTARTING:  # what fails during a restart is part of that restart
+        if phase != RESTARTING and not disrupted_s:  # what fails during a restart is part of that restart
             _count_up(status, "retryCount")
         if action == policies.RESTART_JOB:
             _count_up(status, "version")
-        replaced, new_phase = replaced | set(targets or [_WHOLE_JOB]), RESTARTING
+        everything = _ALL_PODS if disrupted_s and not policies.follows_group(job) else _WHOLE_JOB
+        replaced, new_phase = replaced | set(targets or [everything]), RESTARTING
+    if not targets:
+        set_resource(status, disruptions.ENTRY, "")
+    elif disrupted_s:
+        set_resource(status, disruptions.ENTRY, str(disrupted_s))
     set_resource(status, RESTART, ",".join(sorted(replaced)))
     _enter(job, status, new_phase, now, action, why)
     return status
@@ -92,7 +103,7 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
     phase = at(status, "state", "phase") or ""
     step = Step(status)
     if phase in ACTIVE:
-        step.delete = [pod for pod in pods if pod.marked or (valid and not job.expects(pod.task, pod.index))]
+        step.delete = [pod for pod in pods if pod.marked or (valid and _is_unwanted(job, pod))]
     elif phase == RESTARTING:
         step.delete = _replaced(job, status, pods)
         step.delete_group = group is not None and _WHOLE_JOB in restart_targets(status)
@@ -100,8 +111,10 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
         step.delete = [pod for pod in pods if not pod.finished]
         step.delete_group = group is not None
         step.delete_plugin_objects = any(name.startswith(PLUGIN) for name in status.get("controlledResources", ()))
-    _count(job, status, pods, {pod.name for pod in step.delete})
-    step.delete = [pod for pod in step.delete if not pod.deleting or needs_mark(pod, status)]
+    leaving = {pod.name for pod in step.delete}
+    _count(job, status, pods, leaving)
+    set_resource(status, finished.ENTRY, finished.record(pod for pod in pods if pod.name not in leaving))
+    step.delete = [pod for pod in step.delete if not pod.removed and (not pod.deleting or needs_mark(pod, status))]
     busy = step.delete or step.delete_group or step.delete_plugin_objects
 
     if not phase:
@@ -154,6 +167,10 @@ def set_resource(status: Obj, name: str, value: str) -> None:
     _set(status, "controlledResources", without_empty(status.get("controlledResources", {}) | {name: value}))
 
 
+def _is_unwanted(job: Job, pod: JobPod) -> bool:
+    return not job.expects(pod.task, pod.index) or policies.is_simply_replaced(job, pod)
+
+
 def _replaced(job: Job, status: Obj, pods: Collection[JobPod]) -> list[JobPod]:
     targets = restart_targets(status)
     keep_finished = status.get("retryCount", 0) >= job.spec.max_retry  # no run follows; their logs tell why
@@ -161,7 +178,7 @@ def _replaced(job: Job, status: Obj, pods: Collection[JobPod]) -> list[JobPod]:
     def is_replaced(pod: JobPod) -> bool:
         if pod.finished and keep_finished:
             return False
-        if pod.marked or _WHOLE_JOB in targets or (_FAILED_PODS in targets and pod.phase == FAILED):
+        if pod.marked or targets & {_WHOLE_JOB, _ALL_PODS} or (_FAILED_PODS in targets and pod.phase == FAILED):
             return True
         return (not pod.finished and pod.job_version < status.get("version", 0)) or policies.is_targeted(
             job, targets, pod

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
 
 from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import decode, encode
@@ -22,20 +23,25 @@ def group_name(job: Job) -> str:
     return f"{job.name}-{job.uid}"
 
 
-def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
-    """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
+def pod_group(job: Job, priority_of: Callable[[str], int], removed: Sequence[str] = ()) -> Obj:
+    """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name.
+
+    `removed` has the task of each succeeded pod that is gone. The scheduler cannot count these, so the gang shrinks.
+    """
+    gone = Counter(removed)
+    least = max(job.spec.min_available - len(removed), min(job.spec.min_available, 1))
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
     annotations |= min_runtime.inherited(job.obj)
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
     spec = {
-        "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},
-        "minResources": quota.quantities(_min_resources(job, priority_of)),
+        "minTaskMember": {task.name: max(0, task.min_available - gone[task.name]) for task in job.spec.tasks},
+        "minResources": quota.quantities(_min_resources(job, priority_of, gone)),
         "queue": job.spec.queue,
         "priorityClassName": job.spec.priority_class_name,
         "networkTopology": job.spec.network_topology,
         "subGroupPolicy": [policy for task in job.spec.tasks if (policy := _sub_group_policy(task))],
     }
-    return {"metadata": meta, "spec": {"minMember": job.spec.min_available, **without_empty(spec)}}
+    return {"metadata": meta, "spec": {"minMember": least, **without_empty(spec)}}
 
 
 def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iterable[Plugin]) -> Obj:
@@ -51,7 +57,8 @@ def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iter
     labels[keys.JOB_NAMESPACE] = job.namespace
     if (partition := task.partition_of(index)) is not None:
         labels[keys.PARTITION_ID] = str(partition)
-    annotations = annotations_of(template) | identity | picked(annotations_of(job.obj), _COPIED_ANNOTATIONS)
+    annotations = picked(annotations_of(job.obj), [keys.SAFE_TO_FORCE_DELETE])  # a lost pod can outlast its PodGroup
+    annotations |= annotations_of(template) | identity | picked(annotations_of(job.obj), _COPIED_ANNOTATIONS)
     annotations |= {
         keys.GROUP_NAME: group,
         keys.JOB_VERSION: str(status.get("version", 0)),
@@ -86,9 +93,9 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
             container.setdefault("volumeMounts", []).append({"name": name, "mountPath": volume.mount_path})
 
 
-def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:
+def _min_resources(job: Job, priority_of: Callable[[str], int], gone: Counter[str]) -> quota.Amounts:
     tasks = sorted(job.spec.tasks, key=lambda task: -priority_of(at(task.pod_spec, "priorityClassName") or ""))
-    counts = job.gang_sizes(tasks)
+    counts = [max(0, size - gone[task.name]) for size, task in zip(job.gang_sizes(tasks), tasks, strict=True)]
     return quota.total((count, quota.pod_usage(task.pod_spec)) for count, task in zip(counts, tasks, strict=True))
 
 

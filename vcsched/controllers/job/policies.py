@@ -27,6 +27,7 @@ RESTART_JOB, RESTART_TASK, RESTART_POD = "RestartJob", "RestartTask", "RestartPo
 RESTART_PARTITION = "RestartPartition"
 JOB_ACTIONS = (ABORT, TERMINATE, COMPLETE, RESUME, RESTART_JOB)
 ACTIONS = (*JOB_ACTIONS, RESTART_TASK, RESTART_POD, RESTART_PARTITION)
+RESTARTS = (RESTART_JOB, RESTART_TASK, RESTART_POD, RESTART_PARTITION)
 
 _ROUNDING_S = 1.0  # timestamps are cut to seconds, and a timeout must not end early
 
@@ -108,6 +109,19 @@ def is_targeted(job: Job, targets: Collection[str], pod: JobPod) -> bool:
     return any(target_of(job, action, pod) in targets for action in (RESTART_TASK, RESTART_POD, RESTART_PARTITION))
 
 
+def is_simply_replaced(job: Job, pod: JobPod) -> bool:
+    """Whether a pod has failed by a disruption, and no policy says what follows."""
+    if pod.phase != FAILED or not pod.is_blameless or _first_match(job, Cause(POD_EVICTED, pod)):
+        return False
+    policy = _first_match(job, Cause(POD_FAILED, pod, exit_code=pod.exit_code))
+    return policy is None or policy.action not in RESTARTS
+
+
+def follows_group(job: Job) -> bool:
+    """Whether a policy acts on the phase of the PodGroup."""
+    return _first_match(job, Cause(UNKNOWN)) is not None
+
+
 def lost_pods(job: Job, pods: Collection[JobPod], now: float) -> list[JobPod]:
     """Return the pods that disappeared while no controller ran: the status counts them, and they do not exist."""
     present = {(pod.task, pod.index) for pod in pods if job.expects(pod.task, pod.index)}
@@ -127,11 +141,11 @@ def _causes(job: Job, pods: Collection[JobPod], group_phase: str) -> Iterator[Ca
     version = _version(job)
     by_task: dict[str, list[JobPod]] = defaultdict(list)
     for pod in pods:
-        if pod.marked or not job.expects(pod.task, pod.index):
+        if pod.marked or not job.expects(pod.task, pod.index) or (pod.departed_s and pod.is_done):
             continue
         if not pod.deleting and not pod.departed_s:
             by_task[pod.task].append(pod)
-        if pod.job_version >= version:
+        if pod.job_version >= version and not is_simply_replaced(job, pod):
             yield from _pod_causes(job, pod)
     for name, members in by_task.items():
         task = job.tasks[name]
@@ -153,7 +167,7 @@ def _pod_causes(job: Job, pod: JobPod) -> Iterator[Cause]:
             yield Cause(event, pod, parse_int(since, 40) or 0, parse_int(exit_code) or 0)
     if pod.phase == FAILED and not pod.interrupted:  # the kubelet fails every pod that it stops for a deletion
         evicted = Cause(POD_EVICTED, pod, pod.finished_s)
-        if not (pod.disrupted and _first_match(job, evicted)):  # without such a policy, nothing would replace the pod
+        if not (pod.disrupted and _first_match(job, evicted)):
             yield Cause(POD_FAILED, pod, pod.finished_s, pod.exit_code)
         elif not pod.departed_s:
             yield evicted

@@ -1,0 +1,84 @@
+"""Which failures use a retry."""
+
+import msgspec
+import pytest
+
+from vcsched.controllers.heartbeats import Liveness
+from vcsched.controllers.pod_status import DISRUPTED, OUT_OF_MEMORY, REJECTED, TIME_LIMIT, WatchedPod, cause_of
+from vcsched.controllers.retry.verdicts import CRASHED, EXCUSED, RESTARTED, SURVIVOR, WATCHED, Rank, next_verdicts
+
+TARGET = {"conditions": [{"type": "DisruptionTarget", "status": "True"}]}
+LOW = "The node was low on resource: memory. "
+ABOVE = "Container main was using 9Gi, request is 1Gi, has larger consumption of memory. "
+
+
+def exited(reason, field="containerStatuses"):
+    return {field: [{"state": {"terminated": {"exitCode": 1, "reason": reason}}}]}
+
+
+@pytest.mark.parametrize(
+    ("status", "cause"),
+    [
+        (exited("Error"), ""),
+        (exited("Error") | TARGET, DISRUPTED),
+        (exited("Unknown"), DISRUPTED),
+        (exited("ContainerStatusUnknown") | exited("Error", "initContainerStatuses"), ""),
+        (exited("ContainerStatusUnknown") | {"reason": "Evicted"}, ""),
+        (exited("OOMKilled"), OUT_OF_MEMORY),
+        (TARGET | {"message": LOW + ABOVE}, OUT_OF_MEMORY),
+        (TARGET | {"message": LOW}, DISRUPTED),
+        (TARGET | {"reason": "DeadlineExceeded"}, TIME_LIMIT),
+        ({"reason": "UnexpectedAdmissionError"}, REJECTED),
+        ({"reason": "Evicted", "message": "Pod was rejected: The node had condition: [DiskPressure]."}, REJECTED),
+        ({"reason": "SysctlForbidden", "message": "Pod was rejected: forbidden sysctl"}, ""),
+    ],
+)
+def test_the_status_of_a_pod_tells_why_it_failed(status, cause):
+    spec = {"containers": [{"resources": {"requests": {"memory": "1Gi"}}}]}
+
+    assert cause_of(msgspec.convert({"spec": spec, "status": status | {"phase": "Failed"}}, WatchedPod)) == cause
+
+
+def rank(started_s=1, failed_s=0, verdict=WATCHED, node="n", cause=""):
+    return Rank("p", "", node, verdict, cause, failed=bool(failed_s), started_s=started_s, finished_s=failed_s)
+
+
+def judged(*ranks, **nodes):
+    """Write one verdict at a time, as if the controller were restarted after each."""
+    while found := next_verdicts(ranks, Liveness(**nodes)):
+        found[-1][0].verdict = found[-1][1]
+    return [each.verdict for each in ranks]
+
+
+@pytest.mark.parametrize("cause", [DISRUPTED, REJECTED])
+def test_a_disruption_excuses_the_pods_that_ran_and_not_their_successors(cause):
+    gang = rank(1, 50, cause=cause), rank(1, 49), rank(1, 51)
+
+    assert judged(*gang) == [("False", cause), EXCUSED, EXCUSED]
+    assert judged(*gang, rank(60, 70), rank(60))[3:] == [CRASHED, WATCHED]
+
+
+def test_a_pod_that_waits_for_a_node_is_no_survivor():
+    assert judged(rank(cause=DISRUPTED), rank(), rank(0, node="")) == [WATCHED, SURVIVOR, WATCHED]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "verdict"), [({"until_s": 40}, WATCHED), ({"until_s": 60}, CRASHED), ({"lost": "n"}, EXCUSED)]
+)
+def test_an_error_counts_only_if_the_other_nodes_have_outlived_it(nodes, verdict):
+    assert judged(rank(1, 50), rank(), **nodes)[0] == verdict
+
+
+@pytest.mark.parametrize("cause", [TIME_LIMIT, OUT_OF_MEMORY])
+def test_a_limit_is_never_excused_and_excuses_nothing(cause):
+    assert judged(rank(1, 50, SURVIVOR, cause=cause)) == [("True", cause)]
+    assert judged(rank(1, 50, cause=cause), rank(1, 51))[1] == CRASHED
+
+
+def test_a_gang_restarts_once_when_a_new_pod_fails_beside_a_survivor():
+    survivor = rank(verdict=SURVIVOR)
+    assert judged(survivor, rank(60)) == [SURVIVOR, WATCHED]
+    assert judged(survivor, rank(60), rank(60, 70)) == [RESTARTED] * 3
+
+    survivor.deleting = True
+    assert judged(survivor, rank(80, 90))[1] == CRASHED

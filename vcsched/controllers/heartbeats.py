@@ -1,0 +1,73 @@
+"""Tells whether the other nodes of a gang were alive when one of its pods failed.
+
+A rank can notice a dead peer at once, but Kubernetes marks the node NotReady only after about 50 seconds. A kubelet
+renews its Lease every ten seconds, so a renewal after the failure answers the question much sooner.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Collection
+from typing import NamedTuple
+
+from vcsched.controllers import kinds
+from vcsched.controllers.cluster import Cluster, decode
+from vcsched.controllers.objects import at, name_of, seconds
+from vcsched.kube.http.errors import ApiError
+
+POLL_S = 2.0
+_LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
+_OVERDUE_S = 20.0
+_MARGIN_S = 3.0  # for clocks, and because a kubelet reports its own eviction only when the pod has stopped
+_LONGEST_DOUBT_S = 90.0
+
+
+class Liveness(NamedTuple):
+    """`lost` names a node that is not ready or gone. Otherwise no node can have caused a failure up to `until_s`."""
+
+    lost: str = ""
+    until_s: float = math.inf
+
+
+class Heartbeats:
+    """Reads nothing until a pod fails. All jobs share one list of renewal times by node, which is valid for `POLL_S`.
+
+    A node without a Lease is judged by its condition alone, and one that the role cannot read counts as alive.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._renewed: dict[str, float] = {}
+        self._listed_s = -math.inf
+        self._listing = asyncio.Lock()
+
+    async def of(self, nodes: Collection[str]) -> Liveness:
+        """Return what is known of these nodes. Raises `ApiError`."""
+        if not nodes:
+            return Liveness()
+        try:
+            renewed, now = await self._renewals(), time.time()
+            for name in sorted(nodes):
+                if renewed.get(name, 0.0) < now - _OVERDUE_S and await self._is_lost(name):
+                    return Liveness(name)
+        except ApiError as error:
+            if error.status != 403:
+                raise
+            return Liveness()
+        oldest_s = min(renewed.get(name, math.inf) for name in nodes)
+        return Liveness(until_s=max(oldest_s - _MARGIN_S, now - _LONGEST_DOUBT_S))
+
+    async def _renewals(self) -> dict[str, float]:
+        async with self._listing:
+            if time.monotonic() - self._listed_s >= POLL_S:
+                leases = decode(await self._cluster.client.get(_LEASES, {"resourceVersion": "0"})).get("items") or ()
+                self._renewed = {name_of(each): seconds(at(each, "spec", "renewTime")) for each in leases}
+                self._listed_s = time.monotonic()
+        return self._renewed
+
+    async def _is_lost(self, name: str) -> bool:
+        node = await self._cluster.get(kinds.NODE, name)
+        conditions = at(node, "status", "conditions") or ()
+        return node is None or any(each["type"] == "Ready" and each["status"] != "True" for each in conditions)

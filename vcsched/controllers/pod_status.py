@@ -1,0 +1,130 @@
+"""The fields that the controllers read of every pod, and what they say about why a pod ends."""
+
+from __future__ import annotations
+
+from vcsched.controllers.objects import seconds
+from vcsched.kube import keys
+from vcsched.kube.objects.base import OwnerReference, Wire, part
+
+DISRUPTED, REJECTED, TIME_LIMIT, OUT_OF_MEMORY = "Disrupted", "Rejected", "DeadlineExceeded", "OutOfMemory"
+BLAMELESS = (DISRUPTED, REJECTED)
+
+_REJECTIONS = ("UnexpectedAdmissionError", "TopologyAffinityError", "NodeAffinity", "OutOf")
+_FLAWS_OF_THE_POD = ("SysctlForbidden", "AppArmor", "SMTAlignmentError", "PodOSNotSupported")
+_AFTER_A_REBOOT = ("Unknown", "ContainerStatusUnknown")
+
+
+class _Meta(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    namespace: str = ""
+    uid: str = ""
+    resource_version: str = ""
+    creation_timestamp: str | None = None
+    deletion_timestamp: str | None = None
+    deletion_grace_period_seconds: int | None = None
+    labels: dict[str, str] | None = None
+    annotations: dict[str, str] | None = None
+    finalizers: tuple[str, ...] = ()
+    owner_references: tuple[OwnerReference, ...] = ()
+
+
+class _Terminated(Wire, frozen=True, kw_only=True):
+    exit_code: int = 0
+    reason: str = ""
+    finished_at: str | None = None
+
+
+class _State(Wire, frozen=True, kw_only=True):
+    terminated: _Terminated | None = None
+
+
+class _Requests(Wire, frozen=True, kw_only=True):
+    memory: str | float = ""
+
+
+class _Resources(Wire, frozen=True, kw_only=True):
+    requests: _Requests = part(_Requests)
+
+
+class _ContainerSpec(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    resources: _Resources = part(_Resources)
+
+
+class _Container(Wire, frozen=True, kw_only=True):
+    name: str = ""
+    ready: bool = False
+    restart_count: int = 0
+    state: _State = part(_State)
+
+
+class _Spec(Wire, frozen=True, kw_only=True):
+    scheduler_name: str = ""
+    node_name: str = ""
+    containers: tuple[_ContainerSpec, ...] = ()
+
+
+class _Condition(Wire, frozen=True, kw_only=True):
+    type: str = ""
+    status: str = ""
+    reason: str = ""
+    last_transition_time: str | None = None
+
+
+class _Status(Wire, frozen=True, kw_only=True):
+    phase: str = ""
+    reason: str = ""
+    message: str = ""
+    start_time: str | None = None
+    conditions: tuple[_Condition, ...] = ()
+    container_statuses: tuple[_Container, ...] = ()
+    init_container_statuses: tuple[_Container, ...] = ()
+
+
+class WatchedPod(Wire, frozen=True, kw_only=True):
+    metadata: _Meta = part(_Meta)
+    spec: _Spec = part(_Spec)
+    status: _Status = part(_Status)
+
+    @property
+    def ends(self) -> list[_Terminated]:
+        return [each.state.terminated for each in self.status.container_statuses if each.state.terminated]
+
+    @property
+    def finished_s(self) -> float:
+        return max((seconds(end.finished_at) for end in self.ends), default=0.0)
+
+    def condition(self, kind: str) -> _Condition:
+        """Return the condition of a type, or an empty one."""
+        return next((each for each in self.status.conditions if each.type == kind), _Condition())
+
+
+def cause_of(pod: WatchedPod) -> str:
+    """Return why a pod has failed or is being ended; "" if nothing but its program is known to be the cause."""
+    status, reasons = pod.status, {end.reason for end in pod.ends}
+    if status.reason == TIME_LIMIT:
+        return TIME_LIMIT
+    if _has_exhausted_memory(pod):
+        return OUT_OF_MEMORY
+    if pod.condition(keys.DISRUPTION_TARGET).status == "True":
+        return DISRUPTED
+    if status.phase != "Failed" or status.reason in _FLAWS_OF_THE_POD:
+        return ""
+    if status.message.startswith("Pod was rejected") or status.reason.startswith(_REJECTIONS):
+        return REJECTED
+    if "OOMKilled" in reasons:
+        return OUT_OF_MEMORY
+    # Containers that never ran, behind a failed init container or in a deleted pod, can have these reasons too.
+    inits = (each.state.terminated for each in status.init_container_statuses)
+    is_explained = status.reason or pod.metadata.deletion_timestamp or any(end and end.exit_code for end in inits)
+    return "" if is_explained or reasons.isdisjoint(_AFTER_A_REBOOT) else DISRUPTED
+
+
+def _has_exhausted_memory(pod: WatchedPod) -> bool:
+    """Whether the kubelet has evicted a pod for memory that it had not requested. Only the message tells."""
+    message = pod.status.message
+    if "low on resource: memory" not in message:
+        return False
+    return "has larger consumption" in message or not any(
+        each.resources.requests.memory for each in pod.spec.containers
+    )

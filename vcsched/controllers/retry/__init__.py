@@ -1,0 +1,1 @@
+"""The retries of the Jobs that `submit` creates."""

@@ -1,0 +1,144 @@
+"""The retry controller: tells Kubernetes' Job controller which failed pods use a retry.
+
+That controller judges a pod within a second, and an index that has failed stays failed. So each new pod gets the
+condition `keys.OWN_FAILURE` as Unknown, which the `podFailurePolicy` of `submit` ignores. With `backoffLimitPerIndex`,
+a failed pod is judged again until it is replaced, so a later verdict takes effect. All state is on the pods, and
+Kubernetes counts a pod without the condition as usual, so a job's retries are bounded without this controller too.
+
+The replacement waits 10 s, doubled for each earlier failure in the pod's annotations. The number of ignored failures is
+raised until the verdict, to gain time for it. It is then reset, or a job's seventh disruption would cost ten minutes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Container
+
+from vcsched.controllers import kinds
+from vcsched.controllers.cluster import Cluster, encode
+from vcsched.controllers.heartbeats import POLL_S, Heartbeats
+from vcsched.controllers.objects import NORMAL, Note, Obj, seconds, timestamp
+from vcsched.controllers.pod_status import REJECTED, TIME_LIMIT, WatchedPod, cause_of
+from vcsched.controllers.pods import FAILED, SUCCEEDED, Pods
+from vcsched.controllers.retry import verdicts
+from vcsched.controllers.retry.verdicts import EXCUSED, NONE, RESTARTED, SURVIVOR, Rank, Verdict
+from vcsched.controllers.settings import Settings
+from vcsched.controllers.workqueue import WorkQueue
+from vcsched.kube import keys
+from vcsched.kube.http.client import STRATEGIC_PATCH
+from vcsched.model.gotext import parse_int
+
+_DOUBLINGS = 4  # 160 s, which outlasts the wait for a node's heartbeat and a change of leader
+_BATCH = 32
+_EVENTS = {
+    EXCUSED: "The failure uses no retry, because another pod of the gang was disrupted",
+    RESTARTED: "The gang restarts without using a retry, because a new pod failed beside the survivors of a disruption",
+}
+
+
+class RetryController:
+    """Follows the pods that have `keys.JUDGE_FAILURES`. A key is "namespace/uid" of a gang's Job or of a lone pod."""
+
+    def __init__(self, cluster: Cluster, pods: Pods, settings: Settings) -> None:
+        self._cluster = cluster
+        self._settings = settings
+        self._heartbeats = Heartbeats(cluster)
+        self._gangs: dict[str, dict[str, Rank]] = {}  # by key and pod uid
+        self._work = WorkQueue("retry", self._reconcile)
+        pods.on_judged, pods.on_listed = self._pod_seen, self._pods_listed
+
+    async def run(self) -> None:
+        await self._work.run(self._settings.workers)
+
+    def _pod_seen(self, pod: WatchedPod, exists: bool) -> None:
+        meta, annotations = pod.metadata, pod.metadata.annotations or {}
+        job = next((owner.uid for owner in meta.owner_references if owner.controller), "")
+        if not job or keys.INDEX_FAILURES not in annotations:  # without limits per index, a verdict would come too late
+            return
+        is_gang = (parse_int(annotations.get(keys.GROUP_MIN_MEMBER, "")) or 0) > 1
+        key, rank = f"{meta.namespace}/{job if is_gang else meta.uid}", _rank(pod)
+        ranks = self._gangs.setdefault(key, {})
+        old = ranks.pop(meta.uid, None)
+        if old is not None and _stage(old.verdict) > _stage(rank.verdict):  # the watch lags behind our write
+            rank.verdict, rank.ignored = old.verdict, old.ignored
+        if (
+            exists
+            and pod.status.phase != SUCCEEDED
+            and (keys.JOB_TRACKING in meta.finalizers or rank.verdict == EXCUSED)
+        ):
+            ranks[meta.uid] = rank
+        self._work.add(key)
+
+    def _pods_listed(self, listed: Container[str]) -> None:
+        for key, ranks in self._gangs.items():
+            for uid in [uid for uid, rank in ranks.items() if f"{key.partition('/')[0]}/{rank.name}" not in listed]:
+                del ranks[uid]
+                self._work.add(key)
+
+    async def _reconcile(self, key: str) -> None:
+        ranks = list(self._gangs.get(key, {}).values())
+        if not ranks:
+            self._gangs.pop(key, None)
+            return
+        nodes = await self._heartbeats.of(verdicts.nodes_in_doubt(ranks))
+        if found := verdicts.next_verdicts(ranks, nodes):
+            await self._send(key, [self._write(key, *each) for each in found[:_BATCH]])
+        elif stale := [rank for rank in ranks if rank.verdict == RESTARTED and not (rank.failed or rank.deleting)]:
+            await self._send(key, [self._delete(key, rank) for rank in stale[:_BATCH]])
+        elif any(rank.awaits_verdict for rank in ranks):
+            self._work.add(key, POLL_S)
+
+    async def _send(self, key: str, requests: list[Awaitable[None]]) -> None:
+        for error in await asyncio.gather(*requests, return_exceptions=True):
+            if error is not None:
+                raise error
+        self._work.add(key)
+
+    async def _write(self, key: str, rank: Rank, verdict: Verdict) -> None:
+        namespace, ignored = key.partition("/")[0], _ignored_failures(rank, verdict)
+        types = [keys.OWN_FAILURE] + [keys.TIME_LIMIT_REACHED] * (verdict.reason == TIME_LIMIT)
+        fields = verdict._asdict() | {"lastTransitionTime": timestamp(time.time())}
+        patch: Obj = {
+            "metadata": {"uid": rank.uid, "annotations": {keys.INDEX_IGNORED_FAILURES: str(ignored)}},
+            "status": {"conditions": [{"type": each, **fields} for each in types]},
+        }
+        await self._cluster.client.patch(kinds.POD.path(namespace, rank.name, "status"), encode(patch), STRATEGIC_PATCH)
+        rank = self._gangs[key].get(rank.uid, rank)
+        rank.verdict, rank.ignored = verdict, ignored
+        if verdict in _EVENTS:
+            pod = {"metadata": {"namespace": namespace, "name": rank.name, "uid": rank.uid}}
+            self._cluster.record(kinds.POD, pod, Note(verdict.reason, _EVENTS[verdict], NORMAL))
+
+    async def _delete(self, key: str, rank: Rank) -> None:
+        meta = {"namespace": key.partition("/")[0], "name": rank.name, "uid": rank.uid}
+        await self._cluster.delete(kinds.POD, {"metadata": meta})
+        rank.deleting = True
+
+
+def _ignored_failures(rank: Rank, verdict: Verdict) -> int:
+    """Return the number that sets the back-off. That of rejections keeps growing, as all nodes may reject the pod."""
+    earlier = max(0, rank.ignored - _DOUBLINGS * (rank.verdict != NONE))
+    if not verdict.is_final:
+        return earlier + _DOUBLINGS
+    return earlier if verdict.reason == REJECTED else 0
+
+
+def _stage(verdict: Verdict) -> tuple[bool, ...]:
+    return verdict.is_final, verdict == SURVIVOR, verdict != NONE
+
+
+def _rank(pod: WatchedPod) -> Rank:
+    meta, said = pod.metadata, pod.condition(keys.OWN_FAILURE)
+    return Rank(
+        name=meta.name,
+        uid=meta.uid,
+        node=pod.spec.node_name,
+        verdict=Verdict(said.status, said.reason),
+        cause=cause_of(pod),
+        failed=pod.status.phase == FAILED,
+        deleting=bool(meta.deletion_timestamp),
+        started_s=seconds(pod.status.start_time),
+        finished_s=pod.finished_s,
+        ignored=parse_int((meta.annotations or {}).get(keys.INDEX_IGNORED_FAILURES, ""), 32) or 0,
+    )

@@ -1,0 +1,97 @@
+"""Decides which failures of a gang's pods are its own, as pure functions.
+
+A disruption excuses one failure of each *survivor*, which is a pod that ran at the time. A new pod that fails beside a
+survivor may have met a peer that hangs in the old run, so it is excused too, and the whole gang restarts. No survivor
+is left then, and the next failure counts.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from vcsched.controllers.heartbeats import Liveness
+from vcsched.controllers.pod_status import BLAMELESS, OUT_OF_MEMORY, REJECTED, TIME_LIMIT
+
+
+class Verdict(NamedTuple):
+    """The status and reason of the condition `keys.OWN_FAILURE`."""
+
+    status: str
+    reason: str
+
+    @property
+    def is_final(self) -> bool:
+        return self.status in ("True", "False")
+
+
+NONE = Verdict("", "")
+WATCHED, SURVIVOR = Verdict("Unknown", "Watched"), Verdict("Unknown", "PeerDisrupted")
+EXCUSED, RESTARTED = Verdict("False", "PeerDisrupted"), Verdict("False", "GangRestarted")
+CRASHED = Verdict("True", "Error")
+
+
+@dataclass(slots=True)
+class Rank:
+    """A pod of a Job that has not succeeded. `cause` is that of `pod_status.cause_of`."""
+
+    name: str
+    uid: str = ""
+    node: str = ""
+    verdict: Verdict = NONE
+    cause: str = ""
+    failed: bool = False
+    deleting: bool = False
+    started_s: float = 0.0
+    finished_s: float = 0.0
+    ignored: int = 0  # the annotation `keys.INDEX_IGNORED_FAILURES`
+
+    @property
+    def awaits_verdict(self) -> bool:
+        return self.failed and not self.verdict.is_final
+
+
+def nodes_in_doubt(ranks: Collection[Rank]) -> set[str]:
+    """Return the nodes whose loss would explain a failure that has no other excuse yet."""
+    if any(rank.awaits_verdict and not rank.cause and rank.verdict != SURVIVOR for rank in ranks):
+        return {rank.node for rank in ranks if rank.node and not rank.failed}
+    return set()
+
+
+def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, Verdict]]:
+    """Return the verdicts to write next. Those on the peers of a pod come before its own, in a call of their own, so
+    that a controller which takes over in between comes to the same result."""
+    undecided = sorted((rank for rank in ranks if not rank.verdict.is_final), key=lambda rank: rank.finished_s)
+    causes = {rank.cause for rank in undecided}
+    unexcused = [rank for rank in undecided if rank.verdict != SURVIVOR and not rank.cause]
+    if nodes.lost or not causes.isdisjoint(BLAMELESS):
+        # A rejection can be seen before the other binds of its gang.
+        survivors = [(rank, SURVIVOR) for rank in unexcused if rank.node or REJECTED in causes]
+        if survivors:
+            return survivors
+    mixed_until_s = max(_ends_of_survivors(ranks), default=0.0)
+    if confused := [rank for rank in unexcused if rank.failed and 0 < rank.started_s < mixed_until_s]:
+        running = [rank for rank in undecided if rank.node and not rank.failed]
+        return [(rank, RESTARTED) for rank in running or confused]
+    return [(rank, verdict) for rank in undecided if (verdict := _verdict(rank, nodes)) != rank.verdict]
+
+
+def _ends_of_survivors(ranks: Collection[Rank]) -> Iterator[float]:
+    for rank in ranks:
+        if rank.failed and rank.verdict in (SURVIVOR, EXCUSED):
+            yield rank.finished_s
+        elif not (rank.failed or rank.deleting) and rank.verdict in (SURVIVOR, RESTARTED):
+            yield math.inf
+
+
+def _verdict(rank: Rank, nodes: Liveness) -> Verdict:
+    if rank.failed:
+        if rank.cause:
+            return Verdict(str(rank.cause in (TIME_LIMIT, OUT_OF_MEMORY)), rank.cause)
+        if rank.verdict == SURVIVOR:
+            return EXCUSED
+        if rank.finished_s <= nodes.until_s:
+            return CRASHED
+    return WATCHED if rank.verdict == NONE else rank.verdict

@@ -47,4 +47,4 @@ $nodes/image.sh "$work"
 trap '$nodes/down.sh "$state"' EXIT
 $nodes/up.sh "$(dirname "$(command -v kubelet)")" "$state" 2
 $nodes/load.sh "$state" "$work/vcsched.tar" ${previous:+"$work/vcsched-previous.tar"}
-VCSCHED_TEST_IMAGE=localhost/vcsched:test $nodes/in.sh "$state" "${pytest[@]}"
+VCSCHED_TEST_STATE=$state VCSCHED_TEST_IMAGE=localhost/vcsched:test $nodes/in.sh "$state" "${pytest[@]}"

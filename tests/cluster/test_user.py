@@ -121,6 +121,13 @@ def test_a_gang_ends_when_one_rank_has_used_its_retries(user):
     assert not running("bad")
 
 
+def test_a_time_limit_is_not_retried(user):
+    done = user.run(f"submit {POD} --name timed --time 10s --retries 2 -f python -uc", SLEEP)
+
+    assert "job/timed failed: rank 0 reached its time limit" in done.stderr
+    assert len(get("pods")) == 1
+
+
 def test_the_tasks_of_an_array_go_on_after_one_fails(user):
     program = "echo task $JOB_COMPLETION_INDEX; [ $JOB_COMPLETION_INDEX != 0 ]"
 

@@ -26,7 +26,7 @@ ip link set lo up
 wait_for 30 ip link set eth0 up
 ip address add "10.77.0.$n/24" dev eth0
 ip route add 10.96.0.0/16 dev eth0 # Services; kube-proxy rewrites them. There is no default route.
-for m in $(seq "$NODES"); do [ "$m" = "$n" ] || ip route add "10.88.$m.0/24" via "10.77.0.$m"; done
+for m in $(seq $((NODES > 9 ? NODES : 9))); do [ "$m" = "$n" ] || ip route add "10.88.$m.0/24" via "10.77.0.$m"; done
 echo 1 >/proc/sys/net/ipv4/ip_forward
 cat >cni/pods.conflist <<END
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp",

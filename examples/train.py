@@ -1,0 +1,71 @@
+"""A data-parallel PyTorch training on CPUs that goes on from its last checkpoint after any interruption.
+
+With this file on the volume `data`:
+
+    kubectl vcsched submit --image pytorch/pytorch --pods 2 --volume data:/data --workdir /data -- torchrun train.py
+
+Each batch depends only on its step and rank, so an interrupted run ends with the same weights as an undisturbed one.
+"""
+
+import argparse
+import hashlib
+import os
+import time
+import uuid
+from datetime import timedelta
+from pathlib import Path
+
+import torch
+import torch.distributed as dist
+from torch import nn
+
+
+def save(state: dict[str, object], path: Path) -> None:
+    """Replace the checkpoint in one step. A pod on an unreachable node may still write, so each has its own draft."""
+    draft = path.with_suffix(f".{uuid.uuid4().hex}")
+    with draft.open("wb") as file:
+        torch.save(state, file)
+        file.flush()
+        os.fsync(file.fileno())
+    draft.replace(path)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--checkpoint", type=Path, default=Path("checkpoint.pt"))
+    parser.add_argument("--steps", type=int, default=300)
+    parser.add_argument("--pause", type=float, default=0.0, help="seconds after each step, to imitate a larger model")
+    args = parser.parse_args()
+
+    # A dead node closes no connection. By default, the other ranks would wait for it for 30 minutes.
+    dist.init_process_group("gloo", timeout=timedelta(seconds=60))
+    rank, ranks = dist.get_rank(), dist.get_world_size()
+    torch.manual_seed(0)
+    model = nn.parallel.DistributedDataParallel(nn.Sequential(nn.Linear(16, 64), nn.Tanh(), nn.Linear(64, 1)))
+    optimizer = torch.optim.SGD(model.parameters(), lr=0.01, momentum=0.9)
+    done = 0
+    if args.checkpoint.exists():
+        state = torch.load(args.checkpoint)
+        model.load_state_dict(state["model"])
+        optimizer.load_state_dict(state["optimizer"])
+        done = state["step"]
+    print(f"starting after step {done}", flush=True)
+
+    for step in range(done + 1, args.steps + 1):
+        inputs = torch.randn(32, 16, generator=torch.Generator().manual_seed(step * ranks + rank))
+        loss = nn.functional.mse_loss(model(inputs), inputs.sin().sum(dim=1, keepdim=True))
+        optimizer.zero_grad()
+        loss.backward()
+        optimizer.step()
+        if rank == 0 and step % 20 == 0:
+            save({"model": model.state_dict(), "optimizer": optimizer.state_dict(), "step": step}, args.checkpoint)
+            print(f"saved step {step}, loss {loss.item():.4f}", flush=True)
+        time.sleep(args.pause)
+
+    weights = nn.utils.parameters_to_vector(model.parameters()).tolist()
+    print("weights", hashlib.sha256(repr(weights).encode()).hexdigest(), flush=True)
+    dist.destroy_process_group()
+
+
+if __name__ == "__main__":
+    main()

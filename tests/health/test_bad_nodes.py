@@ -3,8 +3,8 @@
 import pytest
 
 from tests.health.worlds import EVICTING, GPU, HOUR, ONE, REJECTED, WHOLE, Cluster
-from vcsched.cache.health.lost_devices import device_warnings
 from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.daemon.trials.when import when
 
 CONDITIONS = {"predicate.BadNodeConditions": "KernelDeadlock, GPUReady=False"}
@@ -248,7 +248,7 @@ def test_a_job_on_a_node_that_has_lost_a_gpu_is_told_once(fields):
 
     (event,) = world.events("DeviceLost")
     assert event.message.startswith(f"node n-0 has lost 1 of its 8 {GPU}, which pod train-0 may be using")
-    assert device_warnings(world.cache.cluster_state, world.job("train")) == [event.message]
+    assert world.ask(podgroup, key="default/train")["warnings"] == [event.message]
     assert "has lost 1 of its 8" in world.explained("n-0")
 
 

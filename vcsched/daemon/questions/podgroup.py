@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.health.lost_devices import device_warnings
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless_job
 from vcsched.daemon.questions.protections import protections
@@ -60,6 +61,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
+        warnings=device_warnings(cache.cluster_state, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )

@@ -25,13 +25,15 @@ class Kubelet:
     """Follows every pod of the cluster.
 
     `pods` holds the last state by (namespace, name). `moved` names pods whose node changed after it was set,
-    which must never happen. With `run` false the pods are only followed and stay bound, for large tests.
+    which must never happen. With `run` false the pods are only followed and stay bound, for large tests. So it is
+    for those on the nodes in `silent`.
     """
 
     def __init__(self, api: Api, *, run: bool = True) -> None:
         self.pods: dict[tuple[str, str], Obj] = {}
         self.moved: list[str] = []
         self.run = run
+        self.silent: set[str] = set()
         self._api = api
         self._started: set[str] = set()
         self._chores: set[asyncio.Task[None]] = set()
@@ -91,7 +93,7 @@ class Kubelet:
 
     def _look_after(self, pod: Obj) -> None:
         meta = pod["metadata"]
-        if not self.run or not _node(pod):
+        if not self.run or not _node(pod) or _node(pod) in self.silent:
             return
         if "deletionTimestamp" in meta:
             self._do(self._finish_deleting(pod))

@@ -7,6 +7,7 @@ from tests.matrix.columns import column
 from tests.matrix.objects import node_of
 from tests.matrix.rows import ROWS, Row
 from tests.matrix.situations import require, small_jobs, state_of
+from vcsched.daemon.trials.when import when
 from vcsched.simulator.storage.registry import stamp_of
 
 DOMAIN_ROWS = [name for name, row in ROWS.items() if row.constraint.name in ("rack", "hypernode", "sub-group")]
@@ -60,3 +61,15 @@ def test_a_broken_gang_moves_to_an_empty_rack_although_small_jobs_arrive(row: Ro
 
     assert cluster.nodes_of("big") == ["A0", "A1"], state_of(cluster)
     assert cluster.count_running(small_jobs(4)) == 2
+
+
+@column("when-broken", rows=["rack"], asker=("big", "s0"))
+def test_when_foresees_a_move_and_a_release(row: Row, asker: str) -> None:
+    cluster = gang_on_a_drained_node(row)
+    if asker == "big":
+        row.add_nodes(cluster, "A0", "A1")
+    else:
+        row.add_small_job(cluster, "s0")
+    cluster.step(3, times=3)
+
+    assert 290 <= cluster.ask(when, key=f"default/{asker}")["seconds"] <= 330

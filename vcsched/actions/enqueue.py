@@ -1,8 +1,8 @@
 """enqueue: admit PodGroups that are in phase Pending, one job per turn of a queue (spec 04 §3).
 
 A job that states no `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had
-admitted it, and stopped before it wrote the phase. Plugins vote on all other jobs. A rejection for lack of
-resources does not count if `preempt` or `reclaim` could free them.
+admitted it, and stopped before it wrote the phase. A released gang keeps its admission too. Plugins vote on all other
+jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them.
 
 A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
 in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
@@ -53,7 +53,7 @@ class Enqueue:
     def _decide(self, ssn: Session, job: Job) -> None:
         job.refusal = None
         is_exempt = job.min_resources is None or (job.derived is not None and not job.derived.needs_admission)
-        if job.partially_bound or is_exempt or ssn.job_enqueueable(job):
+        if job.partially_bound or job.keeps_place or is_exempt or ssn.job_enqueueable(job):
             ssn.admit(job)
             self._prospects.admitted(job)
         elif self._prospects.could_make_room(job) and ssn.job_enqueueable.despite_shortage(job):

@@ -68,6 +68,10 @@ class StrandedPods:
         assert task.node is not None
         return self._outages[task.node].since
 
+    def due_times(self) -> list[float]:
+        """Return the steady times at which the pods of each node are first looked at."""
+        return [outage.since + UNREACHABLE_S for outage in self._outages.values()]
+
     def why(self, task: Task) -> Why:
         """Name the node of a stranded pod, and what ends the pod."""
         if not self._could_be_deleted(task):

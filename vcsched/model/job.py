@@ -80,6 +80,7 @@ class Job:
         "invalid",
         "is_recovering",
         "is_superseded",
+        "keeps_place",
         "key",
         "lowered_minimum",
         "min_available",
@@ -165,6 +166,7 @@ class Job:
         self.whole_with = 0  # the highest minimum that has been on nodes, as the API server shows them; 0: none
         self.partially_bound = False  # it holds room and lacks its minimum: to be completed before others start
         self.is_recovering = False  # it restarts after a disruption, and counts as partially bound even without a pod
+        self.keeps_place = False  # it has made way as a broken gang, and reserves before younger jobs of its queue
         self.release_note: Why | None = None  # what becomes of the survivors of a broken gang
         self.fit_errors: dict[str, FitRecord] = {}  # by task uid, of the last try
         self.refusal: Why | None = None  # why a queue, a gate or admission holds the job back

@@ -104,7 +104,7 @@ class Gang(Plugin):
             return
         lacking = 0
         if job.is_whole():
-            job.partially_bound = False
+            job.partially_bound = job.keeps_place = False
         if job.is_ready():
             ssn.set_condition(job, REASON_SCHEDULED, "True", REASON_TASKS_READY, "")
         elif is_leaving(job):

@@ -192,3 +192,35 @@ def test_no_gang_is_released_for_another_whose_pod_is_stuck_on_a_dead_node(clust
 
     assert cluster.starts(drained, 10 * MINUTE)
     assert cluster.evicted == [stuck]
+
+
+@pytest.mark.parametrize("annotated", [False, True])
+def test_a_released_gang_goes_before_a_younger_one_that_has_reserved_meanwhile(cluster_of, annotated):
+    cluster = cluster_of("shipped", h100=3, period_s=MINUTE)
+    gang = running_gang(cluster, size=2, annotated=annotated)
+    running_gang(cluster, "third-node", "b", size=1, work_s=HOUR)
+    younger = cluster.submit("younger", "a", size=2, gpus=8)
+    cluster.run(11 * MINUTE)
+    urgent = cluster.submit("urgent", "b", gpus=8, priority="high", work_s=HOUR)
+    cluster.nodes.drain(gang.pods[0].node)
+    assert cluster.starts(urgent, 7 * MINUTE)
+
+    assert cluster.starts(gang, 2 * HOUR), cluster.why(gang)
+    assert not younger.starts
+
+
+@pytest.mark.parametrize("annotated", [False, True])
+def test_released_nodes_go_to_the_job_that_can_start_and_not_to_a_reservation(cluster_of, annotated):
+    cluster = cluster_of("shipped", h100=10, period_s=MINUTE)
+    gang = running_gang(cluster, annotated=annotated, estimate_s=48 * HOUR)
+    running_gang(cluster, "long", size=5, estimate_s=24 * HOUR)
+    running_gang(cluster, "ends", size=1, work_s=HOUR, estimate_s=HOUR)
+    cluster.submit("reserves", "a", size=5, gpus=8, annotated=annotated)
+    cluster.run(MINUTE)
+    small = cluster.submit("small", "a", size=2, gpus=8, work_s=30 * MINUTE, annotated=annotated)
+    cluster.run(11 * MINUTE)
+
+    cluster.nodes.drain(gang.pods[0].node)
+
+    assert cluster.starts(small, 7 * MINUTE), cluster.why(small)
+    assert cluster.starts(gang, HOUR), cluster.why(gang)

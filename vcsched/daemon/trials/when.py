@@ -27,6 +27,7 @@ from vcsched.daemon.trials.arrays import Arrays
 from vcsched.daemon.trials.branch import Branch, TookTooLongError, report
 from vcsched.daemon.trials.life import Life, upserts
 from vcsched.daemon.trials.run_times import RunTimes, age_s
+from vcsched.eviction.release.partial_gangs import recovers_in_s
 from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.kube.objects import Pod
 from vcsched.model.job_names import called
@@ -175,9 +176,9 @@ class Future:
         return {"ended": self.ended, "known": self.known, "assumes": self._assumes, "states": self._states}
 
     def has_stated_ends(self) -> bool:
-        """Return whether a node reopens, or any pod is terminating, or has a stated run time or a deadline."""
+        """Return whether a timer runs, or any pod is terminating, or has a stated run time or a deadline."""
         state = self._life.cache.cluster_state
-        return self._reopens() < math.inf or any(
+        return self._next_timer() < math.inf or any(
             task.status == RELEASING or state.lengths.said_s(task) or self._deadline(task)
             for task in state.tasks.values()
         )
@@ -191,12 +192,12 @@ class Future:
             elif task.status == PENDING and (deadline := self._deadline(task)) is not None:
                 heapq.heappush(self._ends, (deadline - self._began, task.uid, True))
         yield from self._decide()
-        while ((reopens := self._reopens()) < math.inf or self._ends) and self._passed <= HORIZON_S:
+        while ((timer := self._next_timer()) < math.inf or self._ends) and self._passed <= HORIZON_S:
             next_tasks: list[Pod] = []
-            self._states |= reopens < math.inf
+            self._states |= timer < math.inf
             if not self._ends:
-                self._passed = reopens
-            elif (later := min(reopens, _step_after(self._passed))) < self._ends[0][0]:
+                self._passed = timer
+            elif (later := min(timer, _step_after(self._passed))) < self._ends[0][0]:
                 self._passed = later
             else:
                 next_tasks = self._end_pods()
@@ -205,10 +206,11 @@ class Future:
                 life.happen(upserts(next_tasks))
                 yield from self._decide()
 
-    def _reopens(self) -> float:
-        """Return the seconds passed when the next maintenance or back-off of a node ends; infinity if none does."""
+    def _next_timer(self) -> float:
+        """Return the seconds passed when a node next reopens or a broken gang is due; infinity if never."""
         cache = self._life.cache
-        return self._passed + max(1.0, cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady()))
+        reopens_s = cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady())
+        return self._passed + max(1.0, min(reopens_s, recovers_in_s(cache)))
 
     def _end_pods(self) -> list[Pod]:
         """End the next pods, and return the tasks of arrays that follow them. With fewer than `MANY_PODS`, such tasks

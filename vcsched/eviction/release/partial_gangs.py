@@ -9,11 +9,12 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import dataclass
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.job_states import STOPPED, state_of
 from vcsched.eviction.release.exemptions import exemption
-from vcsched.eviction.release.search import Release, ReleaseSearch
+from vcsched.eviction.release.search import Release, ReleaseSearch, pipelined
 from vcsched.framework.queues.admitted import lacks_pods
 from vcsched.model import readiness
 from vcsched.model.podflags import RELEASE
@@ -23,6 +24,7 @@ from vcsched.model.waiting.pause import Pause
 from vcsched.model.waiting.words import named, time_text
 
 if TYPE_CHECKING:
+    from vcsched.cache.cache import SchedulerCache
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -42,6 +44,7 @@ class _Partial:
     uid: str
     since: float
     times: int = 0
+    due: float = 0.0  # when a broken gang may be released
     hands_over: bool = False  # it has released its nodes for another job, and its pods are not back yet
 
 
@@ -65,6 +68,9 @@ class PartialGangs:
         if self._gangs and (self._candidates or self._look_at <= ssn.steady):
             self._look_at = ssn.steady + min(LOOK_S, self.limit_s)
             self._release_broken(ssn)
+
+    def due_times(self) -> list[float]:
+        return [gang.due for gang in self._gangs.values()]
 
     def _follow(self, ssn: Session, job: Job, gang: _Partial) -> None:
         is_same = job.attached and job.uid == gang.uid
@@ -106,12 +112,15 @@ class PartialGangs:
             job.release_note = recovery.NOT_RELEASED(cause=cause)
             return False
         tolerated = [ssn.cache.stranded.since(task) + TOLERATED_S for task in stranded]
-        wait_s = max([self._gangs[job].since + self.limit_s, *tolerated]) - ssn.steady
-        when = f"from {time_text(ssn.now + wait_s, ssn.now)}, " if wait_s > 0 else ""
-        job.release_note = recovery.MAY_BE_RELEASED(when=when)
+        gang, when = self._gangs[job], ""
         # A replacement comes first, and may evict only once it exists.
-        is_being_replaced = job.counts[PIPELINED] or job.counts[BINDING] or job in ssn.cache.successors.expected
-        return wait_s <= 0 and not is_being_replaced
+        replaced = ssn.cluster_state.replacing.get(job, 0.0) if job in ssn.cache.successors.expected else 0.0
+        gang.due = max([gang.since + self.limit_s, replaced, *tolerated])
+        if gang.due > ssn.steady:
+            self._look_at = min(self._look_at, gang.due)
+            when = f"from {time_text(ssn.now + gang.due - ssn.steady, ssn.now)}, "
+        job.release_note = recovery.MAY_BE_RELEASED(when=when)
+        return not (when or job.counts[PIPELINED] or job.counts[BINDING])
 
     def _release(self, ssn: Session, found: Release) -> None:
         for job in found.gangs:
@@ -122,8 +131,17 @@ class PartialGangs:
             if job is found.starter:
                 ssn.cache.successors.move(job, survivors)
             else:
-                gang.hands_over = True
+                gang.hands_over = job.keeps_place = True
                 _requeue(ssn, job, ssn.steady + min(LOOK_S, self.limit_s))
+        if found.starter not in found.gangs:
+            _nominate(ssn, found.starter)
+
+
+def recovers_in_s(cache: SchedulerCache) -> float:
+    """Return the seconds until a broken gang or a stranded pod is next due, for simulations; infinity if none is."""
+    gangs, steady = cache.plugin_state.get(RELEASE), cache.steady()
+    times = cache.stranded.due_times() + (gangs.due_times() if isinstance(gangs, PartialGangs) else [])
+    return min([at - steady for at in times if at > steady], default=inf)
 
 
 def _is_partial(ssn: Session, job: Job) -> bool:
@@ -161,6 +179,16 @@ def _evict(ssn: Session, job: Job, reason: str) -> None:
     for task in _survivors(job):
         statement.evict(task, reason)
     statement.commit()
+
+
+def _nominate(ssn: Session, job: Job) -> None:
+    """Give a job the nodes that were released for it. A reservation might otherwise take them, and nothing start."""
+    if job.pending_phase:
+        ssn.admit(job)
+    if (statement := pipelined(ssn, job)) is not None:
+        for op in statement.ops:
+            op.after_eviction = op.task.after_eviction = True
+        statement.commit()
 
 
 def _requeue(ssn: Session, job: Job, paused_until: float) -> None:

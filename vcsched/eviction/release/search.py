@@ -1,7 +1,6 @@
 """Finds broken gangs whose release lets a job start: one of them elsewhere, or any job that waits.
 
-The gang placer decides in a dry run, with all filters and queue limits. Nothing is promised to the job that is found:
-the freed nodes go to whichever is first in line.
+The gang placer decides in a dry run, with all filters and queue limits.
 """
 
 from __future__ import annotations
@@ -12,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from vcsched.cache.handlers import pods
 from vcsched.cache.successors import as_replacement
 from vcsched.framework.faults import FAULTS
-from vcsched.framework.orders import waiting_tasks
+from vcsched.framework.orders import by_queue, waiting_tasks
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.search_budget import steps_taken
 from vcsched.framework.signatures import job_signature
@@ -25,6 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Hashable
 
     from vcsched.framework.session import Session
+    from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -46,9 +46,16 @@ class ReleaseSearch:
         self._refused: set[Hashable] = set()  # signatures of candidates
 
     def candidates(self) -> deque[Job]:
-        """Return the jobs to try: the broken gangs, and then all that wait."""
+        """Return the jobs to try: the broken gangs, and then all that wait, in queue order and job order."""
         state = self._ssn.cluster_state
-        return deque(dict.fromkeys([*self._survivors, *state.placeable.values(), *state.waiting_admission.values()]))
+        queues, jobs = by_queue(self._ssn, (state.placeable | state.waiting_admission).values())
+        found = deque(self._survivors)
+        while queues:
+            waiting = jobs[queues.pop().name]
+            while waiting:
+                if (job := waiting.pop()) not in self._survivors:
+                    found.append(job)
+        return found
 
     def find(self, candidates: deque[Job]) -> Release | None:
         """Take candidates from the left until one would start, or the session's search budget is used up."""
@@ -167,10 +174,17 @@ class ReleaseSearch:
         return trial
 
     def _place(self, job: Job) -> set[str]:
-        ssn = self._ssn
-        statement = GangPlacer(ssn, AFTER_EVICTIONS).place(job, deque(waiting_tasks(ssn, job))).statement
-        if statement is None:
+        if (statement := pipelined(self._ssn, job)) is None:
             return set()
-        nodes = {op.node.name for op in statement.ops} if ssn.job_pipelined(job) else set()
+        nodes = {op.node.name for op in statement.ops}
         statement.rollback()
         return nodes
+
+
+def pipelined(ssn: Session, job: Job) -> Statement | None:
+    """Return an open statement that starts a job once the terminating pods are gone, or None."""
+    statement = GangPlacer(ssn, AFTER_EVICTIONS).place(job, deque(waiting_tasks(ssn, job))).statement
+    if statement is None or ssn.job_pipelined(job):
+        return statement
+    statement.rollback()
+    return None

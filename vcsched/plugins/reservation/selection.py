@@ -152,6 +152,8 @@ class Selection:
         """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
         a reservation."""
         ssn, upkeep = self._ssn, self._upkeep
+        if job.keeps_place:
+            upkeep.put_behind(job)
         last = self._too_large.get(job.uid)
         if not budget.allows(ssn, self._table, job, 1 if last is None else last.nodes):
             return False

@@ -170,6 +170,16 @@ class Upkeep:
         job.reserved = Reserved(tuple(plan.parts), plan.at)
         self._add(job, plan, next(self._numbers) if number is None else number)
 
+    def put_behind(self, job: Job) -> None:
+        """End the reservations that younger jobs of a released gang's queue have made while it ran, provided that the
+        gang has a plan. It happens once."""
+        rivals = [kept for kept in self._table.in_queue(job.queue) if kept.priority == job.priority]
+        younger = [kept for kept in rivals if kept.job.created > job.created and not kept.job.partially_bound]
+        if younger and self._plan(job, None) is not None:
+            job.keeps_place = False
+            for kept in younger:
+                self._end(kept)
+
     def _add(self, job: Job, plan: Plan, number: int) -> None:
         ssn = self._ssn
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number)

@@ -7,6 +7,7 @@ import pytest
 from tests.cache.test_stranded import JOB, VCJOB, owned_by, set_ready
 from tests.harness import SessionWorld
 from vcsched.cli import shipped
+from vcsched.controllers.retry.verdicts import CRASHED, RESTARTED, SURVIVOR
 from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
@@ -180,6 +181,26 @@ def test_a_pod_that_tolerates_a_dead_node_for_ever_does_not_keep_its_gang_in_the
     world.session()
 
     assert world.evicted() == SURVIVORS
+
+
+@pytest.mark.parametrize(("verdict", "is_held"), [(SURVIVOR, True), (RESTARTED, True), (CRASHED, False)])
+def test_a_gang_that_restarts_for_a_disrupted_peer_keeps_its_nodes_and_one_that_crashes_does_not(verdict, is_held):
+    world = SessionWorld(SHIPPED)
+    world.nodes(2, cpu=1)
+    gang = owned_by(world.gang("train", pods=2, cpu=1, on=["n-0", "n-1"], phase="Running"), JOB)
+    world.gang("waits", cpu=1)
+    world.session()
+
+    for pod in gang.pods:
+        pod["status"] = {"phase": "Failed", "conditions": [{"type": keys.OWN_FAILURE, **verdict._asdict()}]}
+    world.upsert(gang.pods)
+    world.session(2)
+    world.now += 10
+    for name in "ab":
+        world.pod(name, cpu=1, annotations={keys.GROUP_NAME: "train"})
+    world.session()
+
+    assert (world.bound("train"), world.bound("waits")) == ((2, 0) if is_held else (0, 1))
 
 
 DISRUPTED = {"onPodConditions": [{"type": keys.DISRUPTION_TARGET}]}

@@ -70,7 +70,7 @@ class Successors:
             job.is_recovering = job.is_recovering and podflags.is_released(pod)
             if not job.is_recovering:
                 return
-        elif job.min_available > 1 and podflags.disruption(pod) and not job.is_whole():
+        elif job.min_available > 1 and podflags.is_disrupted(pod) and not job.is_whole():
             job.is_recovering = True
         if job.is_partial_gang():
             self._await(job, task)

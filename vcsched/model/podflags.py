@@ -15,6 +15,7 @@ from vcsched.kube.keys import (
     EVICTED_FOR,
     GROUP_MIN_MEMBER,
     GROUP_NAME,
+    OWN_FAILURE,
     PREEMPTABLE,
     REASON_NODE_LOST,
     REASON_PREEMPTION,
@@ -31,6 +32,8 @@ DEFAULT_PRIORITY = 1
 
 RELEASE: Final = "gang"
 """Stands for the evicting action where a gang releases its own nodes."""
+PEER_DISRUPTED: Final = "PeerDisrupted"
+GANG_RESTARTED: Final = "GangRestarted"
 
 # ---------------------------------------------------------------- membership
 
@@ -133,6 +136,12 @@ def disruption(pod: Pod) -> str:
     """Return the reason of the pod's first DisruptionTarget condition; "" unless that is true."""
     said = next((c for c in pod.status.conditions if c.type == DISRUPTION_TARGET), None)
     return said.reason if said is not None and said.status == "True" else ""
+
+
+def is_disrupted(pod: Pod) -> bool:
+    """Whether the pod ends by a disruption: its own, or by the verdict of the retry controller that of a peer."""
+    follows = any(c.type == OWN_FAILURE and c.reason in (PEER_DISRUPTED, GANG_RESTARTED) for c in pod.status.conditions)
+    return follows or bool(disruption(pod))
 
 
 def makes_way(pod: Pod) -> bool:

@@ -18,11 +18,14 @@ class HealthPolicy(NamedTuple):
     conditions: dict[str, str]
     set_aside_percent: int
     repair_weight: int
+    counts_failed_pods: bool = True
 
 
 def health_policy(configuration: Configuration) -> HealthPolicy:
     arguments = {entry.name: entry.arguments for entry in configuration.entries()}
     conditions, percent = set_aside_arguments(arguments.get("predicates", Arguments()))
+    if configuration.compatibility.profile == "reference":
+        return HealthPolicy(conditions, percent, 0, counts_failed_pods=False)
     return HealthPolicy(conditions, percent, repair_weight(arguments.get("nodeorder", Arguments())))
 
 

@@ -58,7 +58,7 @@ class NodeHealth:
 
     def pod_ended(self, task: Task, pod: Pod, now: float, steady: float) -> None:
         """Count a pod's end, unless it was told to end. `task` still shows its previous version."""
-        if pod.metadata.deletion_timestamp is not None or not pod.spec.node_name:
+        if pod.metadata.deletion_timestamp is not None or not (pod.spec.node_name and self.policy.counts_failed_pods):
             return
         if pod.status.phase == "Succeeded":
             if self.is_active and self.failures.succeeded(task) and task.node_name in self.marked:
@@ -94,11 +94,8 @@ class NodeHealth:
 
     def version(self) -> object:
         """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
-        return (
-            (tuple(self.starts), self._state.global_version, self._state.lengths.credit_changes)
-            if self.starts
-            else None
-        )
+        state = self._state
+        return (tuple(self.starts), state.global_version, state.lengths.credit_changes) if self.starts else None
 
     def needed_s(self, task: Task) -> float:
         """Return how long a pod's node must stay up. A nominated pod may spend the margin waiting for its victims."""

@@ -11,6 +11,7 @@ BLAMELESS = (DISRUPTED, REJECTED)
 
 _REJECTIONS = ("UnexpectedAdmissionError", "TopologyAffinityError", "NodeAffinity", "OutOf")
 _FLAWS_OF_THE_POD = ("SysctlForbidden", "AppArmor", "SMTAlignmentError", "PodOSNotSupported")
+_BAD_REQUEST = "maximum request size for shared resources"  # NVIDIA's device plugin, about time-sliced GPUs
 _AFTER_A_REBOOT = ("Unknown", "ContainerStatusUnknown")
 
 
@@ -108,7 +109,7 @@ def cause_of(pod: WatchedPod) -> str:
         return OUT_OF_MEMORY
     if pod.condition(keys.DISRUPTION_TARGET).status == "True":
         return DISRUPTED
-    if status.phase != "Failed" or status.reason in _FLAWS_OF_THE_POD:
+    if status.phase != "Failed" or status.reason in _FLAWS_OF_THE_POD or _BAD_REQUEST in status.message:
         return ""
     if status.message.startswith("Pod was rejected") or status.reason.startswith(_REJECTIONS):
         return REJECTED

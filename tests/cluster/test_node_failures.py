@@ -54,6 +54,7 @@ def since(obj, condition):
     return datetime.fromisoformat(found["lastTransitionTime"]).timestamp()
 
 
+@pytest.mark.timeout(1800)
 def test_a_training_outlives_a_dead_node_and_a_drain_with_the_same_weights(user, tmp_path):
     out, torch = tmp_path / "out", Path(TORCH).resolve()
     tmp_path.chmod(0o777)
@@ -69,11 +70,12 @@ def test_a_training_outlives_a_dead_node_and_a_drain_with_the_same_weights(user,
         return running("train")
 
     train = user.start(out, f"{submit} --name train -- torchrun train.py --pause 0.2")
-    drained, dead = (pod["spec"]["nodeName"] for pod in pods_after_checkpoint(1))
+    dead = pods_after_checkpoint(1)[1]["spec"]["nodeName"]
     offer_gpu("node1")
     run(NODES / "power.sh", STATE, "off", dead.removeprefix("node"))
     bound = max(since(pod, "PodScheduled") for pod in pods_after_checkpoint(2))
     offer_gpu("node2")
+    (drained,) = {"node3", "node4"} - {dead}  # with two GPUs left, it has a rank
     kubectl("drain", drained, "--delete-emptydir-data")
 
     assert train.wait() == 0, out.read_text()

@@ -58,6 +58,7 @@ DECIDING = (
     "admissionIgnoresEvictions",
     "sharesCountAll",
     "quotaAsWritten",
+    "forgetsFailures",
     "forgetsSucceeded",
     "heldBindsStand",
     "nodeGroupFaultBlocks",

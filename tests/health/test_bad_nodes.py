@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.health.worlds import EVICTING, GPU, HOUR, ONE, REJECTED, WHOLE, Cluster
+from tests.harness import configuration_of
+from tests.health.worlds import EVICTING, GPU, HOUR, ONE, REJECTED, SHIPPED, WHOLE, Cluster
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.daemon.trials.when import when
@@ -163,6 +164,15 @@ def test_the_job_that_tries_a_node_is_not_evicted_for_one_that_fits_beside_it():
     world.run("low-0")
     world.after(1)
     assert (world.nodes_of("urgent"), world.evicted()) == ({"n-0"}, [])
+
+
+def test_with_forgets_failures_a_retry_returns_to_the_node_that_rejected_it():
+    world = Cluster(2)
+    world.scheduler.configure(configuration_of(f"{SHIPPED}compatibility: {{forgetsFailures: true}}"))
+    world.start("train", **ONE)
+    world.end("train-0", reason=REJECTED)
+
+    assert world.retry("train", "second", **ONE) == {"n-0"}
 
 
 def test_a_cordon_clears_the_back_off():

@@ -323,6 +323,13 @@ class Compatibility:
         "The resourcequota plugin checks only the pods that a gang has yet to create, by the resource names and "
         "scopes of Kubernetes. With `true`, it checks the whole minimum, compares names literally and ignores scopes.",
     )
+    forgets_failures: bool = _switch(
+        "forgetsFailures",
+        False,
+        True,
+        "Retries and gangs prefer nodes that have not failed lately, and a node that rejects pods is set aside. With "
+        "`true`, failed pods and past outages do not affect the choice of a node.",
+    )
     forgets_succeeded: bool = _switch(
         "forgetsSucceeded",
         False,

@@ -24,7 +24,7 @@ class HealthPolicy(NamedTuple):
 def health_policy(configuration: Configuration) -> HealthPolicy:
     arguments = {entry.name: entry.arguments for entry in configuration.entries()}
     conditions, percent = set_aside_arguments(arguments.get("predicates", Arguments()))
-    if configuration.compatibility.profile == "reference":
+    if configuration.compatibility.forgets_failures:
         return HealthPolicy(conditions, percent, 0, counts_failed_pods=False)
     return HealthPolicy(conditions, percent, repair_weight(arguments.get("nodeorder", Arguments())))
 

@@ -11,6 +11,7 @@ _TITLES = {
     "owed": "team-hours of waits for a borrowed share",
     "owed of type": "further team-hours, with shares by GPU type",
     "evictions": "evictions",
+    "releases": "broken gangs",
     "explain faults": "samples of reasons in explain",
     "pod faults": "samples of reasons on pods",
     "helps": "trials of advice in helps",

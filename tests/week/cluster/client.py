@@ -25,6 +25,9 @@ class MemoryClient(Client):
         except errors.ApiError as error:
             raise ApiError(error.code, error.reason, str(error)) from None
 
+    async def fresh(self, kind, namespace, name, by_list=False):
+        return await super().fresh(kind, namespace, name)  # by a list, it would need a selector
+
     async def lines(self, path, params, *_limits):
         table, version = self._registry.store.table(route(path, {}).resource.table), int(params["resourceVersion"])
         yield []

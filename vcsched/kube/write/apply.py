@@ -180,8 +180,9 @@ class Applier:
         return WriteResult(True, 200)
 
     async def _is_ready(self, node: str) -> bool:
-        """Ask the API server whether a node is ready, because the watch may lag."""
-        conditions = (await self._fresh(Node, "", node, "")).get("status", {}).get("conditions") or ()
+        """Ask the API server whether a node is ready, because the watch may lag. Every role may list nodes."""
+        found = msgspec.json.decode(await self._client.fresh(Node, "", node, by_list=True))
+        conditions = found.get("status", {}).get("conditions") or ()
         return all(each.get("status") == "True" for each in conditions if each.get("type") == keys.POD_READY)
 
     async def _fail_if_kept(self, evict: Evict) -> None:

@@ -105,7 +105,7 @@ def test_a_succeeded_pod_that_is_removed_stays_counted(user, policies):
     user.set_pod("j-w-0", "Succeeded")
 
     user.delete(kinds.POD, "j-w-0")
-    wait(lambda: user.group()["spec"]["minMember"], 1)
+    wait(lambda: user.status().get("succeeded"), 1)
     user.set_pod("j-w-1", "Succeeded")
 
     assert user.until("Completed")["succeeded"] == 2
@@ -116,12 +116,11 @@ def test_a_restart_runs_a_removed_pod_again(user):
     pods = user.start(job(task(replicas=2), policies=RESTART))
     user.set_pod("j-w-0", "Succeeded")
     user.delete(kinds.POD, "j-w-0")
-    wait(lambda: user.group()["spec"]["minMember"], 1)
+    wait(lambda: user.status().get("succeeded"), 1)
 
     disrupt(user, "j-w-1", phase="Failed")
 
     replaced(user, pods)
-    assert user.group()["spec"]["minMember"] == 2
 
 
 def test_the_peer_of_a_disrupted_pod_of_a_submitted_job_is_excused_and_loses_its_back_off(user):

@@ -66,7 +66,6 @@ class _Memory:
     plugins: list[Plugin] = field(default_factory=list)
     provisioned: bool = False  # claims, plugin objects and PodGroup are those of this generation
     departed: dict[str, JobPod] = field(default_factory=dict)  # pods that others deleted, until they are replaced
-    removed: list[str] = field(default_factory=list)  # see `manifests.pod_group`
     noticed: dict[tuple[str, str], float] = field(default_factory=dict)
     refusal: Note | None = None  # why the API server refuses to create something for the job
     tolerated: bool = False  # the refusal never ends the job: it is a quota's, or the job has its minimum
@@ -283,8 +282,6 @@ class JobController:
         status = copy.deepcopy(old)
         if disrupted_s := disruptions.latest_s(job, [*pods, *departed.values()]):
             lifecycle.set_resource(status, disruptions.ENTRY, str(disrupted_s))
-        if (removed := sorted(pod.task for pod in pods if pod.removed)) != memory.removed:
-            memory.removed, memory.provisioned = removed, False
         self._report_timeouts(memory, waiting)
         backing_off = memory.refusal is not None and now < memory.retry_at_s
         if backing_off:
@@ -335,7 +332,7 @@ class JobController:
         for reason, request in (
             (lifecycle.CLAIM_ERROR, partial(self._resources.sync_claims, job, status)),
             (lifecycle.PLUGIN_ERROR, partial(self._resources.sync_plugins, job, memory.plugins, status)),
-            (lifecycle.GROUP_ERROR, partial(self._resources.sync_group, job, memory.removed)),
+            (lifecycle.GROUP_ERROR, partial(self._resources.sync_group, job)),
         ):
             try:
                 await request()

@@ -178,7 +178,9 @@ def _replaced(job: Job, status: Obj, pods: Collection[JobPod]) -> list[JobPod]:
     def is_replaced(pod: JobPod) -> bool:
         if pod.finished and keep_finished:
             return False
-        if pod.marked or targets & {_WHOLE_JOB, _ALL_PODS} or (_FAILED_PODS in targets and pod.phase == FAILED):
+        if pod.marked or targets & {_WHOLE_JOB, _ALL_PODS}:
+            return True
+        if _FAILED_PODS in targets and (pod.phase == FAILED or pod.removed):  # the new PodGroup cannot count the latter
             return True
         return (not pod.finished and pod.job_version < status.get("version", 0)) or policies.is_targeted(
             job, targets, pod

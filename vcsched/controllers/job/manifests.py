@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 
 from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import decode, encode
@@ -23,25 +22,20 @@ def group_name(job: Job) -> str:
     return f"{job.name}-{job.uid}"
 
 
-def pod_group(job: Job, priority_of: Callable[[str], int], removed: Sequence[str] = ()) -> Obj:
-    """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name.
-
-    `removed` has the task of each succeeded pod that is gone. The scheduler cannot count these, so the gang shrinks.
-    """
-    gone = Counter(removed)
-    least = max(job.spec.min_available - len(removed), min(job.spec.min_available, 1))
+def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
+    """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
     annotations |= min_runtime.inherited(job.obj)
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
     spec = {
-        "minTaskMember": {task.name: max(0, task.min_available - gone[task.name]) for task in job.spec.tasks},
-        "minResources": quota.quantities(_min_resources(job, priority_of, gone)),
+        "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},
+        "minResources": quota.quantities(_min_resources(job, priority_of)),
         "queue": job.spec.queue,
         "priorityClassName": job.spec.priority_class_name,
         "networkTopology": job.spec.network_topology,
         "subGroupPolicy": [policy for task in job.spec.tasks if (policy := _sub_group_policy(task))],
     }
-    return {"metadata": meta, "spec": {"minMember": least, **without_empty(spec)}}
+    return {"metadata": meta, "spec": {"minMember": job.spec.min_available, **without_empty(spec)}}
 
 
 def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iterable[Plugin]) -> Obj:
@@ -93,9 +87,9 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
             container.setdefault("volumeMounts", []).append({"name": name, "mountPath": volume.mount_path})
 
 
-def _min_resources(job: Job, priority_of: Callable[[str], int], gone: Counter[str]) -> quota.Amounts:
+def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:
     tasks = sorted(job.spec.tasks, key=lambda task: -priority_of(at(task.pod_spec, "priorityClassName") or ""))
-    counts = [max(0, size - gone[task.name]) for size, task in zip(job.gang_sizes(tasks), tasks, strict=True)]
+    counts = job.gang_sizes(tasks)
     return quota.total((count, quota.pod_usage(task.pod_spec)) for count, task in zip(counts, tasks, strict=True))
 
 

@@ -45,9 +45,9 @@ class Resources:
             return legacy
         return self._groups.get(f"{job.namespace}/{manifests.group_name(job)}")
 
-    async def sync_group(self, job: Job, removed: list[str]) -> None:
+    async def sync_group(self, job: Job) -> None:
         """Create the PodGroup, or update the fields that follow the job."""
-        wanted = manifests.pod_group(job, lambda name: at(self._classes.get(name), "value") or 0, removed)
+        wanted = manifests.pod_group(job, lambda name: at(self._classes.get(name), "value") or 0)
         group = self.group_of(job) or (await self._cluster.ensure(kinds.POD_GROUP, wanted))[0]
         old, new = (picked(one.get("spec") or {}, manifests.SYNCED_FIELDS) for one in (group, wanted))
         old.setdefault("minMember", 0)

@@ -12,7 +12,6 @@ import hashlib
 import os
 import time
 import uuid
-from datetime import timedelta
 from pathlib import Path
 
 import torch
@@ -37,8 +36,7 @@ def main() -> None:
     parser.add_argument("--pause", type=float, default=0.0, help="seconds after each step, to imitate a larger model")
     args = parser.parse_args()
 
-    # A dead node closes no connection. By default, the other ranks would wait for it for 30 minutes.
-    dist.init_process_group("gloo", timeout=timedelta(seconds=60))
+    dist.init_process_group("gloo")
     rank, ranks = dist.get_rank(), dist.get_world_size()
     torch.manual_seed(0)
     model = nn.parallel.DistributedDataParallel(nn.Sequential(nn.Linear(16, 64), nn.Tanh(), nn.Linear(64, 1)))

@@ -82,3 +82,12 @@ def test_a_gang_restarts_once_when_a_new_pod_fails_beside_a_survivor():
 
     survivor.deleting = True
     assert judged(survivor, rank(80, 90))[1] == CRASHED
+
+
+@pytest.mark.parametrize(("is_stranded", "verdict"), [(True, RESTARTED), (False, SURVIVOR)])
+def test_only_survivors_that_would_hang_are_restarted_at_once(is_stranded, verdict):
+    lost = rank(1, 50, cause=DISRUPTED)
+    lost.strands_peers = is_stranded
+
+    assert judged(lost, rank(), rank(1, 49)) == [("False", DISRUPTED), verdict, EXCUSED]
+    assert judged(lost, rank(60))[1] == WATCHED

@@ -49,6 +49,7 @@ class _Resources(Wire, frozen=True, kw_only=True):
 
 class _ContainerSpec(Wire, frozen=True, kw_only=True):
     name: str = ""
+    command: tuple[str, ...] = ()
     resources: _Resources = part(_Resources)
 
 

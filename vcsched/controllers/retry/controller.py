@@ -12,6 +12,7 @@ raised until the verdict, to gain time for it. It is then reset, or a job's seve
 from __future__ import annotations
 
 import asyncio
+import logging
 import time
 from collections.abc import Awaitable, Container
 
@@ -27,13 +28,17 @@ from vcsched.controllers.settings import Settings
 from vcsched.controllers.workqueue import WorkQueue
 from vcsched.kube import keys
 from vcsched.kube.http.client import STRATEGIC_PATCH
+from vcsched.kube.http.errors import ApiError
 from vcsched.model.gotext import parse_int
 
+log = logging.getLogger(__name__)
+
+_SILENT_ENDS = (keys.REASON_NODE_LOST, "DeletionByPodGC", "DeletionByTaintManager")
 _DOUBLINGS = 4  # 160 s, which outlasts the wait for a node's heartbeat and a change of leader
 _BATCH = 32
 _EVENTS = {
     EXCUSED: "The failure uses no retry, because another pod of the gang was disrupted",
-    RESTARTED: "The gang restarts without using a retry, because a new pod failed beside the survivors of a disruption",
+    RESTARTED: "The gang restarts without using a retry, because its pods cannot go on together after a disruption",
 }
 
 
@@ -45,6 +50,7 @@ class RetryController:
         self._settings = settings
         self._heartbeats = Heartbeats(cluster)
         self._gangs: dict[str, dict[str, Rank]] = {}  # by key and pod uid
+        self._has_warned = False
         self._work = WorkQueue("retry", self._reconcile)
         pods.on_judged, pods.on_listed = self._pod_seen, self._pods_listed
 
@@ -91,6 +97,13 @@ class RetryController:
 
     async def _send(self, key: str, requests: list[Awaitable[None]]) -> None:
         for error in await asyncio.gather(*requests, return_exceptions=True):
+            if isinstance(error, ApiError) and error.status == 403:  # the next change of a pod tries again
+                if not self._has_warned:
+                    log.warning(
+                        "disruptions may use the retries of Jobs: %s; apply deploy/controllers/rbac.yaml", error
+                    )
+                self._has_warned = True
+                return
             if error is not None:
                 raise error
         self._work.add(key)
@@ -128,6 +141,14 @@ def _stage(verdict: Verdict) -> tuple[bool, ...]:
     return verdict.is_final, verdict == SURVIVOR, verdict != NONE
 
 
+def _strands_peers(pod: WatchedPod) -> bool:
+    """Whether a rank of torchrun has gone with its node. That closes no connection, so the others hang for up to
+    30 minutes. Other programs may take in a replacement."""
+    is_lost = pod.status.phase == FAILED and pod.condition(keys.DISRUPTION_TARGET).reason in _SILENT_ENDS
+    is_kept = (pod.metadata.annotations or {}).get(keys.KEEP_BROKEN_GANG) == "true"
+    return is_lost and not is_kept and any("torchrun" in word for each in pod.spec.containers for word in each.command)
+
+
 def _rank(pod: WatchedPod) -> Rank:
     meta, said = pod.metadata, pod.condition(keys.OWN_FAILURE)
     return Rank(
@@ -136,6 +157,7 @@ def _rank(pod: WatchedPod) -> Rank:
         node=pod.spec.node_name,
         verdict=Verdict(said.status, said.reason),
         cause=cause_of(pod),
+        strands_peers=_strands_peers(pod),
         failed=pod.status.phase == FAILED,
         deleting=bool(meta.deletion_timestamp),
         started_s=seconds(pod.status.start_time),

@@ -2,7 +2,7 @@
 
 A disruption excuses one failure of each *survivor*, which is a pod that ran at the time. A new pod that fails beside a
 survivor may have met a peer that hangs in the old run, so it is excused too, and the whole gang restarts. No survivor
-is left then, and the next failure counts.
+is left then, and the next failure counts. A gang whose survivors are known to hang restarts at once.
 """
 
 from __future__ import annotations
@@ -42,6 +42,7 @@ class Rank:
     node: str = ""
     verdict: Verdict = NONE
     cause: str = ""
+    strands_peers: bool = False  # they would wait for it until a timeout, and not accept its replacement
     failed: bool = False
     deleting: bool = False
     started_s: float = 0.0
@@ -66,6 +67,9 @@ def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, 
     undecided = sorted((rank for rank in ranks if not rank.verdict.is_final), key=lambda rank: rank.finished_s)
     causes = {rank.cause for rank in undecided}
     unexcused = [rank for rank in undecided if rank.verdict != SURVIVOR and not rank.cause]
+    running = [rank for rank in undecided if rank.node and not rank.failed]
+    if any(rank.strands_peers for rank in undecided) and (stranded := [rank for rank in running if not rank.cause]):
+        return [(rank, RESTARTED) for rank in stranded]
     if nodes.lost or not causes.isdisjoint(BLAMELESS):
         # A rejection can be seen before the other binds of its gang.
         survivors = [(rank, SURVIVOR) for rank in unexcused if rank.node or REJECTED in causes]
@@ -73,7 +77,6 @@ def next_verdicts(ranks: Collection[Rank], nodes: Liveness) -> list[tuple[Rank, 
             return survivors
     mixed_until_s = max(_ends_of_survivors(ranks), default=0.0)
     if confused := [rank for rank in unexcused if rank.failed and 0 < rank.started_s < mixed_until_s]:
-        running = [rank for rank in undecided if rank.node and not rank.failed]
         return [(rank, RESTARTED) for rank in running or confused]
     return [(rank, verdict) for rank in undecided if (verdict := _verdict(rank, nodes)) != rank.verdict]
 

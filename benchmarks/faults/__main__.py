@@ -25,7 +25,7 @@ from benchmarks.faults.play import Outcome, configuration
 
 ROOT = baseline.HERE.parent
 TRACE = ROOT.parent / "shared" / "traces" / "faults" / "faults.csv"
-RELEASE, OPT_IN, NO_OPT_IN, NO_PREFERENCE = VARIANTS = "0.3.0", "opt-in", "no-opt-in", "no-preference"
+RELEASE, OPT_IN, NO_OPT_IN = VARIANTS = "0.3.0", "opt-in", "no-opt-in"
 
 _IN_TREE = """
 import json, sys, benchmarks
@@ -34,9 +34,9 @@ from benchmarks.faults.play import played
 print(json.dumps(vars(played(**json.loads(sys.argv[2])))))
 """
 
-INTERRUPTIONS, WAITING = "interruptions of gangs", "GPU-hours held while another job waits"
+WAITING = "GPU-hours held while another job waits"
 ROWS: dict[str, Callable[[Outcome], float]] = {
-    INTERRUPTIONS: lambda run: len(run.recoveries_s),
+    "interruptions of gangs": lambda run: len(run.recoveries_s),
     "interruptions of single pods": lambda run: run.small_interruptions,
     "minutes until whole, median": lambda run: np.median(run.recoveries_s or [0]) / 60,
     "minutes until whole, 90th percentile": lambda run: np.percentile(run.recoveries_s or [0], 90) / 60,
@@ -46,7 +46,7 @@ ROWS: dict[str, Callable[[Outcome], float]] = {
     "GPU-hours held that another job lacks": lambda run: run.blocked_gpu_h,
     "GPU-hours of running jobs": lambda run: run.working_gpu_h,
 }
-RATIOS = (WAITING, OPT_IN, RELEASE), (WAITING, NO_OPT_IN, RELEASE), (INTERRUPTIONS, OPT_IN, NO_PREFERENCE)
+RATIOS = (WAITING, OPT_IN, RELEASE), (WAITING, NO_OPT_IN, RELEASE)
 
 
 @click.command(context_settings={"show_default": True})
@@ -73,7 +73,7 @@ def main(variants: tuple[str, ...], seeds: int, **options: Any) -> None:
 
 def _run(variant: str, *, reservation: bool, **options: Any) -> Outcome:
     tree = baseline.checkout(RELEASE, baseline.HERE / "out" / "baselines") if variant == RELEASE else ROOT
-    conf = configuration(reserves=reservation, avoids_repaired=variant != NO_PREFERENCE)
+    conf = configuration(reserves=reservation)
     options |= {"conf": conf, "opts_in": variant != NO_OPT_IN}
     command = [sys.executable, "-c", _IN_TREE, baseline.HERE, json.dumps(options)]
     environment = os.environ | {"PYTHONPATH": str(tree), "PYTHONHASHSEED": "0"}

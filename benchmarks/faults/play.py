@@ -43,14 +43,12 @@ class Outcome:
     working_gpu_h: float = 0.0
 
 
-def configuration(*, reserves: bool = True, avoids_repaired: bool = True) -> str:
-    """Return the shipped configuration, optionally without reservations or the preference for nodes without outages."""
+def configuration(*, reserves: bool = True) -> str:
+    """Return the shipped configuration, optionally without reservations."""
     conf = yaml.safe_load(shipped.CONFIGURATION.read_text())
     plugins = {plugin["name"]: plugin for tier in conf["tiers"] for plugin in tier["plugins"]}
     if not reserves:
         conf["tiers"][0]["plugins"].remove(plugins["reservation"])
-    if not avoids_repaired:
-        plugins["nodeorder"]["arguments"] = {"recentfailure.weight": 0}
     return yaml.safe_dump(conf)
 
 

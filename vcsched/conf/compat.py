@@ -327,8 +327,8 @@ class Compatibility:
         "forgetsFailures",
         False,
         True,
-        "Retries and gangs prefer nodes that have not failed lately, and a node that rejects pods is set aside. With "
-        "`true`, failed pods and past outages do not affect the choice of a node.",
+        "A retry prefers another node, and a node that rejects pods is set aside. With "
+        "`true`, failed pods do not affect the choice of a node.",
     )
     forgets_succeeded: bool = _switch(
         "forgetsSucceeded",

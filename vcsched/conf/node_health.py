@@ -1,4 +1,4 @@
-"""The arguments about the health of nodes. Their defaults also apply without the plugins that take them."""
+"""The arguments about the health of nodes. Their defaults also apply without the plugin that takes them."""
 
 from __future__ import annotations
 
@@ -17,16 +17,13 @@ class HealthPolicy(NamedTuple):
 
     conditions: dict[str, str]
     set_aside_percent: int
-    repair_weight: int
     counts_failed_pods: bool = True
 
 
 def health_policy(configuration: Configuration) -> HealthPolicy:
     arguments = {entry.name: entry.arguments for entry in configuration.entries()}
     conditions, percent = set_aside_arguments(arguments.get("predicates", Arguments()))
-    if configuration.compatibility.forgets_failures:
-        return HealthPolicy(conditions, percent, 0, counts_failed_pods=False)
-    return HealthPolicy(conditions, percent, repair_weight(arguments.get("nodeorder", Arguments())))
+    return HealthPolicy(conditions, percent, not configuration.compatibility.forgets_failures)
 
 
 def set_aside_arguments(args: Arguments) -> tuple[dict[str, str], int]:
@@ -41,9 +38,3 @@ def set_aside_arguments(args: Arguments) -> tuple[dict[str, str], int]:
             args.unusable(_CONDITIONS, entry, "TYPE, TYPE=False or TYPE=Unknown", None)
     about = "The largest part of the nodes that is set aside, rounded up; 0 only lowers the rank of bad nodes."
     return conditions, args.int("predicate.SetAsidePercentage", 10, least=0, most=100, about=about)
-
-
-def repair_weight(args: Arguments) -> int:
-    """Read the argument of `nodeorder`."""
-    about = "Weight, for gangs, of nodes that have had no outage for a week; 0 turns it off."
-    return args.int("recentfailure.weight", 1, least=0, about=about)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 
 from vcsched.framework.plugin import UNRESOLVABLE, Ask, Form, Node, Nodes, Plugin, Verdict, shared_by
-from vcsched.model.health import LAST_DAY, LAST_WEEK, REJECTS_PODS, Health
+from vcsched.model.health import REJECTS_PODS, Health
 from vcsched.model.status import PIPELINED
 
 if TYPE_CHECKING:
@@ -20,10 +20,7 @@ DUE_FOR_MAINTENANCE: Final = "node(s) had maintenance planned before the pod wou
 BARRED: Final = "node(s) had rejected the pods of this job twice"
 ON_TRIAL: Final = "node(s) had rejected pods lately and take one job at a time"
 
-# A fault outweighs all scores but that of a NodeShard. A repair outweighs image locality, but not the 200 points of a
-# preferred affinity.
-_FAULT: Final = float(2**20)
-_REPAIRED: Final = {0: 0.0, LAST_WEEK: 120.0, LAST_DAY: 180.0}
+_FAULT: Final = float(2**20)  # outweighs all scores but that of a NodeShard
 _DUE: Final = 100.0  # a bonus, so that pods which end in time leave the other nodes to those which do not
 
 
@@ -38,7 +35,6 @@ class HealthRules(Plugin):
 
     def open(self, ssn: Session) -> None:
         health = ssn.cluster_state.health
-        self._repair_weight = health.policy.repair_weight
         self._on_trial = [node for node in health.marked.values() if _is_on_trial(node.health)]
         ssn.predicate.add(self, vector=self.refuse, reads="node")
         if self._on_trial:
@@ -75,12 +71,11 @@ class HealthRules(Plugin):
     @shared_by(_nothing)
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         exposure = ask.shape.exposure
-        weight = self._repair_weight if exposure.avoids_repaired else 0
 
         def penalty(health: Health | None) -> float:
             if health is None:
                 return 0.0
-            return _FAULT * bool(health.fault) + weight * _REPAIRED[health.repaired] - _DUE * bool(health.maintenance)
+            return _FAULT * bool(health.fault) - _DUE * bool(health.maintenance)
 
         total = nodes.attribute(_health).map(penalty)
         if exposure.failed_on:

@@ -13,17 +13,12 @@ IN_MAINTENANCE: Final = "in maintenance"
 REJECTS_PODS: Final = "the kubelet rejects pods"
 PODS_FAIL: Final = "pods keep failing there"
 
-LAST_WEEK: Final = 1
-LAST_DAY: Final = 2
-
 
 class Health(NamedTuple):
-    """A node with a `fault` is tried last, or not at all if it `is_set_aside`. `repaired` is `LAST_DAY` or `LAST_WEEK`
-    if it has returned from an outage within that time. `maintenance` has not ended yet."""
+    """A node with a `fault` is tried last, or not at all if it `is_set_aside`. `maintenance` has not ended yet."""
 
     fault: str = ""
     is_set_aside: bool = False
-    repaired: int = 0
     maintenance: Window | None = None
     is_in_maintenance: bool = False
 
@@ -43,11 +38,9 @@ HEALTHY: Final = Health()
 
 
 class Exposure(NamedTuple):
-    """The part of a shape that the rules on health read: whether the pod avoids repaired nodes, on which nodes its
-    predecessors failed, which of those keep rejecting them, and the start of the latest maintenance before which it is
-    not known to end."""
+    """The part of a shape that the rules on health read: on which nodes the pod's predecessors failed, which of those
+    keep rejecting them, and the start of the latest maintenance before which it is not known to end."""
 
-    avoids_repaired: bool = False
     failed_on: frozenset[str] = frozenset()
     barred_from: frozenset[str] = frozenset()
     runs_into: float = -inf

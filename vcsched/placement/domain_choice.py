@@ -90,7 +90,7 @@ def _ranked(ssn: Session, job: Job, part: GangPart, demand: Demand, indexes: Int
 
     Before that, a `networkTopology` goes by the plugins' scores, and a preference that only a wider tier can meet by
     the number of domains that the pods would spread over. First of all come the domains in which the fewest pods would
-    get a node that has failed lately.
+    get a bad node.
     """
     constraint = part.constraint
     assert constraint is not None

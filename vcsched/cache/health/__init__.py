@@ -1,1 +1,1 @@
-"""The health of nodes: failed pods, conditions, recent outages, lost devices and planned maintenance."""
+"""The health of nodes: failed pods, conditions, lost devices and planned maintenance."""

@@ -7,7 +7,6 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.health.failures import REPEATED, PodFailures
-from vcsched.cache.health.repairs import WEEK_S, recent_repairs, repaired_at
 from vcsched.cache.health.set_aside import within_limit
 from vcsched.conf.node_health import HealthPolicy
 from vcsched.kube.keys import DISRUPTION_TARGET
@@ -22,7 +21,7 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
     from vcsched.model.task import Task
 
-_EXPIRY_S: Final = 60.0  # how often old failures and repairs are dropped
+_EXPIRY_S: Final = 60.0  # how often old failures are dropped
 
 
 class NodeHealth:
@@ -31,7 +30,7 @@ class NodeHealth:
 
     def __init__(self, state: ClusterState) -> None:
         self._state = state
-        self.policy = HealthPolicy({}, 0, 0)
+        self.policy = HealthPolicy({}, 0)
         self.failures = PodFailures()
         self.marked: dict[str, Node] = {}
         self.starts: list[float] = []
@@ -40,8 +39,6 @@ class NodeHealth:
         self.unread: dict[str, None] = {}  # nodes that have changed or are gone
         self._conditions: dict[str, str] = {}
         self._windows: dict[str, Window] = {}
-        self._repairs: dict[str, float] = {}
-        self._repaired: dict[str, int] = {}
         self._now = 0.0  # the unix time of the last `refresh`
         self._due = inf  # the steady time of the next evaluation
         self._expiry = -inf
@@ -70,16 +67,15 @@ class NodeHealth:
     # ------------------------------------------------------------------ pods
 
     def exposure(self, task: Task) -> Exposure:
-        avoids_repaired = bool(self._repaired) and task.job is not None and task.job.min_available > 1
         failed_on = self.failures.avoided_by(task)
-        if not (avoids_repaired or failed_on or self.starts):
+        if not (failed_on or self.starts):
             return UNEXPOSED
-        return Exposure(avoids_repaired, failed_on, self.failures.barring(task, failed_on), self.runs_into(task))
+        return Exposure(failed_on, self.failures.barring(task, failed_on), self.runs_into(task))
 
     def avoided_rows(self, exposure: Exposure) -> list[int]:
         """Return the rows of the nodes that rank lower for such pods."""
-        nodes, avoids = self._state.nodes_by_name, exposure.avoids_repaired
-        rows = [node.row for node in self.marked.values() if node.health.fault or (avoids and node.health.repaired)]
+        nodes = self._state.nodes_by_name
+        rows = [node.row for node in self.marked.values() if node.health.fault]
         return rows + [nodes[name].row for name in exposure.failed_on if name in nodes]
 
     def runs_into(self, task: Task) -> float:
@@ -116,8 +112,6 @@ class NodeHealth:
         if steady >= self._expiry:
             self._expiry = steady + _EXPIRY_S
             self.failures.expire(steady)
-            self._repairs = {name: at for name, at in self._repairs.items() if now - at < WEEK_S}
-            self._repaired = recent_repairs(self._repairs, len(self._state.nodes_by_name), now)
         self._windows = {name: window for name, window in self._windows.items() if window.end > now}
         self.starts = sorted({window.start for window in self._windows.values()})
         changed = self._mark(steady)
@@ -145,21 +139,17 @@ class NodeHealth:
 
     def _read(self, name: str) -> None:
         """Read the conditions and the maintenance of a node's object."""
-        node, bad, repair = self._state.nodes_by_name.get(name), self.policy.conditions, self._repairs.pop(name, None)
+        node, bad = self._state.nodes_by_name.get(name), self.policy.conditions
         self._conditions.pop(name, None)
         self._windows.pop(name, None)
         if node is not None:
             window = window_of(node.obj.metadata.annotations)
             if window is not None and window.end > self._now:
                 self._windows[name] = window
-            if self.policy.repair_weight and (at := repaired_at(node.obj, bad, window)) and self._now - at < WEEK_S:
-                self._repairs[name] = at
             for each in node.obj.status.conditions if bad else ():
                 if bad.get(each.type) == each.status:
                     self._conditions[name] = f"the condition {each.type} is {each.status}"
-        if repair != self._repairs.get(name):
-            self._due = self._expiry = -inf
-        elif name in self.marked or name in self._windows or name in self._conditions:
+        if name in self.marked or name in self._windows or name in self._conditions:
             self._due = -inf
 
     def _mark(self, steady: float) -> list[tuple[Node, Health]]:
@@ -170,12 +160,12 @@ class NodeHealth:
         severe = [name for name in faults if name in self._conditions or records[name].pause.lasts(steady)]
         faulty = [nodes[name] for name in severe if name in nodes]
         set_aside = within_limit(faulty, nodes.values(), self.policy.set_aside_percent)
-        names = dict.fromkeys([*self.marked, *faults, *self._repaired, *self._windows])
+        names = dict.fromkeys([*self.marked, *faults, *self._windows])
         changed, self.marked = [], {}
         for node in [nodes[name] for name in names if name in nodes]:
             name, window = node.name, self._windows.get(node.name)
             has_begun = window is not None and window.start <= self._now
-            health = Health(faults.get(name, ""), name in set_aside, self._repaired.get(name, 0), window, has_begun)
+            health = Health(faults.get(name, ""), name in set_aside, window, has_begun)
             if health != node.health:
                 changed.append((node, node.health))
                 node.health = health

@@ -11,7 +11,6 @@ from vcsched.cache.sharing.reporting import cards_of
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
-from vcsched.model.health import LAST_DAY
 from vcsched.model.job_names import called
 from vcsched.model.outages import closure_of
 
@@ -63,11 +62,7 @@ def node(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> AboutN
 
 
 def health_of(cache: SchedulerCache, found: Node) -> list[str]:
-    """Return what is wrong with a node, or was lately."""
-    state, repaired = cache.cluster_state, found.health.repaired
+    """Return what is wrong with a node."""
+    state = cache.cluster_state
     notes = [state.health.fault_of(found, cache.steady()), *losses_of(state, found)]
-    if repaired:
-        notes.append(
-            f"gangs prefer other nodes: it had an outage in the last {'day' if repaired == LAST_DAY else 'week'}"
-        )
     return [note for note in notes if note]

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.conf.node_health import repair_weight
 from vcsched.framework.plugin import Plugin
 from vcsched.plugins.nodeorder.balanced import Balanced
 from vcsched.plugins.nodeorder.images import ImageLocality
@@ -47,7 +46,6 @@ class NodeOrder(Plugin):
             for key, default, scorer, what in _SCORERS
         ]
         self._scorers = [scorer(weight) for scorer, weight in weights if weight]
-        repair_weight(args)  # declares it for `framework.health_rules`
 
     def open(self, ssn: Session) -> None:
         for scorer in self._scorers:

@@ -7,6 +7,7 @@ from tests.health.worlds import EVICTING, GPU, HOUR, ONE, REJECTED, SHIPPED, WHO
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.daemon.trials.when import when
+from vcsched.kube import keys
 
 CONDITIONS = {"predicate.BadNodeConditions": "KernelDeadlock, GPUReady=False"}
 
@@ -215,6 +216,14 @@ def test_a_listed_condition_sets_a_node_aside_while_it_lasts(kind, bad, good):
     world.condition("n-0", kind, good)
     world.after(1)
     assert world.bound("train") == 2
+
+
+@pytest.mark.parametrize(("bad", "other_rack"), [("n-0", {"n-1", "n-3"}), ("n-1", {"n-0", "n-2"})])
+def test_a_gang_takes_the_rack_without_a_node_that_is_tried_last(bad, other_rack):
+    world = Cluster(4, predicates=CONDITIONS | {"predicate.SetAsidePercentage": 0})
+    world.condition(bad, "KernelDeadlock", "True")
+
+    assert world.start("gang", pods=2, annotations={keys.TOPOLOGY_REQUIRED: "rack"}, **WHOLE) == other_rack
 
 
 def test_only_a_tenth_of_the_gpu_nodes_is_set_aside_however_many_others_there_are():

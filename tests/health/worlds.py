@@ -74,9 +74,9 @@ class Cluster(SessionWorld):
         pod["status"] |= {"phase": phase, **status}
         self.upsert([pod])
 
-    def condition(self, name: str, kind: str, status: str, ago_s: float = 0) -> None:
+    def condition(self, name: str, kind: str, status: str) -> None:
         node = self.get("Node", name)
-        new = {"type": kind, "status": status, "lastTransitionTime": stamp_of(self.now - ago_s)}
+        new = {"type": kind, "status": status, "lastTransitionTime": stamp_of(self.now)}
         node["status"]["conditions"] = [each for each in node["status"]["conditions"] if each["type"] != kind] + [new]
         self.upsert([node])
 

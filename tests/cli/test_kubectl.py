@@ -208,8 +208,10 @@ def test_submit_gives_torchrun_its_variables(stage):
     assert container["command"] == ["sh", "-c", "echo $$(id)"]
     assert given["metadata"]["annotations"] == {
         keys.GROUP_MIN_MEMBER: "3", keys.TOPOLOGY_REQUIRED: "rack", keys.RUNNING_ESTIMATE: "5400s",
+        keys.JUDGE_FAILURES: "true", keys.SAFE_TO_FORCE_DELETE: "true",
     }  # fmt: skip
-    assert job["spec"]["podFailurePolicy"]["rules"][0]["action"] == "Ignore"
+    disrupted = [{"type": keys.DISRUPTION_TARGET, "status": "True"}]
+    assert {"action": "Ignore", "onPodConditions": disrupted} in job["spec"]["podFailurePolicy"]["rules"]
 
 
 def test_a_job_whose_service_is_refused_is_withdrawn(stage):

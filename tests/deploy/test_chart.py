@@ -273,7 +273,9 @@ def test_without_a_lease_the_old_pod_ends_before_the_new_one_starts():
     objects = chart(custom={"leader_elect_enable": False, "scheduler_replicas": 1, "controller_replicas": 1})
 
     assert objects[SCHEDULER]["spec"]["strategy"] == {"type": "Recreate"}
-    assert "leases" not in json.dumps(objects)
+    rules = [rule for each in objects.values() for rule in each.get("rules") or ()]
+    assert [rule["verbs"] for rule in rules if "leases" in rule["resources"]] == [["list"]]  # the heartbeats of nodes
+    assert json.dumps(objects).count("leases") == 1
 
 
 def test_monitoring_is_installed_where_the_operator_is():

@@ -6,6 +6,7 @@ from tests.controllers.objects import BOTH_TIERS, hypernode, obj, pod_spec, queu
 from vcsched.controllers import kinds, min_runtime, podgroup, quota
 from vcsched.controllers.admission import pods, queues
 from vcsched.controllers.hypernode import discover, node_count, read_conf
+from vcsched.controllers.job.manifests import annotation_changes
 from vcsched.controllers.objects import name_of
 from vcsched.controllers.queue import next_state
 from vcsched.controllers.settings import QueueRules
@@ -132,6 +133,14 @@ def test_an_update_of_a_group_keeps_its_queue_and_what_others_wrote():
 def test_a_minimum_run_time_that_was_set_on_the_group_itself_stays():
     group = obj(kinds.POD_GROUP, "g", annotations={keys.MIN_RUNTIME: "1h"})
     assert min_runtime.changes(group, obj(kinds.BATCH_JOB, "j")) == {}
+
+
+def test_the_group_of_a_running_vcjob_follows_its_annotations_about_node_failures():
+    stated = {keys.SAFE_TO_FORCE_DELETE: "true", keys.KEEP_BROKEN_GANG: "false"}
+    job = obj(kinds.JOB, "j", annotations=stated)
+
+    assert annotation_changes(obj(kinds.POD_GROUP, "g"), job) == {"metadata": {"annotations": stated}}
+    assert annotation_changes(obj(kinds.POD_GROUP, "g", annotations=stated), job) == {}
 
 
 def test_a_pod_with_a_scheduling_group_is_left_alone():

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TypeVar
 from weakref import WeakValueDictionary
 
-from vcsched.controllers import kinds, metrics, min_runtime
+from vcsched.controllers import kinds, metrics
 from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
 from vcsched.controllers.commands import Commands
 from vcsched.controllers.heartbeats import POLL_S, Heartbeats
@@ -323,7 +323,7 @@ class JobController:
         job = memory.job
         group = self._resources.group_of(job)
         # A change of an annotation makes no new generation.
-        if memory.provisioned and group is not None and not min_runtime.changes(group, job.obj):
+        if memory.provisioned and group is not None and not manifests.annotation_changes(group, job.obj):
             return None
         if group is None and not status.get("version") and not self._pods_of(job):
             name = job.spec.queue

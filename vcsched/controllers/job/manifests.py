@@ -38,6 +38,14 @@ def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     return {"metadata": meta, "spec": {"minMember": job.spec.min_available, **without_empty(spec)}}
 
 
+def annotation_changes(group: Obj, owner: Obj) -> Obj:
+    """Return the merge patch for the annotations of a PodGroup that may be set on its vcjob while that runs."""
+    stated = picked(annotations_of(owner), [keys.SAFE_TO_FORCE_DELETE, keys.KEEP_BROKEN_GANG])
+    changed = {name: text for name, text in stated.items() if annotations_of(group).get(name) != text}
+    changed |= at(min_runtime.changes(group, owner), "metadata", "annotations") or {}
+    return {"metadata": {"annotations": changed}} if changed else {}
+
+
 def pod(job: Job, task: Task, index: int, group: str, status: Obj, plugins: Iterable[Plugin]) -> Obj:
     """Return one pod of a job."""
     template = decode(encode(task.template))  # a deep copy

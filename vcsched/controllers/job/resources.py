@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 
-from vcsched.controllers import kinds, min_runtime, quota
+from vcsched.controllers import kinds, quota
 from vcsched.controllers.cluster import Cluster
 from vcsched.controllers.job import lifecycle, manifests
 from vcsched.controllers.job.plugins.base import Companion, Plugin
@@ -54,7 +54,7 @@ class Resources:
         patch = merge_patch(old, new)
         if quota.amounts(old.get("minResources")) == quota.amounts(new.get("minResources")):
             patch.pop("minResources", None)
-        if changes := without_empty({"spec": patch}) | min_runtime.changes(group, job.obj):
+        if changes := without_empty({"spec": patch}) | manifests.annotation_changes(group, job.obj):
             await self._cluster.patch(kinds.POD_GROUP, group, changes)
 
     async def sync_claims(self, job: Job, status: Obj) -> None:

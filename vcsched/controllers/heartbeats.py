@@ -16,6 +16,7 @@ from vcsched.controllers import kinds
 from vcsched.controllers.cluster import Cluster, decode
 from vcsched.controllers.objects import at, name_of, seconds
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.keys import POD_READY
 
 POLL_S = 2.0
 _LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
@@ -70,4 +71,4 @@ class Heartbeats:
     async def _is_lost(self, name: str) -> bool:
         node = await self._cluster.get(kinds.NODE, name)
         conditions = at(node, "status", "conditions") or ()
-        return node is None or any(each["type"] == "Ready" and each["status"] != "True" for each in conditions)
+        return node is None or any(each["type"] == POD_READY and each["status"] != "True" for each in conditions)

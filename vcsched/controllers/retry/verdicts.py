@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from vcsched.controllers.heartbeats import Liveness
 from vcsched.controllers.pod_status import BLAMELESS, OUT_OF_MEMORY, REJECTED, TIME_LIMIT
+from vcsched.model.podflags import GANG_RESTARTED, PEER_DISRUPTED
 
 
 class Verdict(NamedTuple):
@@ -28,8 +29,8 @@ class Verdict(NamedTuple):
 
 
 NONE = Verdict("", "")
-WATCHED, SURVIVOR = Verdict("Unknown", "Watched"), Verdict("Unknown", "PeerDisrupted")
-EXCUSED, RESTARTED = Verdict("False", "PeerDisrupted"), Verdict("False", "GangRestarted")
+WATCHED, SURVIVOR = Verdict("Unknown", "Watched"), Verdict("Unknown", PEER_DISRUPTED)
+EXCUSED, RESTARTED = Verdict("False", PEER_DISRUPTED), Verdict("False", GANG_RESTARTED)
 CRASHED = Verdict("True", "Error")
 
 

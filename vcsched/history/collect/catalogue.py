@@ -6,6 +6,7 @@ from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.objects import Vcjob
+from vcsched.kube.keys import POD_READY
 from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
 from vcsched.kube.objects.node import NodeCondition
 from vcsched.kube.objects.workload import Summary
@@ -36,7 +37,7 @@ class Catalogue:
         if isinstance(obj, Node):
             self.down_nodes.pop(key_of(obj), None)
             for each in obj.status.conditions:
-                if each.type == "Ready" and each.status != "True":
+                if each.type == POD_READY and each.status != "True":
                     self.down_nodes[key_of(obj)] = each
         if isinstance(obj, Vcjob):
             self._vcjobs[obj.metadata.uid] = obj.summary

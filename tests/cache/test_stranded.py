@@ -2,9 +2,13 @@
 
 from dataclasses import replace
 
+import msgspec
 import pytest
 
 from tests.harness import SessionWorld
+from vcsched.cli.explain.waiting import lines
+from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.questions.waiting import waiting
 from vcsched.kube import keys
 from vcsched.kube.link import Evict
 from vcsched.simulator.storage.registry import stamp_of
@@ -94,6 +98,21 @@ def test_any_other_pod_stays_and_its_job_is_told_the_remedy_once(options):
     assert deleted_after(world, 3600) == []
     assert "node.kubernetes.io/out-of-service" in warning(world)
     assert len(world.events(keys.REASON_NODE_NOT_READY)) == 1
+
+
+def test_the_job_is_told_of_its_own_opt_out_and_the_lists_name_it_and_its_node():
+    world = running(annotations={keys.SAFE_TO_FORCE_DELETE: "false"})
+    set_ready(world, "Unknown", "n-1")
+
+    def listed():
+        return "\n".join(lines(msgspec.to_builtins(waiting(world.cache, world.scheduler, {}))))
+
+    assert world.events(keys.REASON_NODE_NOT_READY)[0].about.kind == "Job"
+    assert "node n-1, which is not ready; its job forbids force deletion" in listed()
+    assert not waiting(world.cache, world.scheduler, {"hidden": ["default"]}).stranded
+    assert capacity(world.cache, world.scheduler, {}).marked == {"not ready": ["n-1"]}
+    set_ready(world, "Unknown", "n-1", taints=[{"key": keys.TAINT_OUT_OF_SERVICE, "effect": "NoExecute"}])
+    assert listed().endswith("so Kubernetes ends the pod")
 
 
 def test_a_pod_of_another_scheduler_stays():

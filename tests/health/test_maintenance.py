@@ -6,6 +6,7 @@ import yaml
 from tests.health.worlds import DAY, EVICTING, GPU, HOUR, WHOLE, Cluster
 from vcsched.daemon.questions.capacity import capacity
 from vcsched.daemon.trials.listing import listing
+from vcsched.daemon.trials.outcome import what_helps
 from vcsched.daemon.trials.plan import plan
 from vcsched.daemon.trials.when import when
 from vcsched.kube import keys
@@ -35,7 +36,7 @@ def test_only_a_job_that_ends_in_time_gets_the_node(short):
     assert not world.start("unknown", **WHOLE)
     assert not world.start("long", **lasting(2))
     full = "no GPU is free on the only node that it can use; this pod needs 8"
-    assert world.why("long") == f"{full}; {DUE}, before it would end"
+    assert world.why("long") == f"{full}; {DUE}, and it would not end a minute before"
     assert world.why("unknown").startswith(f"{full}; {DUE}, and its run time is unknown")
     assert world.start("short", **short) == {"n-0"}
 
@@ -61,7 +62,9 @@ def test_a_job_that_has_waited_too_long_starts_after_the_maintenance():
     world.after(1.4 * HOUR)
     world.end("first-0", "Succeeded")
     world.after(1)
-    assert world.why("late") == f"it needs nodes that are unavailable to it; {DUE}, before it would end"
+    assert (
+        world.why("late") == f"it needs nodes that are unavailable to it; {DUE}, and it would not end a minute before"
+    )
     assert "maintenance due (from 2027-01-15 10:00 to 11:00 UTC): n-0" in world.listed()
     world.after(HOUR)
     assert "node n-0 is in maintenance" in world.why("late")
@@ -83,6 +86,25 @@ def test_a_maintenance_without_an_end_lasts_until_it_is_cleared():
     world.after(1)
 
     assert world.nodes_of("train") == {"n-0"}
+
+
+def test_explain_offers_a_time_limit_that_ends_before_it_and_when_names_it():
+    world = Cluster(1)
+    world.maintain("n-0", in_s=HOUR, for_s=HOUR)
+    assert not world.start("long", **WHOLE)
+
+    assert world.simulate(when, key="default/long")["ground"]["timer"]
+    advice = [each["change"] for each in world.simulate(what_helps, key="default/long")["found"]]
+    assert "with a time limit of 58m, which ends before the maintenance" in advice
+    world.after(30)
+    assert world.start("short", spec={"activeDeadlineSeconds": 58 * 60}, **WHOLE)
+
+
+def test_explain_node_shows_an_unreadable_time():
+    world = Cluster(1)
+    world.annotate("n-0", {keys.MAINTENANCE: "tomorrow"})
+
+    assert "is 'tomorrow' and is ignored" in world.explained("n-0")
 
 
 def test_each_node_has_its_own_time():

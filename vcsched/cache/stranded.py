@@ -10,8 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.pod_owners import is_batch, stated
-from vcsched.cache.writes.status_writer import reference_of
+from vcsched.cache.pod_owners import controller_ref, is_batch, stated
 from vcsched.kube import keys
 from vcsched.kube.link import Condition, Event, Evict, Reference, Wrote
 from vcsched.model import podflags
@@ -53,6 +52,10 @@ class StrandedPods:
         self._epoch, self._position = -1, 0  # of the node log
         self.is_large_outage = False
 
+    def jobs(self) -> list[Job]:
+        """Return the jobs that have stranded pods."""
+        return self._jobs_on(list(self._outages))
+
     def of(self, job: Job) -> list[Task]:
         """Return the stranded pods of a job, terminating ones included."""
         if not self._outages:
@@ -74,12 +77,16 @@ class StrandedPods:
 
     def why(self, task: Task) -> Why:
         """Name the node of a stranded pod, and what ends the pod."""
-        if not self._could_be_deleted(task):
+        if task.node is not None and any(each.key == keys.TAINT_OUT_OF_SERVICE for each in task.node.obj.spec.taints):
+            remedy = recovery.IS_TAINTED
+        elif not self._could_be_deleted(task):
             remedy = recovery.TAINT_NODE
         elif self.is_large_outage:
             remedy = recovery.OUTAGE_TOO_LARGE
+        elif (has_opted_in := self._has_opted_in(task)) is None:
+            remedy = recovery.ANNOTATE_POD
         else:
-            remedy = recovery.WILL_DELETE if self._has_opted_in(task) else recovery.ANNOTATE_POD
+            remedy = recovery.WILL_DELETE if has_opted_in else recovery.OPTED_OUT
         return recovery.POD_STRANDED(pod=task.name, node=task.node_name, remedy=remedy)
 
     def advance(self) -> None:
@@ -132,10 +139,13 @@ class StrandedPods:
         return True
 
     def _tell_jobs(self, nodes: list[Node]) -> None:
-        for job in {task.job: None for node in nodes for task in self._pods_on(node) if task.job is not None}:
+        for job in self._jobs_on(nodes):
             self._cache.accounting.touch(job)
             if pods := self.of(job):
-                self._warn(reference_of(job), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)
+                self._warn(_subject(pods[0]), keys.REASON_NODE_NOT_READY, self.why(pods[0]).sentence)
+
+    def _jobs_on(self, nodes: list[Node]) -> list[Job]:
+        return list({task.job: None for node in nodes for task in self._pods_on(node) if task.job is not None})
 
     def _pods_on(self, node: Node) -> list[Task]:
         names = self._cache.options.scheduler_names
@@ -150,18 +160,18 @@ class StrandedPods:
         is_stateful = any(owner.kind == "StatefulSet" for owner in task.pod.metadata.owner_references)
         return not (is_stateful or podflags.is_daemon(task.pod) or self._cache.options.force_delete == "never")
 
-    def _has_opted_in(self, task: Task) -> bool:
+    def _has_opted_in(self, task: Task) -> bool | None:
+        """Return whether a pod allows force deletion; None if nobody has said."""
         for annotation in keys.SAFE_TO_FORCE_DELETE, keys.KUEUE_SAFE_TO_FORCE_DELETE:
             if (said := stated(self._cache, task, annotation, if_invalid=False)) is not None:
                 return said
-        return self._cache.options.force_delete == "batch" and is_batch(task)
+        return True if self._cache.options.force_delete == "batch" and is_batch(task) else None
 
     def _delete(self, task: Task, node: Node) -> None:
         outbox = self._cache.outbox
         text = f"pod {task.name} is force-deleted, because node {node.name} is down; it may still run there"
         disrupted = Condition(keys.DISRUPTION_TARGET, "True", keys.REASON_NODE_LOST, text)
-        about = Reference("Pod", task.namespace, task.name, task.uid) if task.job is None else reference_of(task.job)
-        number = outbox.number(self._deleted, (about, task.name, text))
+        number = outbox.number(self._deleted, (_subject(task), task.name, text))
         outbox.send(Evict(number, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name))
 
     def _deleted(self, subject: tuple[Reference, str, str], wrote: Wrote) -> None:
@@ -173,6 +183,15 @@ class StrandedPods:
 
     def _warn(self, about: Reference, reason: str, text: str) -> None:
         self._cache.outbox.send(Event(about, "Warning", reason, text))
+
+
+def _subject(task: Task) -> Reference:
+    """Return the object on which a pod's user looks for events: the workload, and without one the pod."""
+    if task.job is not None and task.job.derived is not None and task.job.derived.about is not None:
+        return task.job.derived.about
+    if (owner := controller_ref(task.pod.metadata)) is not None:
+        return Reference(owner.kind, task.namespace, owner.name, owner.uid, owner.api_version)
+    return Reference("Pod", task.namespace, task.name, task.uid)
 
 
 def _unready_condition(node: Node) -> NodeCondition | None:

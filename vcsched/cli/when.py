@@ -89,7 +89,9 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         yield row("domain", answer["domain"])
     yield from ahead(answer.get("ahead"))
     known = "all" if ground["known"] == ground["ended"] else f"{ground['known']:,}"
-    if ground["ended"]:
+    if ground.get("timer"):
+        yield row("basis", "the end of a maintenance or back-off of nodes, or the time limit of a broken gang")
+    elif ground["ended"]:
         yield row(
             "basis",
             f"the end of {number(ground['ended'], 'pod')} in the cluster, {known} with a stated or regular run time",

@@ -46,7 +46,7 @@ def test_a_gang_starts_when_enough_pods_have_ended(world: SessionWorld) -> None:
 
     assert told["seconds"] == pytest.approx(1000, rel=0.1)
     assert told["between"] == [told["seconds"]] * 2
-    assert told["ground"] == {"ahead": 0, "ended": 2, "known": 2}
+    assert told["ground"] == {"ahead": 0, "ended": 2, "known": 2, "timer": False}
 
 
 def test_a_pod_that_nobody_owns_is_known_by_its_own_name(world: SessionWorld) -> None:

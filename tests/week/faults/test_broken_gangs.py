@@ -224,3 +224,14 @@ def test_released_nodes_go_to_the_job_that_can_start_and_not_to_a_reservation(cl
 
     assert cluster.starts(small, 7 * MINUTE), cluster.why(small)
     assert cluster.starts(gang, HOUR), cluster.why(gang)
+
+
+def test_a_broken_gang_is_not_advised_to_wait_for_the_end_of_another(cluster_of):
+    cluster = cluster_of("shipped", h100=4)
+    gangs = [running_gang(cluster, name, size=2) for name in ("first", "second")]
+    for gang in gangs:
+        cluster.nodes.drain(gang.pods[0].node)
+    cluster.run(MINUTE)
+
+    assert (advice := cluster.helps(gangs[0]))
+    assert not [each for each in advice if "second" in each]

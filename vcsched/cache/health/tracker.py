@@ -88,6 +88,10 @@ class NodeHealth:
             self.next_change = min(self.next_change, self.starts[passed] - needed_s)
         return self.starts[passed - 1] if passed else -inf
 
+    def allowed_s(self, task: Task) -> float:
+        """Return the run time with which a pod would avoid the maintenance that it runs into; 0 if there is none."""
+        return max(0.0, self.runs_into(task) - self._now - MARGIN_S)
+
     def version(self) -> object:
         """Return a value that changes when `runs_into` may differ for a pod that has not changed."""
         state = self._state

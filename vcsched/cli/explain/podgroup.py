@@ -29,5 +29,5 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     if kept is not None:
         names, when = kept["nodes"], words.age(kept["inSeconds"])
         listed = words.listed(names, len(names) if wide else SHOWN)
-        shown.append(words.row("kept", f"{len(names):,} nodes, expected to be free in {when}: {listed}"))
+        shown.append(words.row("kept", f"{words.number(len(names), 'node')}, expected to be free in {when}: {listed}"))
     return [*shown, *words.queue(answer["queue"], answer["queueUsage"]), *words.helps(answer.get("helps"), wide)]

@@ -11,15 +11,16 @@ _TITLES = ("NAME", "QUEUE", "AGE", "PODS", "STAGE", "WHY")
 
 def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     """A table, and how many more there are. A wide one has the stage of each reason."""
+    stranded = ["", *answer["stranded"]] if answer.get("stranded") else []
     if not answer["count"]:
-        return ["Nothing waits."]
+        return ["Nothing waits.", *stranded]
     cells = [_TITLES, *map(_cells, answer["first"])]
     if not wide:
         cells = [(*each[:-2], each[-1]) for each in cells]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)][:-1]
     shown = ["  ".join([*map(str.ljust, each, widths), each[-1]]) for each in cells]
     more = answer["count"] - len(answer["first"])
-    return shown + ([f"and {more:,} more"] if more else [])
+    return shown + ([f"and {more:,} more"] if more else []) + stranded
 
 
 def _cells(each: dict[str, Any]) -> tuple[str, ...]:

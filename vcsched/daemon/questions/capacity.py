@@ -11,7 +11,7 @@ from vcsched.daemon.questions.schema import Capacity, NodeGroup
 from vcsched.kube.keys import GPU_PRODUCT, ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
-from vcsched.model.outages import closure_of
+from vcsched.model.outages import NOT_READY, closure_of
 from vcsched.model.rules.selectors import compile_label_selector
 
 if TYPE_CHECKING:
@@ -29,6 +29,8 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
             groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
+            if closure_of(node) == NOT_READY:
+                marked.setdefault(NOT_READY, []).append(node.name)
             for mark, detail in node.health.marks().items():
                 marked.setdefault(f"{mark} ({detail})", []).append(node.name)
     alloc, index = state.nodes.alloc[:, : state.nodes.n], state.space.index

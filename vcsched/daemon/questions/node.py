@@ -12,6 +12,7 @@ from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.schema import AboutNode, Free, Holder, SharedCard
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
+from vcsched.model.maintenance import maintenance_flaw
 from vcsched.model.outages import closure_of
 
 if TYPE_CHECKING:
@@ -65,4 +66,5 @@ def health_of(cache: SchedulerCache, found: Node) -> list[str]:
     """Return what is wrong with a node."""
     state = cache.cluster_state
     notes = [state.health.fault_of(found, cache.steady()), *losses_of(state, found)]
+    notes.append(maintenance_flaw(found.obj.metadata.annotations))
     return [note for note in notes if note]

@@ -215,6 +215,7 @@ class AllWaiting(Versioned):
 
     count: int
     first: list[Waiting]
+    stranded: list[str] = []  # a sentence for each running job with a pod on a node that is not ready
 
 
 class AboutQueue(Versioned):
@@ -335,11 +336,12 @@ class Compared(Versioned):
 
 class Ground(Answer):
     """What an estimate rests on: how many jobs of its queue start before it, how many pods end by then, and of how many
-    of these the end is known."""
+    of these the end is known. `timer`: it starts when nodes reopen, or when a broken gang's time is up."""
 
     ahead: int
     ended: int
     known: int
+    timer: bool = False
 
 
 class Estimate(Versioned):

@@ -82,7 +82,7 @@ def trouble_of(cache: SchedulerCache, job: Job) -> Trouble | None:
     if state in _ENDINGS:
         return Trouble(state.lower(), _ENDINGS[state])
     if state not in (FAILED, PENDING) and (stranded := cache.stranded.of(job)):
-        return Trouble("not ready", cache.stranded.why(stranded[0]).sentence, stranded[0].name)
+        return Trouble("node not ready", cache.stranded.why(stranded[0]).sentence, stranded[0].name)
     if state in (FAILED, FAILING):
         failed = failed_pods(job)
         last = max(failed, key=lambda task: (task.created, task.name)).name if failed else ""

@@ -35,7 +35,10 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     answer = listed(cache, scheduler, waits, hidden=hidden)
     flaws = unreadable(cache, namespace)
     unread = [Waiting(key, Reason("invalid", flaw)) for key, flaw in flaws if key.partition("/")[0] not in hidden]
-    return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first])
+    seen = [job for job in cache.stranded.jobs() if namespace in ("", job.namespace) and job.namespace not in hidden]
+    running = _oldest([job for job in seen if not job.is_waiting()], MOST)
+    stranded = [f"{called(job)}: {cache.stranded.why(cache.stranded.of(job)[0]).sentence}" for job in running]
+    return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first], stranded)
 
 
 def all_waiting(cache: SchedulerCache) -> list[Job]:

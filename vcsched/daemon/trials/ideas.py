@@ -70,6 +70,7 @@ def ideas(cluster_state: ClusterState, job: Job) -> Iterator[Iterable[Idea]]:
     if needed := needed_by(job):
         yield from ([idea] for idea in _other_nodes(cluster_state, job, needed[0]))
         yield _uncordoned(cluster_state)
+        yield _shorter(cluster_state, job, needed[0])
         yield from ([idea] for idea in _more_share(cluster_state, job, needed))
 
 
@@ -115,6 +116,14 @@ def fewer_pods(job: Job, fits: int) -> Iterator[Idea]:
     if spec.min_resources:
         changed = replace(job.obj, spec=replace(spec, min_resources=None))
         yield Idea(f"{text}, and no minResources", upserts([changed]))
+
+
+def _shorter(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
+    """End before a maintenance, with a minute to spare for submitting the job again."""
+    minutes = int(cluster_state.health.allowed_s(task) // 60) - 1
+    if minutes > 0:
+        text = f"with a time limit of {minutes}m, which ends before the maintenance"
+        yield Idea(text, _pods(job, active_deadline_seconds=60 * minutes))
 
 
 def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[Idea]:
@@ -270,7 +279,7 @@ def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidd
     wanted = {name: amount for name, amount in _sum(needed).items() if amount > 0}
     found = []
     for other in job.queue.jobs.values():
-        if other is not job and readiness.ready(other.counts):
+        if other is not job and readiness.ready(other.counts) and not other.partially_bound:
             held = cluster_state.job_table.amounts_of("alloc", other.row)
             if all(held.get(name, 0.0) >= amount for name, amount in wanted.items()):
                 found.append((sum(held[name] / amount for name, amount in wanted.items()), other.key, other))

@@ -63,7 +63,7 @@ GRAIN = 0.05
 """With fewer than `MANY_PODS`, those that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
-_UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None}
+_UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
@@ -113,7 +113,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         seconds=expected["seconds"],
         between=(min(found, default=None), None if None in times else max(found)),
         why=Reason(**expected["why"]) if expected["why"] is not None else None,
-        ground=Ground(*(expected[key] for key in ("ahead", "ended", "known"))),
+        ground=Ground(*(expected[key] for key in ("ahead", "ended", "known", "timer"))),
         learned_from=cache.cluster_state.lengths.seen,
         stopped_at_seconds=expected["stopped_at"],
         domain=expected["domain"],
@@ -142,7 +142,7 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], h
         elif job.has_started():
             ahead = max(0, sum(each.has_started() and each not in future.expired for each in before) - 1)
             found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
-            return _UNKNOWN | future.basis() | found
+            return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer}
         if why is not None or passed > horizon_s:
             break
         report(round(passed))
@@ -157,7 +157,7 @@ class Future:
     def __init__(self, life: Life, pace: float, deadlines: Mapping[str, float], *, uses_learned: bool = True) -> None:
         cache = life.cache
         self.ended = self.known = 0
-        self.has_guessed = False
+        self.has_guessed = self.is_at_timer = False
         self.expired: set[Job] = set()
         self._life, self._pace, self._deadlines, self._uses_learned = life, pace, deadlines, uses_learned
         self._began, steady = cache.clock(), cache.steady()
@@ -201,6 +201,7 @@ class Future:
                 self._passed = later
             else:
                 next_tasks = self._end_pods()
+            self.is_at_timer = self._passed == timer
             yield from self._decide()
             if next_tasks:  # the Job controller takes a second, in which a session sees what has become free
                 life.happen(upserts(next_tasks))

@@ -14,6 +14,7 @@ from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_NODE_LOST, REASON_PREEMPTION
+from vcsched.model.waiting.words import wait_text
 from vcsched.model.work import hours_text
 
 MOST_RUNS = 1_000
@@ -88,11 +89,14 @@ def _starts(by_start: list[Run]) -> Iterator[Entry]:
 def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:
     same = runs.c.evicted, runs.c.cause, runs.c.beneficiary
     hours = (runs.c.ended - runs.c.lost_since) / 3600
-    statement = select(*same, func.count(), func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours))
+    sums = func.sum(runs.c.gpus * hours), func.sum(runs.c.cpus * hours)
+    statement = select(*same, func.count(), func.max(runs.c.ended), *sums)
     statement = statement.where(runs.c.job == job.uid, runs.c.evicted.is_not(None)).group_by(*same).order_by(*same)
-    for at, cause, key, count, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
+    for at, cause, key, count, ended, gpu_hours, cpu_hours in query.db.execute(statement.limit(MOST_RUNS)):
         whom, lost = query.shown(key), hours_text(gpu_hours, cpu_hours)
         message = f"{_pods(count)} by {_CAUSES.get(cause, cause)}"
+        if cause == REASON_NODE_LOST and ended > at:
+            message += f", ended {wait_text(ended - at)} later"
         message += (f" for {whom}" if whom else "") + (f"; {lost} lost" if lost else "")
         yield Entry(at=at, what="evicted", reason=cause, message=message, beneficiary=whom)
 

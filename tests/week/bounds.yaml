@@ -1,22 +1,22 @@
 # Written by `make week-bounds`; see README.md.
 shipped:
   GPUs:
-    working, %: 59.6
-    idle beside a job that fits, %: 10.4
+    working, %: 61.0
+    idle beside a job that fits, %: 7.1
     GPU-hours held by broken gangs: 4
     longest time that a gang was broken, h: 0.5
   Waiting:
-    waits of 10 minutes or more: 129
-    median wait, h: 3.2
-    p90 wait, h: 16.2
-    longest wait, h: 58.0
-    waits over 24 h: 10
-    waits for a borrowed share: 14
+    waits of 10 minutes or more: 130
+    median wait, h: 1.9
+    p90 wait, h: 18.9
+    longest wait, h: 55.2
+    waits over 24 h: 9
+    waits for a borrowed share: 15
     median wait for a share, h: 1.1
-    p90 wait for a share, h: 3.0
-    longest wait for a share, h: 4.8
-    team-hours of those waits: 18
-    further team-hours, with shares by GPU type: 0
+    p90 wait for a share, h: 2.2
+    longest wait for a share, h: 5.8
+    team-hours of those waits: 16
+    further team-hours, with shares by GPU type: 1
   Evictions:
     jobs evicted: 0
     'needless: the preemptor fitted without it': 0
@@ -31,14 +31,14 @@ shipped:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 92.8
+    has numbers that the judge checks, %: 88.1
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 18.9
+    has numbers that the judge checks, %: 21.1
   Advice in helps:
-    starts the job: 4
+    starts the job: 2
     does not start it: 0
   Advice to raise a capability:
     starts the job: 0
@@ -47,27 +47,27 @@ shipped:
     errors: 0
 sharing:
   GPUs:
-    working, %: 59.3
-    idle beside a job that fits, %: 9.1
+    working, %: 59.1
+    idle beside a job that fits, %: 6.3
     GPU-hours held by broken gangs: 4
     longest time that a gang was broken, h: 0.5
   Waiting:
-    waits of 10 minutes or more: 121
-    median wait, h: 3.9
-    p90 wait, h: 18.3
-    longest wait, h: 57.8
-    waits over 24 h: 10
-    waits for a borrowed share: 12
-    median wait for a share, h: 0.3
-    p90 wait for a share, h: 0.9
-    longest wait for a share, h: 3.8
+    waits of 10 minutes or more: 123
+    median wait, h: 3.7
+    p90 wait, h: 19.7
+    longest wait, h: 58.0
+    waits over 24 h: 9
+    waits for a borrowed share: 7
+    median wait for a share, h: 0.5
+    p90 wait for a share, h: 1.9
+    longest wait for a share, h: 3.7
     team-hours of those waits: 7
-    further team-hours, with shares by GPU type: 0
+    further team-hours, with shares by GPU type: 2
   Evictions:
-    jobs evicted: 7
+    jobs evicted: 24
     'needless: the preemptor fitted without it': 0
     'useless: the preemptor did not start in 5 minutes': 0
-    the preemptor fitted on nodes reserved for others: 0
+    the preemptor fitted on nodes reserved for others: 7
     its team was within its GPU share: 0
     it had evicted others within the hour: 0
     a part of the gang was left: 0
@@ -77,14 +77,14 @@ sharing:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 87.7
+    has numbers that the judge checks, %: 85.5
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 24.3
+    has numbers that the judge checks, %: 20.9
   Advice in helps:
-    starts the job: 3
+    starts the job: 5
     does not start it: 0
   Advice to raise a capability:
     starts the job: 0

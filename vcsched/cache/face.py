@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.lengths import Lengths
     from vcsched.model.load import NodeLoad
+    from vcsched.model.node import Node
     from vcsched.model.queue import Queue
     from vcsched.model.rules.numa import Cpus, Given
     from vcsched.model.rules.pinned_cpus import Wanted
@@ -70,6 +71,21 @@ class PassedOverJobs(Protocol):
         """The minima of those of at least this priority."""
 
 
+class HealthView(Protocol):
+    """Faults and planned maintenance of nodes."""
+
+    @property
+    def marked(self) -> Mapping[str, Node]:
+        """The nodes that have either, by name."""
+
+    @property
+    def starts(self) -> Collection[float]:
+        """The unix times at which a maintenance starts."""
+
+    def needed_s(self, task: Task) -> float:
+        """How long a pod's node must stay up; infinity if that is unknown."""
+
+
 class ClusterView(Cluster, Protocol):
     """See the module's text."""
 
@@ -77,6 +93,8 @@ class ClusterView(Cluster, Protocol):
     def counters(self) -> PodCounts: ...
     @property
     def numa(self) -> PinnedCpus: ...
+    @property
+    def health(self) -> HealthView: ...
     @property
     def storage(self) -> Storage:
         """Claims and volumes."""

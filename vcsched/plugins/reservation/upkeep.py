@@ -405,7 +405,7 @@ class Upkeep:
 
 def _too_late(ssn: Session, plan: Plan) -> list[str]:
     """If a plan's pods would run into a maintenance, return all nodes that go down before they would end."""
-    health = ssn.cluster_state.health
+    health = ssn.cluster.health
     for name, part in plan.parts.items() if health.starts else ():
         end = plan.at + max([health.needed_s(task) for task in part.tasks])
         if ssn.nodes[name].health.is_due_by(end):

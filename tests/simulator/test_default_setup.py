@@ -125,5 +125,6 @@ def test_an_evicted_pod_restarts_a_vcjob_that_a_failed_pod_would_terminate(clust
     cluster.call(lambda simulation: simulation.registry.evict("default", "evicted-w-0", {}))
 
     eventually(lambda: "version" in status(cluster, BATCH, "Job", "evicted"))
-    assert status(cluster, BATCH, "Job", "evicted").get("retryCount") == 1
+    restarted = status(cluster, BATCH, "Job", "evicted")
+    assert (restarted["version"], restarted.get("retryCount", 0)) == (1, 0)  # a disruption uses no retry
     eventually(lambda: phase(cluster, "evicted"), "Running")

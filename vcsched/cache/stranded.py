@@ -14,12 +14,12 @@ from vcsched.cache.pod_owners import controller_ref, is_batch, stated
 from vcsched.kube import keys
 from vcsched.kube.link import Condition, Event, Evict, Reference, Wrote
 from vcsched.model import podflags
+from vcsched.model.outages import unready_condition
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import recovery
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
-    from vcsched.kube.objects.node import NodeCondition
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.task import Task
@@ -128,7 +128,7 @@ class StrandedPods:
 
     def _read(self, node: Node, steady: float) -> bool:
         """Update the outage of a node, and return whether it has changed."""
-        ready = _unready_condition(node)
+        ready = unready_condition(node.obj)
         if ready is None:
             return self._outages.pop(node, None) is not None
         is_unreachable, known = ready.status == "Unknown", self._outages.get(node)
@@ -192,10 +192,3 @@ def _subject(task: Task) -> Reference:
     if (owner := controller_ref(task.pod.metadata)) is not None:
         return Reference(owner.kind, task.namespace, owner.name, owner.uid, owner.api_version)
     return Reference("Pod", task.namespace, task.name, task.uid)
-
-
-def _unready_condition(node: Node) -> NodeCondition | None:
-    for each in node.obj.status.conditions:
-        if each.type == keys.POD_READY and each.status != "True":
-            return each
-    return None

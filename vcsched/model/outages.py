@@ -8,15 +8,22 @@ from vcsched.kube.keys import POD_READY, TAINTS_OF_DOWN_NODES
 from vcsched.model.health import IN_MAINTENANCE, SET_ASIDE
 
 if TYPE_CHECKING:
+    from vcsched.kube.objects import Node as NodeObject
+    from vcsched.kube.objects.node import NodeCondition
     from vcsched.model.node import Node
 
 NOT_READY: Final = "not ready"
 CORDONED: Final = "cordoned"
 
 
+def unready_condition(obj: NodeObject) -> NodeCondition | None:
+    """Return a node's condition Ready if it is not True, otherwise None."""
+    return next((each for each in obj.status.conditions if each.type == POD_READY and each.status != "True"), None)
+
+
 def outage_of(node: Node) -> str:
     """Return `NOT_READY` or `CORDONED` for a node that is out of service, otherwise ""."""
-    is_down = any(each.type == POD_READY and each.status != "True" for each in node.obj.status.conditions)
+    is_down = unready_condition(node.obj) is not None
     if is_down or any(taint.key in TAINTS_OF_DOWN_NODES for taint in node.obj.spec.taints):
         return NOT_READY
     return CORDONED if node.obj.spec.unschedulable else ""

@@ -6,11 +6,11 @@ from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
 from vcsched.history.collect.objects import Vcjob
-from vcsched.kube.keys import POD_READY
 from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
 from vcsched.kube.objects.node import NodeCondition
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
+from vcsched.model.outages import unready_condition
 from vcsched.model.queue import is_restricted
 
 T = TypeVar("T", bound=Object)
@@ -36,9 +36,8 @@ class Catalogue:
             self.restricted_queues.add(obj.metadata.uid)
         if isinstance(obj, Node):
             self.down_nodes.pop(key_of(obj), None)
-            for each in obj.status.conditions:
-                if each.type == POD_READY and each.status != "True":
-                    self.down_nodes[key_of(obj)] = each
+            if (unready := unready_condition(obj)) is not None:
+                self.down_nodes[key_of(obj)] = unready
         if isinstance(obj, Vcjob):
             self._vcjobs[obj.metadata.uid] = obj.summary
         elif isinstance(obj, Workload):

@@ -86,7 +86,7 @@ class TrackedPod:
             self._note_failure(run, seconds(crashes[0].finished_at, now), crashes[0].reason, crashes[0].exit_code)
 
     def lose(self, since: float) -> None:
-        """Note that the pod's work was lost with its node, whoever ends the pod."""
+        """Record the loss of its node as the cause of the pod's end, in place of any other."""
         if self.run is not None:
             self.run.cause, self.run.beneficiary, self._disrupted = keys.REASON_NODE_LOST, "", since
 

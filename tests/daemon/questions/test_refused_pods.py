@@ -12,6 +12,7 @@ from tests.workloads.operators import made, template
 from vcsched.cli import jobs
 from vcsched.cli.explain import podgroup
 from vcsched.cli.when import _lines
+from vcsched.daemon.questions import board
 from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.questions.refused_pods import with_refused_pods
 from vcsched.daemon.questions.waiting import waiting
@@ -23,7 +24,7 @@ NO_CLASS = {"scopeSelector": {"matchExpressions": [{"scopeName": "PriorityClass"
 
 
 def answers(*, used="3", scope=None, active=0, is_readable=True):
-    """Return what `jobs`, `explain` with and without a name, and `when` say of a Job of 2 GPUs under a quota of 4."""
+    """Return what `jobs`, three forms of `explain`, the page and `when` say of a Job of 2 GPUs under a quota of 4."""
     world = WorkloadWorld(SHIPPED)
     world.nodes(1, cpu=8, resources={GPU: 8})
     job = made("batch/v1", "Job", "a", {"template": template()}) | {"status": {"active": active}}
@@ -43,10 +44,13 @@ def answers(*, used="3", scope=None, active=0, is_readable=True):
         )
 
     group = explain(world.cache, world.scheduler, {"kind": "job", "key": "default/a"})
+    queue = explain(world.cache, world.scheduler, {"kind": "queue", "key": "default"})
     return (
         " ".join(jobs._lines("default", completed("listing", ask(world, listing)), True)[1].split()),
         " ".join(podgroup.lines(completed("explain", group))),
         completed("waiting", ask(world, waiting))["first"][0]["why"]["sentence"],
+        completed("explain", queue)["waiting"]["first"][0]["why"]["sentence"],
+        "{each:g} GPUs, {says}".format(**completed("jobs", ask(world, board.jobs))["jobs"][0]),
         next(_lines(completed("when", ask(world, when, key="default/a")), False)),
     )
 
@@ -56,6 +60,7 @@ def test_every_answer_names_the_quota_and_the_list_has_the_request():
 
     assert said[0].startswith("job/a default Pending 0/1 2 ")
     assert all(f"ResourceQuota q has too little requests.{GPU} left" in each for each in said), said
+    assert said[-2].startswith("2 GPUs, ")
     assert "no estimate" in said[-1]
 
 

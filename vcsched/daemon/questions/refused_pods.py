@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
-from vcsched.daemon.questions.schema import AboutPodGroup, Reason, Trouble
+from vcsched.daemon.questions.schema import AboutPodGroup, AboutQueue, Reason, Trouble, Waiting
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod, ResourceQuota
 from vcsched.kube.workloads.defaults import default_pod
@@ -33,16 +33,18 @@ MOST_JOBS = 50
 """So many Jobs are read for one list."""
 _READ_S = 3.0
 _KEY = re.compile(r"(?P<namespace>[^/]+)/job:(?P<name>[^:]+):(?P<uid>[^:]+)")  # as `podless` writes it
-_ROWS = {"listing": "jobs", "waiting": "first"}
+_ROWS = {"listing": "jobs", "waiting": "first", "jobs": "jobs"}
 
 
 def with_refused_pods(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that the answers to "explain", "waiting", "when" and "listing" are completed."""
+    """Wrap `ask` so that the answers to "explain", "waiting", "when", "listing" and "jobs" are completed."""
 
     async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
         answer = await ask(question, args, *more, **named)
         if isinstance(answer, AboutPodGroup) and answer.trouble is not None and answer.trouble.stage == NO_PODS:
             return await asyncio.to_thread(_Reader(read).of_group, answer)
+        if isinstance(answer, AboutQueue) and any(map(_waits_for_pods, answer.waiting.first)):
+            return await asyncio.to_thread(_Reader(read).of_queue, answer)
         if isinstance(answer, dict):
             if question == "when" and _has_no_pods(answer):
                 return await asyncio.to_thread(_Reader(read).of_row, answer)
@@ -55,7 +57,11 @@ def with_refused_pods(ask: Ask, read: Read) -> Ask:
 
 
 def _has_no_pods(row: Obj) -> bool:
-    return bool((row.get("trouble") or row.get("why") or {}).get("stage") == NO_PODS)
+    return bool((row.get("trouble") or row.get("why") or row).get("stage") == NO_PODS)
+
+
+def _waits_for_pods(job: Waiting) -> bool:
+    return job.why is not None and job.why.stage == NO_PODS
 
 
 class _Reader:
@@ -69,11 +75,20 @@ class _Reader:
         _, said = self._examine(group.pod_group)
         return replace(group, why=Reason(QUOTA, said), trouble=Trouble(QUOTA, said)) if said else group
 
+    def of_queue(self, queue: AboutQueue) -> AboutQueue:
+        first = []
+        for job in queue.waiting.first:
+            said = self._examine(job.pod_group)[1] if _waits_for_pods(job) else ""
+            first.append(replace(job, why=Reason(QUOTA, said)) if said else job)
+        return replace(queue, waiting=replace(queue.waiting, first=first))
+
     def of_rows(self, rows: list[Obj], resource: str) -> list[Obj]:
         return [self.of_row(row, resource) if _has_no_pods(row) else row for row in rows]
 
     def of_row(self, row: Obj, resource: str = "") -> Obj:
-        request, said = self._examine(row["podGroup"])
+        request, said = self._examine(row.get("podGroup") or row["key"])
+        if "says" in row:  # a line of the page, which filters and counts by its stage
+            return row | {"says": said or row["says"], "each": request.get(resource, 0.0) / 1000 or row["each"]}
         if resource in request:  # otherwise a LimitRange may add it
             row = row | {"requests": resources.human(resource, row["pods"] * request[resource]), "requestsKnown": True}
         fields = [field for field in ("why", "trouble") if said and row.get(field)]

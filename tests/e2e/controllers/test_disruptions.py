@@ -68,6 +68,36 @@ def test_a_pod_that_fails_with_its_node_is_replaced_without_a_policy_for_that(us
     replaced(user, pods)
 
 
+@pytest.mark.parametrize("peer_fails_first", [True, False])
+def test_without_a_policy_the_failed_peer_of_a_disrupted_pod_is_replaced_once(user, peer_fails_first):
+    pods = user.start(job(task(replicas=2)))
+    began = timestamp(time.time())
+    time.sleep(1)  # timestamps are in seconds, and the replacements must be younger than the disruption
+    if peer_fails_first:
+        crash(user, "j-w-0")
+    target = {"type": keys.DISRUPTION_TARGET, "status": "True", "lastTransitionTime": began}
+    disrupt(user, "j-w-1", phase="Failed", conditions=[target])
+    if not peer_fails_first:
+        replaced(user, pods, "j-w-1")
+        crash(user, "j-w-0")
+    replaced(user, pods)
+
+    for name in user.run():
+        crash(user, name)
+
+    assert user.until("Failed")["failed"] == 2
+
+
+def test_a_failed_peer_that_the_minimum_does_not_need_stays_failed(user):
+    pods = user.start(job(task(replicas=3), minAvailable=2))
+    crash(user, "j-w-0")
+
+    disrupt(user, "j-w-1", phase="Failed")
+
+    replaced(user, pods, "j-w-1")
+    assert user.pods()["j-w-0"] == pods["j-w-0"]
+
+
 def test_a_job_that_exhausts_the_memory_of_its_node_uses_its_retries(user):
     user.start(job(policies=RESTART, maxRetry=1))
 

@@ -6,13 +6,14 @@ until the whole job restarts.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Collection, Iterable
 
 from vcsched.controllers.job import policies
 from vcsched.controllers.job.spec import Job
-from vcsched.controllers.objects import at
+from vcsched.controllers.objects import Obj, at
 from vcsched.controllers.pod_status import REJECTED
-from vcsched.controllers.pods import JobPod
+from vcsched.controllers.pods import FAILED, JobPod
 from vcsched.model.gotext import parse_int
 
 ENTRY = "disrupted"  # of status.controlledResources, in Unix seconds
@@ -23,7 +24,11 @@ def latest_s(job: Job, pods: Iterable[JobPod]) -> int:
     """Return the time of the last disruption of the current run; 0 if it had none."""
     version = at(job.obj, "status", "version") or 0
     times = (int(pod.disrupted_s) for pod in pods if pod.is_blameless and pod.job_version >= version)
-    return max(parse_int(at(job.obj, "status", "controlledResources", ENTRY) or "") or 0, *times, 0)
+    return max([recorded_s(job.obj.get("status") or {}), *times])
+
+
+def recorded_s(status: Obj) -> int:
+    return max(0, parse_int(at(status, "controlledResources", ENTRY) or "") or 0)
 
 
 def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
@@ -35,6 +40,21 @@ def excuses(disrupted_s: float, trigger: policies.Trigger) -> bool:
         return bool(disrupted_s)
     is_inherited = trigger.cause.event == policies.POD_EVICTED and not pod.departed_s
     return bool(disrupted_s) and (pod.created_s <= disrupted_s or is_inherited)
+
+
+def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
+    """Name the pods from before a disruption that have exited with an error and that no policy covers, if the gang
+    needs them. The replacement of the disrupted pod could otherwise never be scheduled."""
+    if job.spec.min_available < 2 or not (disrupted_s := recorded_s(status)):
+        return set()
+    failed = [pod for pod in pods if pod.phase == FAILED and not pod.cause and job.expects(pod.task, pod.index)]
+    by_task = Counter(pod.task for pod in failed)
+    lacks_task = job.spec.min_available >= sum(task.min_available for task in job.spec.tasks) and any(
+        task.replicas - by_task[task.name] < task.min_available for task in job.spec.tasks
+    )
+    if not lacks_task and job.replicas - len(failed) >= job.spec.min_available:
+        return set()
+    return {pod.name for pod in failed if pod.created_s <= disrupted_s and not policies.covers_failure(job, pod)}
 
 
 def may_follow_a_lost_node(job: Job, trigger: policies.Trigger) -> bool:

@@ -103,7 +103,8 @@ def next_step(job: Job, status: Obj, pods: Collection[JobPod], group: Obj | None
     phase = at(status, "state", "phase") or ""
     step = Step(status)
     if phase in ACTIVE:
-        step.delete = [pod for pod in pods if pod.marked or (valid and _is_unwanted(job, pod))]
+        peers = disruptions.failed_peers(job, status, pods)
+        step.delete = [pod for pod in pods if pod.marked or (valid and (pod.name in peers or _is_unwanted(job, pod)))]
     elif phase == RESTARTING:
         step.delete = _replaced(job, status, pods)
         step.delete_group = group is not None and _WHOLE_JOB in restart_targets(status)

@@ -117,6 +117,11 @@ def is_simply_replaced(job: Job, pod: JobPod) -> bool:
     return policy is None or policy.action not in RESTARTS
 
 
+def covers_failure(job: Job, pod: JobPod) -> bool:
+    """Whether a policy acts on the failure or the eviction of a pod."""
+    return any(_first_match(job, Cause(event, pod, exit_code=pod.exit_code)) for event in (POD_FAILED, POD_EVICTED))
+
+
 def follows_group(job: Job) -> bool:
     """Whether a policy acts on the phase of the PodGroup."""
     return _first_match(job, Cause(UNKNOWN)) is not None

@@ -1,5 +1,7 @@
 """The law of broken gangs with each operator: the gang is whole again or in nobody's way, and has not failed."""
 
+from contextlib import contextmanager
+
 import pytest
 
 from tests.e2e.api import path
@@ -32,16 +34,23 @@ def annotate(user, pods, name, value):
         user.request("PATCH", pod, {"metadata": {"annotations": {name: value}}})
 
 
+@contextmanager
+def drained(user, pod):
+    node = pod["spec"]["nodeName"]
+    change_node(user, node, {"spec": {"unschedulable": True}})
+    try:
+        user.request("POST", pod, m.manifest("policy/v1", "Eviction", pod["metadata"]["name"]), "/eviction")
+        yield
+    finally:
+        change_node(user, node, {"spec": {"unschedulable": None}})
+
+
 @for_kinds()
 def test_a_drained_workload_makes_way_and_runs_again_when_its_node_is_back(user, kind):  # noqa: F811
     user.environment.configure(SOON)
     user.occupy(n0=8)
     workload = start(user, kind, "a", 3)
-    lost = user.pods("a")[-1]
-    node = lost["spec"]["nodeName"]
-    try:
-        change_node(user, node, {"spec": {"unschedulable": True}})
-        user.request("POST", lost, m.manifest("policy/v1", "Eviction", lost["metadata"]["name"]), "/eviction")
+    with drained(user, user.pods("a")[-1]):
         user.apply(m.plain_pod("b"))
         if workload["kind"].startswith("Ray"):
             user.wait(lambda: "may still serve" in user.vcsched("explain", f"{workload['kind'].lower()}/a").output)
@@ -49,9 +58,23 @@ def test_a_drained_workload_makes_way_and_runs_again_when_its_node_is_back(user,
             annotate(user, user.pods("a"), keys.KEEP_BROKEN_GANG, "false")
 
         user.expect_running("b", 1)
-    finally:
-        change_node(user, node, {"spec": {"unschedulable": None}})
     user.finish("b")
+
+    user.expect_running("a", 3)
+
+
+def test_a_job_that_its_operator_would_fail_for_a_release_keeps_its_pods_and_runs_again(user):
+    user.environment.configure(SOON)
+    user.occupy(n0=8)
+    job = m.kubeflow_job("a", 3, m.template(), leader="Master")
+    job["spec"]["pytorchReplicaSpecs"]["Master"]["restartPolicy"] = "Never"
+    user.apply(job)
+    user.expect_running("a", 3)
+
+    with drained(user, user.pods("a")[-1]):
+        user.apply(m.plain_pod("b"))
+        user.wait(lambda: "may not restart" in " ".join(user.vcsched("explain", "pytorchjob/a").output.split()))
+        user.expect_waiting("b")
 
     user.expect_running("a", 3)
 

@@ -6,6 +6,7 @@ import pytest
 
 from tests.cache.test_stranded import JOB, VCJOB, owned_by, set_ready
 from tests.harness import SessionWorld
+from tests.workloads.conftest import WorkloadWorld
 from vcsched.cli import shipped
 from vcsched.controllers.retry.verdicts import CRASHED, RESTARTED, SURVIVOR
 from vcsched.daemon.questions.podgroup import podgroup
@@ -17,6 +18,7 @@ from vcsched.simulator.storage.registry import stamp_of
 SHIPPED = shipped.CONFIGURATION.read_text()
 READY = [{"type": "Ready", "status": "True"}]
 SURVIVORS = ["default/train-0", "default/train-1"]
+OWNER = {"namespace": "default", "name": "owner", "uid": "owner"}
 RAY, STATEFUL_SET = "ray.io/v1 RayCluster", "apps/v1 StatefulSet"
 
 
@@ -28,8 +30,8 @@ def add_broken(world, name="train", on=("n-0", "n-1"), owner=VCJOB, conditions=R
     return owned_by(gang, owner) if owner else gang
 
 
-def in_the_way(conf=SHIPPED, **options):
-    world = SessionWorld(conf)
+def in_the_way(conf=SHIPPED, world_type=SessionWorld, **options):
+    world = world_type(conf)
     world.nodes(2, cpu=1)
     add_broken(world, **options)
     world.gang("waits", cpu=1)
@@ -54,7 +56,7 @@ def explained(world):
     [
         {},
         {"annotations": {keys.MIN_RUNTIME: "1m"}},
-        {"owner": "kubeflow.org/v1 PyTorchJob"},
+        {"owner": "kubeflow.org/v2beta1 MPIJob"},
         {"owner": STATEFUL_SET, "conditions": []},
         {"owner": STATEFUL_SET, "labels": {keys.LWS_WORKER_INDEX: "1"}},
         {"owner": RAY, "labels": {keys.RAY_GROUP: "workers"}},
@@ -82,6 +84,7 @@ def test_survivors_that_do_no_work_are_evicted_and_told_why(options):
         ({"owner": "example.com/v1 Database"}, "they are ready"),
         ({"owner": RAY, "labels": {keys.RAY_GROUP: "headgroup"}}, "they are ready"),
         ({"owner": JOB}, "evictions could fail Job owner, which the scheduler reads only with"),
+        ({"owner": "kubeflow.org/v1 PyTorchJob"}, "evictions could fail PyTorchJob owner, which the scheduler reads"),
         ({"priority_class": "system-cluster-critical"}, "they are system pods"),
         ({"min_member": 4}, "nothing has replaced the pods that it lacks"),
     ],
@@ -157,6 +160,16 @@ def test_a_job_that_gets_its_pods_only_after_admission_is_admitted_first():
     assert world.evicted() == SURVIVORS
 
 
+def test_no_job_is_admitted_for_resources_that_only_a_cordoned_node_has_free():
+    world = SessionWorld(SHIPPED.replace("- name: reservation", ""))  # it admits any job that has waited long
+    world.nodes(3, cpu=1)[2]["spec"] = {"unschedulable": True}
+    add_broken(world)
+    world.gang("waits", pods=0, min_member=3, min_resources={"cpu": 3})
+
+    assert evicted_in_time(world) == []
+    assert world.job("waits").phase == "Pending"
+
+
 def test_a_refused_release_is_not_repeated_before_the_time_is_up_again():
     world = in_the_way()
     assert evicted_in_time(world) == SURVIVORS
@@ -224,3 +237,22 @@ def test_the_evictions_that_a_job_survives_follow_from_its_limits_and_rules(spec
     job = {"metadata": {"name": "a"}, "spec": spec | {"podFailurePolicy": {"rules": rules}}, "status": {"failed": 1}}
 
     assert kinds.read(kinds.JOB, "batch/v1", json.dumps(job).encode()).spare_failures == spare
+
+
+@pytest.mark.parametrize(
+    ("kind", "policy", "is_released"),
+    [
+        ("PyTorchJob", None, True),
+        ("PyTorchJob", "Never", False),
+        ("PyTorchJob", "ExitCode", False),
+        ("JAXJob", None, False),
+        ("JAXJob", "OnFailure", True),
+        ("TFJob", "OnFailure", False),
+    ],
+)
+def test_a_kubeflow_job_is_released_only_if_its_operator_restarts_evicted_pods(kind, policy, is_released):
+    world = in_the_way(world_type=WorkloadWorld, owner=f"kubeflow.org/v1 {kind}")
+    roles = {f"{kind.removesuffix('Job').lower()}ReplicaSpecs": {"Worker": {"replicas": 3, "restartPolicy": policy}}}
+    world.add({"apiVersion": "kubeflow.org/v1", "kind": kind, "metadata": OWNER, "spec": roles})
+
+    assert evicted_in_time(world) == (SURVIVORS if is_released else [])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.pod_owners import controller_ref, is_batch, source_of, stated
 from vcsched.kube import keys
@@ -19,6 +19,12 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
+
+_COUNT_EVICTIONS: Final = {
+    "batch/v1": "whose podFailurePolicy does not ignore DisruptionTarget",
+    "kubeflow.org/v1": "whose operator may not restart an evicted pod",
+}
+"""The API versions of the owners that may take an eviction for a failure, and why one does."""
 
 
 def exemption(ssn: Session, job: Job, survivors: list[Task]) -> str:
@@ -72,14 +78,16 @@ def _serves(task: Task) -> bool:
 
 
 def _fatal_to_job(cache: SchedulerCache, survivors: list[Task]) -> str:
-    """Name a batch/v1 Job that the eviction of these pods could fail; "" if there is none."""
+    """Name a job that the eviction of these pods could fail; "" if there is none."""
     evicted: dict[str, int] = {}
     for task in survivors:
-        if source_of(task) is not kinds.JOB or (ref := controller_ref(task.pod.metadata)) is None:
+        ref = controller_ref(task.pod.metadata)
+        if ref is None or ref.api_version not in _COUNT_EVICTIONS:
             continue
+        risk = f"evictions could fail {ref.kind} {ref.name}"
         if (owner := cache.derived.workloads.by_uid.get(ref.uid)) is None:
-            return f"evictions could fail Job {ref.name}, which the scheduler reads only with --gangs-from=owners"
+            return f"{risk}, which the scheduler reads only with --gangs-from=owners"
         evicted[ref.uid] = evicted.get(ref.uid, 0) + 1
         if owner.spare_failures is not None and evicted[ref.uid] > owner.spare_failures:
-            return f"evictions could fail Job {ref.name}, whose podFailurePolicy does not ignore DisruptionTarget"
+            return f"{risk}, {_COUNT_EVICTIONS[ref.api_version]}"
     return ""

@@ -129,7 +129,8 @@ class ReleaseSearch:
         return not ssn.diagnoser.over_capabilities(job, needs_of(job)) and ssn.job_enqueueable.despite_shortage(job)
 
     def _fits_by_sums(self, job: Job) -> bool:
-        index, free = self._ssn.space.index, self._ssn.cluster_state.total("future")
+        index, nodes = self._ssn.space.index, self._ssn.cluster_state.nodes
+        free = nodes.future[:, : nodes.n] @ self._ssn.usable.pools().in_service
         return all(name in index and amount <= free[index[name]] for name, amount in needs_of(job).amounts.items())
 
     def _least(self, job: Job, gangs: list[Job]) -> Release | None:

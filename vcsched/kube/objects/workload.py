@@ -63,8 +63,8 @@ class Workload(Object, frozen=True, kw_only=True):
     Of the annotations only those that a gang inherits are kept, and fields that mean the same are translated into them.
     `minimum` counts pods, or the child groups of a composite; `size` is all pods, 0 if unknown. `flaw` says why its
     pods cannot be scheduled, `note` what was not understood. `deadline` is the unix time at which its controller
-    stops it, or 0. One that `is_stopped` is suspended, deleted or has ended, and gets no further pods. A Job
-    that counts evictions as failures survives `spare_failures` more.
+    stops it, or 0. One that `is_stopped` is suspended, deleted or has ended, and gets no further pods. If the Job
+    controller or training-operator runs it, it survives `spare_failures` more evictions; None is any number.
     """
 
     source: str = ""

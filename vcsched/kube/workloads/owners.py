@@ -27,6 +27,8 @@ RAY_HEAD = "headgroup"
 RENDEZVOUS = "worker 0"
 """The role of the worker that the others of an elastic PyTorchJob connect to."""
 _CODES_OF_EVICTED = (1, 137, 143)  # after the loss of a peer, SIGKILL and SIGTERM
+_RESTART_POLICIES = {"pytorchReplicaSpecs": "OnFailure", "paddleReplicaSpecs": "OnFailure", "jaxReplicaSpecs": "Never"}
+"""The defaults of those kinds of training-operator that follow the policy for a terminating pod."""
 _HEADS = ("master", "chief", "launcher", RENDEZVOUS)
 
 
@@ -148,7 +150,8 @@ def leader_worker_set(obj: Obj) -> Outline:
 def kubeflow_job(obj: Obj) -> Outline:
     """A PyTorchJob, TFJob, XGBoostJob, JAXJob, PaddleJob or MPIJob is one gang with a role for each replica type."""
     spec = mapping(obj, "spec")
-    replicas = next((mapping(spec, name) for name in spec if name.endswith("ReplicaSpecs")), {})
+    field = next((name for name in spec if name.endswith("ReplicaSpecs")), "")
+    replicas = mapping(spec, field) if field else {}
     is_late = spec.get("launcherCreationPolicy") == "WaitForWorkersReady"
     pod_sets = [
         PodSet(
@@ -173,7 +176,15 @@ def kubeflow_job(obj: Obj) -> Outline:
         least if is_elastic else None,
         priority_class=text(policy, "priorityClass"),
         annotations={keys.QUEUE_NAME: text(policy, "queue")},
+        fields={"spare_failures": None if _restarts_evicted_pods(field, replicas) else 0},
     )
+
+
+def _restarts_evicted_pods(field: str, replicas: Obj) -> bool:
+    """Return whether training-operator is sure to go on after an eviction. It counts a terminating pod as failed."""
+    default = _RESTART_POLICIES.get(field)
+    policies = (text(part, "restartPolicy") or default for part in replicas.values())
+    return default is not None and all(policy in ("OnFailure", "Always") for policy in policies)
 
 
 def _meets_at_first_worker(spec: Obj) -> bool:

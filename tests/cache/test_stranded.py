@@ -75,6 +75,8 @@ def test_a_pod_that_allows_it_is_force_deleted_after_a_minute_with_an_event(opti
     world.reply(status=200)
     world.session()
     assert "because node n-1 is down" in world.events(keys.REASON_NODE_LOST)[0].message
+    (logged,) = world.cache.evictor.ledger.latest
+    assert (logged.pod, logged.action, logged.outcome) == ("default/train-1", "force-delete", "deleted")
 
 
 @pytest.mark.parametrize(

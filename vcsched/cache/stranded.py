@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from vcsched.cache.pod_owners import controller_ref, is_batch, stated
+from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE, Evicted
 from vcsched.kube import keys
 from vcsched.kube.link import Condition, Event, Evict, Reference, Wrote
 from vcsched.model import podflags
@@ -171,15 +172,20 @@ class StrandedPods:
         outbox = self._cache.outbox
         text = f"pod {task.name} is force-deleted, because node {node.name} is down; it may still run there"
         disrupted = Condition(keys.DISRUPTION_TARGET, "True", keys.REASON_NODE_LOST, text)
-        number = outbox.number(self._deleted, (_subject(task), task.name, text))
+        queue = task.job.queue_name if task.job is not None else ""
+        reason = f"{FORCE_DELETE}: node {node.name} is down"
+        entry = Evicted(self._cache.clock(), task.key, task.job_key, queue, reason, beneficiary="", to_queue="")
+        number = outbox.number(self._deleted, (_subject(task), task.name, text, entry))
         outbox.send(Evict(number, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name))
 
-    def _deleted(self, subject: tuple[Reference, str, str], wrote: Wrote) -> None:
-        about, pod, text = subject
+    def _deleted(self, subject: tuple[Reference, str, str, Evicted], wrote: Wrote) -> None:
+        about, pod, text, entry = subject
         if not wrote.ok:
             self._warn(about, keys.REASON_EVICTION_REFUSED, f"pod {pod} was not force-deleted: {wrote.reason}")
         elif wrote.status == 200:  # otherwise it was gone already
             self._warn(about, keys.REASON_NODE_LOST, text)
+            self._cache.evictor.ledger.latest.append(entry)
+            self._cache.evictor.ledger.end(entry, DELETED)
 
     def _warn(self, about: Reference, reason: str, text: str) -> None:
         self._cache.outbox.send(Event(about, "Warning", reason, text))

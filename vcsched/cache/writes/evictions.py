@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Task
 
 DELETED = "deleted"
+FORCE_DELETE = "force-delete"  # the action that ends a pod on a dead node
 _AFTER_REFUSAL = BackOff(2.0, 60.0, at_once=1)
 _TRUCE = BackOff(60.0)  # how long a queue that lost resources leaves alone the job that has them
 _SHOWN = 1_000

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.cache.successors import MOST_JOB_PAUSE_S
-from vcsched.cache.writes.evictions import DELETED
+from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE
 from vcsched.kube.keys import EVICTED_FOR
 from vcsched.model import podflags, readiness
 from vcsched.model.job_names import kind_and_name
@@ -61,7 +61,7 @@ def _evicted(cache: SchedulerCache, job: Job) -> Why | None:
     for entry in reversed(cache.evictor.ledger.latest):
         if entry.at < since:
             break
-        if entry.job == job.key and entry.outcome == DELETED:
+        if entry.job == job.key and entry.outcome == DELETED and entry.action != FORCE_DELETE:
             winner = state.jobs.get(entry.beneficiary)
             return RELEASED() if entry.action == podflags.RELEASE else _evicted_for(winner, job)
     for task in job.tasks.values():  # after a restart, the ledger is empty

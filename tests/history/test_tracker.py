@@ -1,5 +1,7 @@
 """What the history makes of the objects of a job."""
 
+import copy
+
 import msgspec
 import pytest
 
@@ -82,6 +84,28 @@ def test_a_job_whose_pods_name_a_podgroup_is_recorded_once(world):
     world.restart_history()
 
     assert world.only_job().name == "mine"
+
+
+def test_a_timeline_has_the_first_failure_of_each_attempt_once(world):
+    job, *pods = run_job(world)
+    again = copy.deepcopy(pods)
+    world.exit(pods[1], 137, "OOMKilled")
+    world.now += 5
+    world.exit(pods[0], 1, "Error")
+    for pod in again:
+        pod["metadata"] |= {field: pod["metadata"][field] + "-again" for field in ("name", "uid")}
+        pod["status"] = {"phase": "Running", "startTime": stamp_of(world.now)}
+    world.upsert(again)
+    world.now += HOUR
+    for pod in again:
+        world.exit(pod, 2, "Error")
+    world.set_status(job, conditions=true("Failed", "BackoffLimitExceeded"))
+
+    entries = world.ask("job", namespace="default", name="train").entries
+
+    assert [entry.what for entry in entries] == ["submitted", "started", "failure", "started", "ended"]
+    where = f"pod {pods[1]['metadata']['name']} on {pods[1]['spec']['nodeName']}"
+    assert entries[2].message == f"{where} ran out of memory (exit code 137); 2 pods of this start failed"
 
 
 def test_a_failed_gang_has_the_cause_of_its_first_failure_after_it_is_deleted(world):

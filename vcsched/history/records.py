@@ -11,8 +11,14 @@ from vcsched.history.answers import PENDING, Entry, Gap, Role
 OPEN = 1e12
 """The end of what has not ended. Unlike NULL, it lets one range of an index find all that overlaps a period."""
 
-EVICTED, DELETED = "Evicted", "Deleted"
+EVICTED, DELETED, DEADLINE = "Evicted", "Deleted", "DeadlineExceeded"
 """Reasons of runs."""
+_FAILURES = {
+    "OOMKilled": "ran out of memory",
+    DEADLINE: "reached its time limit",
+    "Error": "failed",
+    EVICTED: "was evicted because its node ran out of memory",
+}
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
@@ -38,6 +44,12 @@ class RunRecord(msgspec.Struct, kw_only=True):
     cause: str = ""
     beneficiary: str = ""
     is_tracked: bool = False
+
+
+def failure_text(subject: str, reason: str, exit_code: int | None = None) -> str:
+    """Return the sentence for a pod or job that has failed with a kubelet's reason."""
+    code = f" (exit code {exit_code})" if exit_code else ""
+    return f"{subject} {_FAILURES.get(reason, f'failed with {reason}')}{code}"
 
 
 class Failure(msgspec.Struct, frozen=True):

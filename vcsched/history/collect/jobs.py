@@ -19,7 +19,7 @@ from vcsched.history.answers import (
 )
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.pods import TrackedPod, as_text
-from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord
+from vcsched.history.records import DEADLINE, DELETED, EVICTED, OPEN, JobRecord, failure_text
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition, PodGroup, PodGroupCondition
 from vcsched.kube.objects.workload import Summary
@@ -28,13 +28,6 @@ from vcsched.model.waiting.texts import is_news
 from vcsched.model.work import unix_time
 
 FIRST_NOTES, LAST_NOTES = 10, 20
-_DEADLINE = "DeadlineExceeded"
-_FAILURES = {
-    "OOMKilled": "ran out of memory",
-    _DEADLINE: "reached its time limit",
-    "Error": "failed",
-    EVICTED: "was evicted because its node ran out of memory",
-}
 _ENDINGS = {CANCELLED: "it was deleted or stopped", UNKNOWN: "it disappeared during a gap in the history"}
 _STATE_AFTER = {EVICTED: FAILED, DELETED: CANCELLED, UNKNOWN: UNKNOWN, COMPLETED: COMPLETED}
 
@@ -118,12 +111,11 @@ def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
     job.reason, job.message, job.exit_code = "", _ENDINGS.get(state, ""), 0 if state == COMPLETED else None
     if state != FAILED:
         return
-    if summary.reason == _DEADLINE:
-        job.reason, job.message = _DEADLINE, f"it {_FAILURES[_DEADLINE]}"
+    if summary.reason == DEADLINE:
+        job.reason, job.message = DEADLINE, failure_text("it", DEADLINE)
     elif failure is not None:
         job.reason, job.exit_code = failure.reason, failure.exit_code
-        job.message = f"pod {failure.pod} {_FAILURES.get(failure.reason, f'failed with {failure.reason}')}"
-        job.message += f" (exit code {failure.exit_code})" if failure.exit_code else ""
+        job.message = failure_text(f"pod {failure.pod}", failure.reason, failure.exit_code)
     elif EVICTED in (progress.last_reason, progress.driver_reason):
         job.reason, job.message = EVICTED, "it was evicted and not restarted"
     else:

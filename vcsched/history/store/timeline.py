@@ -1,4 +1,4 @@
-"""The timeline of one job. Its starts and evictions follow from its runs."""
+"""The timeline of one job. Its starts, failures and evictions follow from its runs."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import msgspec
 from msgspec.structs import replace
 from sqlalchemy import func, select
 
-from vcsched.history.answers import Entry, Run, Timeline
-from vcsched.history.records import OPEN, JobRecord
+from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
+from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord, failure_text
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
@@ -20,6 +20,7 @@ from vcsched.model.work import hours_text
 MOST_RUNS = 1_000
 _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
+_NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN)
 _CAUSES = {
     "EvictionByEvictionAPI": "a node drain or another eviction request",
     REASON_PREEMPTION: "a scheduler's preemption",
@@ -42,7 +43,7 @@ def timeline(query: Query) -> Timeline:
     notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
     by = f" by {job.user}" if job.user else ""
     entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
-    entries += sorted([*_evictions(query, job), *notes, *_starts(first)], key=_order)
+    entries += sorted([*_evictions(query, job), *notes, *_attempts(first, job)], key=_order)
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state
@@ -70,7 +71,24 @@ def _find(query: Query) -> JobRecord:
     return msgspec.convert(row, JobRecord, from_attributes=True)
 
 
-def _starts(by_start: list[Run]) -> Iterator[Entry]:
+def _attempts(by_start: list[Run], job: JobRecord) -> Iterator[Entry]:
+    """Yield the start and the first failure of each set of pods. The last entry of a job has its final failure."""
+    for group in _started_together(by_start):
+        nodes = sorted({run.node for run in group})
+        more = f" and {len(nodes) - _NAMED_NODES:,} more" if len(nodes) > _NAMED_NODES else ""
+        message = f"{_pods(len(group))} on {', '.join(nodes[:_NAMED_NODES])}{more}"
+        yield Entry(at=group[0].started, what="started", message=message)
+        failed = [(run.ended, run) for run in group if run.ended is not None and run.reason not in _NO_FAILURES]
+        if not failed:
+            continue
+        at, run = min(failed, key=lambda each: each[0])
+        if job.state != FAILED or (at <= by_start[-1].started and by_start[-1] is not group[-1]):
+            message = failure_text(f"pod {run.pod} on {run.node}", run.reason, run.exit_code)
+            message += f"; {_pods(len(failed))} of this start failed" if len(failed) > 1 else ""
+            yield Entry(at=at, what="failure", reason=run.reason, message=message)
+
+
+def _started_together(by_start: list[Run]) -> list[list[Run]]:
     groups: list[list[Run]] = []
     until = 0.0
     for run in by_start:
@@ -79,11 +97,7 @@ def _starts(by_start: list[Run]) -> Iterator[Entry]:
             until = run.started + _TOGETHER_S
         groups[-1].append(run)
         until = min(until, run.ended or OPEN)
-    for group in groups:
-        nodes = sorted({run.node for run in group})
-        more = f" and {len(nodes) - _NAMED_NODES:,} more" if len(nodes) > _NAMED_NODES else ""
-        message = f"{_pods(len(group))} on {', '.join(nodes[:_NAMED_NODES])}{more}"
-        yield Entry(at=group[0].started, what="started", message=message)
+    return groups
 
 
 def _evictions(query: Query, job: JobRecord) -> Iterator[Entry]:

@@ -1,10 +1,14 @@
 """Nodes that go down at an announced time take only the jobs that are known to end before it."""
 
+import msgspec
 import pytest
 import yaml
 
 from tests.health.worlds import DAY, EVICTING, GPU, HOUR, WHOLE, Cluster
+from vcsched.cli.queues import lines
+from vcsched.daemon.questions.board import overview
 from vcsched.daemon.questions.capacity import capacity
+from vcsched.daemon.questions.queues import queues
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.outcome import what_helps
 from vcsched.daemon.trials.plan import plan
@@ -86,6 +90,17 @@ def test_a_maintenance_without_an_end_lasts_until_it_is_cleared():
     world.after(1)
 
     assert world.nodes_of("train") == {"n-0"}
+
+
+def test_queues_and_the_page_say_how_much_is_unavailable_while_it_lasts():
+    world, said = due(2), []
+    for seconds in 1, 2 * HOUR, HOUR:
+        world.after(seconds)
+        headline = next(lines(msgspec.to_builtins(queues(world.cache, world.scheduler, {}))))
+        said.append((headline, overview(world.cache, world.scheduler, {})["unavailable"]))
+
+    total = f"{GPU}: 16 in the cluster"
+    assert said == [(total, 0), (f"{total}, 8 of them idle on unavailable nodes", 8), (total, 0)]
 
 
 def test_explain_offers_a_time_limit_that_ends_before_it_and_when_names_it():

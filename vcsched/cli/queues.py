@@ -29,7 +29,8 @@ def lines(answer: dict[str, Any], _: bool = False) -> Iterator[str]:
     """The answer as a table of 80 columns, wider where names are long."""
     rows = answer["queues"]
     width = max([len("QUEUE"), *(2 * row["depth"] + len(row["name"]) for row in rows)])
-    yield f"{answer['resource']}: {answer['total']} in the cluster"
+    closed = f", {idle} of them idle on unavailable nodes" if (idle := answer.get("unavailable")) else ""
+    yield f"{answer['resource']}: {answer['total']} in the cluster{closed}"
     columns = (*_COLUMNS, "average") if any("average" in row for row in rows) else _COLUMNS
     titles = "".join(f"{name.upper():>11}" for name in columns)
     yield f"{'QUEUE':<{width}} {'JOBS':>5} {'WAITS':>5}{titles}"

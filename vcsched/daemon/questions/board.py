@@ -20,6 +20,7 @@ from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason,
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called, kind_and_name
+from vcsched.model.outages import closure_of
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -69,6 +70,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
     return {
         "resources": shown,
         "total": _totals(cluster_state, shown),
+        "unavailable": round(unavailable(cluster_state, shown[0]) / 1000, 1),
         "waiting": sum(waits.values()),
         "why": [list(pair) for pair in why.most_common()],
         "queues": {
@@ -178,6 +180,12 @@ def resources_shown(cluster_state: ClusterState) -> list[str]:
     devices = {name: amount for name, amount in total.items() if amount and "/" in name}
     main = max(devices, key=lambda name: (name.endswith("/gpu"), devices[name]), default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
+
+
+def unavailable(cluster_state: ClusterState, resource: str) -> float:
+    """Return the idle amount of a resource on nodes that take no pods."""
+    rows = [node.row for node in cluster_state.nodes_by_name.values() if closure_of(node)]
+    return float(cluster_state.nodes.idle[cluster_state.space.index[resource], rows].clip(min=0).sum())
 
 
 def _totals(cluster_state: ClusterState, shown: list[str]) -> dict[str, float]:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.board import resources_shown
+from vcsched.daemon.questions.board import resources_shown, unavailable
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.schema import Queues, Share
@@ -51,6 +51,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
         ],
         offered=[each for each, amount in total.items() if amount],
         ignored=ignored_fields(scheduler),
+        unavailable=written(idle) if (idle := unavailable(cluster_state, name)) else "",
     )
 
 

@@ -300,13 +300,14 @@ class Share(Answer, omit_defaults=True):
 
 class Queues(Versioned):
     """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
-    no plugin reads, each with the cause."""
+    no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods."""
 
     resource: str
     total: str
     queues: list[Share]
     offered: list[str] = []
     ignored: dict[str, str] = {}
+    unavailable: str = ""
 
 
 # ------------------------------------------------------------------ what if, and when

@@ -67,11 +67,12 @@ export async function queues({ path, again }) {
   `;
 }
 
-function headline({ resources, total, queues, waiting }) {
+function headline({ resources, total, unavailable, queues, waiting }) {
   const name = resources[0];
   const top = queues.parent.map((parent, row) => (parent < 0 ? row : -1)).filter((row) => row >= 0);
   const used = top.reduce((sum, row) => sum + queues[name].used[row], 0);
-  return html`<b>${number(used)} of ${amount(total[name], name)}</b> are in use. ${count(waiting, "job")}
+  const closed = unavailable ? `, and ${number(unavailable)} idle on unavailable nodes` : "";
+  return html`<b>${number(used)} of ${amount(total[name], name)}</b> are in use${closed}. ${count(waiting, "job")}
     ${waiting === 1 ? "waits" : "wait"}.`;
 }
 

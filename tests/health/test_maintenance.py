@@ -103,6 +103,19 @@ def test_queues_and_the_page_say_how_much_is_unavailable_while_it_lasts():
     assert said == [(total, 0), (f"{total}, 8 of them idle on unavailable nodes", 8), (total, 0)]
 
 
+def test_no_share_includes_nodes_in_maintenance_although_no_waiting_job_could_start():
+    world = due(2)
+    world.start("runs", **WHOLE)
+    world.maintain("n-1", in_s=2 * HOUR)
+    world.after(2 * HOUR + 1)
+    world.start("waits", **WHOLE)
+    world.after(1)
+
+    (share,) = queues(world.cache, world.scheduler, {}).queues
+
+    assert (share.used, share.deserved, share.lent) == ("8", "8", "")
+
+
 def test_explain_offers_a_time_limit_that_ends_before_it_and_when_names_it():
     world = Cluster(1)
     world.maintain("n-0", in_s=HOUR, for_s=HOUR)

@@ -272,8 +272,8 @@ class Usable:
     # ------------------------------------------------------------------ capacity
 
     def _find_unusable(self, pools: NodePools) -> None:
-        """Set `unusable` and `out_of_service`. A resource that no pod waits for is not contested, and counts in full:
-        the idle GPUs of a dedicated pool remain in what queues deserve."""
+        """Set `unusable` and `out_of_service`. A resource that no pod waits for is not contested, and counts on all
+        nodes in service: the idle GPUs of a dedicated pool remain in what queues deserve."""
         state, count = self._cluster_state, len(pools.out_of_service)
         free = np.maximum(state.nodes.future[:, pools.tainted], 0.0)
         idle = np.array([np.bincount(pools.pool_of, weights=amounts, minlength=count) for amounts in free])
@@ -281,7 +281,7 @@ class Usable:
         self.out_of_service = (idle - wanted)[:, pools.out_of_service].sum(axis=1)
         unusable = idle.sum(axis=1) - np.minimum(wanted.sum(axis=1), self._for_any_pool)
         pending = (self.requested() - state.queue_table.alloc[:, : state.queue_table.n]).sum(axis=1)
-        self.unusable = np.where(pending > 0, unusable, 0.0)
+        self.unusable = np.where(pending > 0, unusable, self.out_of_service)
 
     def _scale_guarantees(self) -> None:
         """Set `guarantee_scale`, so that all queues bear the loss of nodes in proportion. What is guaranteed beyond the

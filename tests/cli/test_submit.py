@@ -10,6 +10,7 @@ import yaml
 
 from tests.cli.test_kubectl import _nothing_else, stage  # noqa: F401
 from vcsched.cli.cluster import Cluster
+from vcsched.cli.submit import checks
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 
@@ -150,3 +151,14 @@ def test_wrong_use_is_named(stage, line, said):
     done = stage.run(line)
 
     assert (done.exit_code, said in done.stderr) == (2, True), done.output
+
+
+@pytest.mark.parametrize(("is_guessed", "end"), [(False, "5m"), (True, "a guess from the run times of earlier jobs)")])
+def test_submit_says_whether_the_expected_start_is_a_guess(monkeypatch, is_guessed, end):
+    why = {"stage": "no room", "sentence": "no room"}
+    row = {"placed": 0, "startsInSeconds": 300, "startIsGuessed": is_guessed, "why": why}
+    monkeypatch.setattr(checks, "ask", lambda *_: {"jobs": [row]})
+
+    said = checks.expected_start(dict.fromkeys(("namespace", "name", "daemon", "token"), "a"), {"starts": False})
+
+    assert said.endswith(f"{end}; no room")

@@ -157,7 +157,7 @@ def test_t7_a_new_pod_waits_for_the_rack_of_its_gang(world, restart):
     rack = node["metadata"]["labels"][RACK]
     assert world.why("train") == (
         f"needs 1 node with 4 free {GPU} in rack {rack}, where its other pods run; it has 0 and is too small even when "
-        "empty: add nodes to it, or delete the job's pods to start again"
+        "empty: it needs more nodes in service, or the whole job must move"
     )
 
     add_node(world, "new", resources={GPU: 4}, labels=node["metadata"]["labels"] | {keys.HOSTNAME: "new"})

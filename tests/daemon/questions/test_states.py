@@ -105,7 +105,7 @@ def explained(world: WorkloadWorld, kind: str) -> str:
 @pytest.mark.parametrize(
     ("owner", "said"),
     [
-        ("batch.volcano.sh/v1alpha1", "a vcjob replaces failed pods only by a policy; without one, cancel it"),
+        ("batch.volcano.sh/v1alpha1", "a vcjob replaces failed pods after a disruption or a kubelet's rejection, and"),
         ("batch/v1", "it waits for a replacement"),
         ("", "nothing replaces a pod that has no controller; create it again"),
     ],

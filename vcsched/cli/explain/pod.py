@@ -18,7 +18,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     if answer["node"]:
         head += f" on {answer['node']}"
     if answer["ageSeconds"] is not None:
-        head += f"  since {words.age(answer['ageSeconds'])}"
+        head += f"  age {words.age(answer['ageSeconds'])}"
     shown = [head]
     if answer["status"] == "Pending":
         shown += words.reason(answer["why"], answer["nodes"])

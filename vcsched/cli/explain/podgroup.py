@@ -15,7 +15,7 @@ def lines(answer: dict[str, Any], wide: bool = False) -> list[str]:
     head = f"{name}  queue {answer['queue']}  priority {answer['priority']}"
     head += f"  {answer.get('state') or answer['phase']}" + (f"  phase {answer['phase']}" if wide else "")
     if answer["ageSeconds"] is not None:
-        head += f"  since {words.age(answer['ageSeconds'])}"
+        head += f"  age {words.age(answer['ageSeconds'])}"
     shown = [
         head,
         words.gang(answer["gang"]),

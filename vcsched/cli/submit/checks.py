@@ -71,6 +71,8 @@ def expected_start(wanted: Obj, planned: Obj) -> str:
                 if at(each, "why.stage") not in (None, "gang incomplete", "no pods"):
                     row = each
     when = f"in about {age(row['startsInSeconds'])}" if row.get("startsInSeconds") else "unknown"
+    if row.get("startsInSeconds") and row.get("startIsGuessed"):
+        when += " (a guess from the run times of earlier jobs)"
     return f"expected start: {when}" + (f"; {row['why']['sentence']}" if row["why"] else "")
 
 

@@ -106,8 +106,8 @@ def _after_failure(name: str, failed: list[Task]) -> str:
     """Return whether failed pods are replaced, and otherwise what to do. The policies of a vcjob are not known here."""
     if name.startswith("vcjob/"):
         return (
-            "a vcjob replaces failed pods only by a policy; without one, cancel it and submit it again with "
-            "`policies: [{event: PodFailed, action: RestartJob}]`"
+            "a vcjob replaces failed pods after a disruption or a kubelet's rejection, and otherwise only by a policy; "
+            "if they stay, cancel it and submit it again with `policies: [{event: PodFailed, action: RestartJob}]`"
         )
     if any(owner.controller for task in failed for owner in task.pod.metadata.owner_references):
         return "it waits for a replacement"

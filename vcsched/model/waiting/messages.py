@@ -128,12 +128,12 @@ _OWN_DOMAIN: Final = "{part}does not fit in {domain}, where its other pods run"
 OWN_DOMAIN_REFUSES: Final = Message(codes.TOPOLOGY, _OWN_DOMAIN + "{nodes}{uncounted}{flaw}", _OWN_DOMAIN + "{flaw}")
 _NEEDS_OWN: Final = "{part}needs {needs} in {domain}, where its other pods run; it {verb} {fitting}"
 OWN_DOMAIN_FULL: Final = Message(codes.TOPOLOGY, _NEEDS_OWN + "{uncounted}{flaw}", _OWN_DOMAIN + "{flaw}")
-_START_AGAIN: Final = "too small even when empty: add nodes to it, or delete the job's pods to start again{flaw}"
+_START_AGAIN: Final = "too small even when empty: it needs more nodes in service, or the whole job must move{flaw}"
 OWN_DOMAIN_TOO_SMALL: Final = Message(
     codes.TOPOLOGY, f"{_NEEDS_OWN} and is {_START_AGAIN}", f"{_OWN_DOMAIN}; that is {_START_AGAIN}"
 )
 SPLIT_DOMAINS: Final = Message(
-    codes.TOPOLOGY, "{part}has pods that are not all in one {level}; delete them to start again{flaw}"
+    codes.TOPOLOGY, "{part}has pods that are not all in one {level}; the whole job must move{flaw}"
 )
 NO_DOMAIN_LABEL: Final = Message(codes.TOPOLOGY, "{part}no node has the label {label}{flaw}")
 EMPTY_DOMAINS: Final = Message(codes.TOPOLOGY, "{part}needs one {level}, and none has a node{flaw}")

@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import json
 import shutil
+import socket
 import subprocess
 import threading
 import urllib.request
@@ -61,6 +62,7 @@ class Operator:
         self._reserved = reserve_ports(2)
         health_port, self._webhook_port = ports_of(self._reserved)
         self._health = f"127.0.0.1:{health_port}"
+        self._has_webhooks = False
         self._process: subprocess.Popen[bytes] | None = None
 
     @property
@@ -72,7 +74,7 @@ class Operator:
         """Create the CRDs, and the webhook configurations with the address of this process."""
         for obj in build.manifests(self.name):
             if "webhooks" in obj:
-                obj["metadata"]["name"] = self.name
+                obj["metadata"]["name"], self._has_webhooks = self.name, True
                 for webhook in obj["webhooks"]:
                     webhook["clientConfig"] = self._client_config(webhook["clientConfig"]["service"]["path"])
                     if self.name in POD_LABELS and webhook["rules"][0]["resources"] == ["pods"]:
@@ -99,6 +101,8 @@ class Operator:
         if self.name == "mpi-operator":
             return "Started workers" in self.log
         try:
+            if self._has_webhooks:  # not every operator's probe waits for them
+                socket.create_connection(("127.0.0.1", self._webhook_port), timeout=5).close()
             with urllib.request.urlopen(f"http://{self._health}/readyz", timeout=5):
                 return "Starting workers" in self.log
         except OSError:

@@ -43,8 +43,15 @@ class Releases:
         starts = {job: job.starts for job in view.jobs}
         for job in released:
             self._findings.add("releases", RELEASED, 1, job)
-            self._cluster.clock.after(11 * MINUTE, self._check_starts, job, starts)
+            freed = {pod.node: set(view.taints[pod.node]) for pod in marked if pod.job is job}
+            self._cluster.clock.after(MINUTE, self._check_nodes, job, starts, freed)
         return [pod for pod in alive if pod.job not in released]
+
+    def _check_nodes(self, released, starts, freed):
+        """Expect a start, unless a freed node was lost during the handover, which no scheduler can foresee."""
+        taints = View(self._cluster).taints
+        if all(node in taints and before.issuperset(taints[node]) for node, before in freed.items()):
+            self._cluster.clock.after(10 * MINUTE, self._check_starts, released, starts)
 
     def _check_starts(self, released, starts):
         if all(job.starts == before for job, before in starts.items()):

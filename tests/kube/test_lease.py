@@ -146,3 +146,28 @@ async def test_the_duration_in_the_record_counts_and_not_the_candidates_own() ->
         server.put(PATH, {"metadata": {}, "spec": {"holderIdentity": "a", "leaseDurationSeconds": 1}})
         await b.acquire()
         assert holder(server) == "b"
+
+
+@pytest.mark.parametrize("passes", range(4))
+async def test_a_leader_that_is_stopped_as_a_renewal_ends_stops_renewing(monkeypatch, passes):
+    async with FakeServer() as server, candidate(server, "a") as a:
+        await a.acquire()
+        put, answered = Client.put, asyncio.Event()
+
+        async def noting(*arguments, **named):
+            answer = await put(*arguments, **named)
+            answered.set()
+            return answer
+
+        monkeypatch.setattr(Client, "put", noting)
+        holding = asyncio.create_task(a.hold())
+        await answered.wait()
+        for _ in range(passes):
+            await asyncio.sleep(0)
+
+        holding.cancel()
+
+        await asyncio.wait([holding], timeout=10)
+        assert holding.cancelled()
+        await a.release()
+        assert holder(server) == ""

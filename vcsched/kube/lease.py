@@ -146,7 +146,8 @@ class Election:
         deadline_s = self._settings.renew_deadline_s
         timeout_s = max(0.05, min(at_most_s or deadline_s, deadline_s))
         try:
-            await asyncio.wait_for(self._renew(began), timeout_s)
+            async with asyncio.timeout(timeout_s):
+                await self._renew(began)
         except TimeoutError:
             log.warning("the lease is not renewed: %s did not answer within %.1f s", self._awaited, timeout_s)
             return False

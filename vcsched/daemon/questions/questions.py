@@ -74,16 +74,19 @@ async def ask(
     takes longer; UnusableError for what cannot be tried. `on_progress` gets partial answers, in another thread."""
     loop = asyncio.get_running_loop()
     future: asyncio.Future[Any] = loop.create_future()
-
-    def settle(value: Any) -> None:
-        if not future.done():
-            future.set_result(value)
-        elif isinstance(value, Branch):
-            value.end()
-
-    link.put(Question(name, dict(args), lambda value: _hand_over(loop, settle, value)))
-    answer = await asyncio.wait_for(future, timeout_s)
+    link.put(Question(name, dict(args), lambda value: _hand_over(loop, future.set_result, value)))
+    try:
+        async with asyncio.timeout(timeout_s):
+            answer = await asyncio.shield(future)
+    except (TimeoutError, asyncio.CancelledError):
+        future.add_done_callback(_discard)
+        raise
     return await asyncio.to_thread(answer.answer, timeout_s, on_progress) if isinstance(answer, Branch) else answer
+
+
+def _discard(unwanted: asyncio.Future[Any]) -> None:
+    if isinstance(answer := unwanted.result(), Branch):
+        answer.end()
 
 
 def _hand_over(loop: asyncio.AbstractEventLoop, settle: Callable[[Any], None], value: Any) -> None:

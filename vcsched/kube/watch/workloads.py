@@ -99,7 +99,8 @@ class WorkloadWatches:
                     continue
                 await asyncio.sleep(_PAUSE_S)
                 with suppress(TimeoutError):
-                    await asyncio.wait_for(self._wake.wait(), self._pace.absent_s if self._wanted else None)
+                    async with asyncio.timeout(self._pace.absent_s if self._wanted else None):
+                        await self._wake.wait()
         except FencedError:
             return
         finally:
@@ -111,7 +112,8 @@ class WorkloadWatches:
     async def head_start(self) -> None:
         """Wait a moment for the first lists, so that the cache need not read pods again when their owners come."""
         with suppress(TimeoutError):
-            await asyncio.wait_for(self._listed.wait(), HEAD_START_S)
+            async with asyncio.timeout(HEAD_START_S):
+                await self._listed.wait()
 
     def lagging(self) -> dict[str, str]:
         """Why the first lists are not complete, as `IO.lagging` has it."""

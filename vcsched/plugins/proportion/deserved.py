@@ -57,38 +57,35 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
     """
     # from here on each queue is a row: rows are added in their order, on which the rounding depends
     weight, request, limit, guarantee = (np.ascontiguousarray(part.T) for part in queues)
-    weight = np.maximum(weight, 0.0)
-    everything = np.zeros_like(request)
-    deserved = everything
-    unmet = np.arange(len(request))
-    matters = np.arange(len(total)) != PODS
+    weight, most = np.maximum(weight, 0.0), np.minimum(limit, request)
+    everything = deserved = np.zeros_like(request)
+    unmet, parts = np.arange(len(request)), _parts(weight)
+    negligible = np.where(np.arange(len(total)) == PODS, np.inf, tolerance)
     # at first a queue has entries for cpu and memory only, and a new entry counts as progress
-    moved = bool(total[PODS:].any()) | guarantee[:, PODS:].any(axis=1)
+    has_new_entry = bool(total[PODS:].any()) | guarantee[:, PODS:].any(axis=1)
     remaining = total
-    for _ in range(_ROUNDS):
-        weights = weight.sum()
-        if weights == 0:
+    for done in range(_ROUNDS):
+        if parts is None:
             break
-        new = deserved + remaining * (weight / weights)[:, None]
-        np.minimum(new, limit, out=new)
-        np.minimum(new, request, out=new)
-        np.maximum(new, guarantee, out=new)
-        change = new - deserved
-        rest = remaining - np.maximum(change, 0.0).sum(axis=0)
-        if (change < 0).any():
-            rest = (remaining + np.maximum(-change, 0.0).sum(axis=0)) - np.maximum(change, 0.0).sum(axis=0)
-        rest = np.maximum(rest, 0.0)
-        met = (request - new < tolerance).all(axis=1) | (~moved & ~change.any(axis=1))
-        moved = np.zeros(1, dtype=np.bool_)
-        everything[unmet] = deserved = new
-        if (rest < tolerance)[matters].all() or (rest == remaining).all():
+        new = np.maximum(np.minimum(deserved + remaining * parts, most), guarantee)
+        gain, deserved = new - deserved, new
+        rest = np.maximum(remaining - gain.sum(axis=0), 0.0)
+        if (rest < negligible).all() or (rest == remaining).all():
             break
-        remaining = rest
-        if met.any():
-            left = ~met
+        remaining, has_gained = rest, gain.any(axis=1)
+        left = (request - new >= tolerance).any(axis=1) & (has_gained if done else has_gained | has_new_entry)
+        if not left.all():
+            everything[unmet] = deserved
             unmet, weight, deserved = unmet[left], weight[left], deserved[left]
-            request, limit, guarantee = request[left], limit[left], guarantee[left]
+            request, most, guarantee, parts = request[left], most[left], guarantee[left], _parts(weight)
+    everything[unmet] = deserved
     return everything.T
+
+
+def _parts(weight: FloatArray) -> FloatArray | None:
+    """Return each queue's part of a round, float64[Q, 1]; None if no queue has a weight."""
+    weights = weight.sum()
+    return (weight / weights)[:, None] if weights else None
 
 
 def shares(held: FloatArray, deserved: FloatArray, tolerance: FloatArray) -> FloatArray:

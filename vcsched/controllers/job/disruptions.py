@@ -49,7 +49,7 @@ def failed_peers(job: Job, status: Obj, pods: Collection[JobPod]) -> set[str]:
         return set()
     failed = [pod for pod in pods if pod.phase == FAILED and not pod.cause and job.expects(pod.task, pod.index)]
     by_task = Counter(pod.task for pod in failed)
-    lacks_task = job.spec.min_available >= sum(task.min_available for task in job.spec.tasks) and any(
+    lacks_task = job.has_task_minima and any(
         task.replicas - by_task[task.name] < task.min_available for task in job.spec.tasks
     )
     if not lacks_task and job.replicas - len(failed) >= job.spec.min_available:

@@ -207,7 +207,7 @@ def _judge_running(job: Job, status: Obj, now: float) -> None:
         _finish(job, status, COMPLETED, now)
     elif succeeded + status.get("failed", 0) >= job.replicas:
         needs = [("the job", succeeded, spec.min_success or spec.min_available)]
-        if spec.min_available >= sum(task.min_available for task in spec.tasks):
+        if job.has_task_minima:
             needs += [
                 (f"task {task.name}", at(status, "taskStatusCount", task.name, "phase", SUCCEEDED), task.min_available)
                 for task in spec.tasks

@@ -116,6 +116,11 @@ class Job:
     def uid(self) -> str:
         return uid_of(self.obj)
 
+    @property
+    def has_task_minima(self) -> bool:
+        """Whether the minimum of each task applies, which it does only if the job's own covers them all."""
+        return self.spec.min_available >= sum(task.min_available for task in self.spec.tasks)
+
     def pod_name(self, task: str, index: int) -> str:
         return f"{self.name}-{task}-{index}"
 
@@ -126,8 +131,7 @@ class Job:
     def gang_sizes(self, tasks: Sequence[Task]) -> list[int]:
         """Return how many pods of each task make up `minAvailable`. Earlier tasks supply what no task's own minimum
         asks for."""
-        covers_tasks = self.spec.min_available >= sum(task.min_available for task in tasks)
-        sizes = [task.min_available if covers_tasks else 0 for task in tasks]
+        sizes = [task.min_available for task in tasks] if self.has_task_minima else [0] * len(tasks)
         lacking = self.spec.min_available - sum(sizes)
         for position, task in enumerate(tasks):
             more = min(task.replicas - sizes[position], lacking)

@@ -35,7 +35,6 @@ from vcsched.daemon.questions.deadlines import with_deadlines
 from vcsched.daemon.questions.dumps import Dumps
 from vcsched.daemon.questions.failure_policy import Ask, with_warnings
 from vcsched.daemon.questions.questions import Questions
-from vcsched.daemon.questions.refused_pods import with_refused_pods
 from vcsched.daemon.questions.vcjobs import with_vcjobs
 from vcsched.daemon.session_thread import FATAL, SchedulingThread
 from vcsched.framework.registry import PluginLoadError
@@ -127,7 +126,7 @@ async def _serve_all(
             stack.push_async_callback((await serve(routes, options.listen_address)).close)
         except (OSError, ValueError) as error:
             log.error("no metrics or profiles, --listen-address %s: %s", options.listen_address, error)
-    asker = Asker(scheduling)
+    asker = Asker(scheduling, scheduling.io.read)
     history = HistoryProxy(options.history_url, options.history_token_file, asker.listable)
     if options.enable_healthz:
         server = await _serve_health(options, scheduling, asker, history)
@@ -149,7 +148,7 @@ async def _serve_all(
 def _ask(options: Options, scheduling: SchedulingThread, asker: Asker) -> Ask:
     """Return the function that answers questions, with what has to be read from Jobs and pods."""
     ask = with_containers(with_warnings(asker.ask, scheduling.io.read), scheduling.io.read)
-    ask = with_vcjobs(with_refused_pods(ask, scheduling.io.read), scheduling.io.read)
+    ask = with_vcjobs(ask, scheduling.io.read)
     return ask if OWNERS in options.gangs_from else with_deadlines(ask, scheduling.io.read)
 
 

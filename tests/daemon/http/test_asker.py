@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from vcsched.daemon.http import lanes, polled
+from vcsched.daemon.http import lanes, polled, shown
 from vcsched.daemon.http.asker import Asker
 from vcsched.daemon.http.server import BusyError
 
@@ -93,3 +94,24 @@ def test_a_poll_gets_the_progress_and_an_abandoned_trial_is_not_started(monkeypa
             assert len(begun) == 1
 
     asyncio.run(play())
+
+
+def test_open_pages_share_one_read_of_a_job_without_pods(monkeypatch):
+    monkeypatch.setattr(shown, "FRESH_S", shown.OLDEST_S)
+    row, paths = {"key": "default/job:a:1", "stage": "no pods", "says": "", "each": 0}, []
+    link = SimpleNamespace(put=lambda asked: asked.reply({"jobs": [row], "resource": "cpu"}))
+    template = {"spec": {"containers": [{"name": "main", "resources": {"requests": {"cpu": "2"}}}]}}
+
+    def read(path, _):
+        paths.append(path)
+        return json.dumps({"metadata": {"uid": "1"}, "spec": {"template": template}}).encode()
+
+    asker = Asker(SimpleNamespace(runs_sessions=True, news=lambda: (0, 0.0), link=link), read)
+
+    async def play():
+        return await asyncio.gather(*(asker.ask("jobs", {}) for _ in range(10)))
+
+    answers = asyncio.run(play())
+
+    assert [answer["jobs"][0]["each"] for answer in answers] == [2] * 10
+    assert paths.count("/apis/batch/v1/namespaces/default/jobs/a") == 1

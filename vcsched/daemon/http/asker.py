@@ -13,9 +13,11 @@ from vcsched.daemon.http.shown import Shown
 from vcsched.daemon.http.sight import Sights
 from vcsched.daemon.questions.answers import SHOWN, TRIED, takes_long
 from vcsched.daemon.questions.questions import ask
+from vcsched.daemon.questions.refused_pods import with_refused_pods
 from vcsched.daemon.questions.schema import Helps
 
 if TYPE_CHECKING:
+    from vcsched.daemon.questions.failure_policy import Read
     from vcsched.daemon.session_thread import SchedulingThread
 
 ANSWER_S = 20.0
@@ -26,11 +28,13 @@ TRIAL_S = 60.0
 
 
 class Asker:
-    """One for all servers of the daemon."""
+    """One for all servers of the daemon. With `read`, it completes answers about Jobs without pods before it caches
+    them, so that open pages share the requests to the API server."""
 
-    def __init__(self, scheduling: SchedulingThread) -> None:
+    def __init__(self, scheduling: SchedulingThread, read: Read | None = None) -> None:
         self._scheduling = scheduling
-        self.shown = Shown(self._ask_plainly, scheduling.news)
+        self._ask = self._ask_session if read is None else with_refused_pods(self._ask_session, read)
+        self.shown = Shown(self._ask, scheduling.news)
         self._short, self._long = Lane(), Lane()
         self._polled = PolledTrials(self._long)
         self.see = Sights(self.listable, partial(self.ask, "namespaces", {})).of
@@ -47,18 +51,16 @@ class Asker:
         if question == "plan":
             stats = await asyncio.to_thread(self._scheduling.io.stats)
             args = {**args, "has_podgroup_controller": stats.has_podgroup_controller}
-        if question in SHOWN:
-            return await self.shown.answer(question, args)
+        return await (self.shown.answer if question in SHOWN else self._ask)(question, args)
+
+    async def _ask_session(self, question: str, args: Mapping[str, Any]) -> Any:
         if question not in TRIED:
-            return await self._ask_plainly(question, args)
+            return await ask(self._scheduling.link, question, args, ANSWER_S)
         trial = partial(ask, self._scheduling.link, question, args, TRIAL_S)
         if question == "helps" and args.get("trial"):
             return await self._polled.poll(tuple(sorted(args.items())), trial, Helps([], 0, running=True))
         async with (self._long if takes_long(question, args) else self._short).turn():
             return await trial()
-
-    async def _ask_plainly(self, question: str, args: Mapping[str, Any]) -> Any:
-        return await ask(self._scheduling.link, question, args, ANSWER_S)
 
     async def listable(self, token: str, namespaces: Collection[str]) -> Collection[str] | None:
         """Return in which of these namespaces a token may list PodGroups; None for all."""

@@ -67,3 +67,30 @@ def test_the_work_of_the_whole_gang_since_its_checkpoint_is_lost_to_hardware(wor
     (row,) = (usage := world.ask("usage")).rows
     assert [row.hardware_lost_cpu_hours, row.lost_cpu_hours] == pytest.approx([2 / 4 + 1 / 60] * 2)
     assert [line.split()[-1] for line in _lines(msgspec.to_builtins(usage), False)[1:]] == ["HW-LOST-CPU-H", "0.52"]
+
+
+def test_the_error_of_a_dead_nodes_peer_is_no_failure(world, gang):
+    assert f"disrupted  pod {gang[2]['metadata']['name']} on " in timeline(world)
+    assert "failure" not in timeline(world)
+
+
+@pytest.mark.parametrize(
+    ("after_s", "reason", "what"),
+    [(0, "Error", "disrupted"), (600, "Error", "disrupted"), (-5, "Error", "failure"), (HOUR, "Error", "failure"),
+     (5, "OOMKilled", "failure")],
+)  # fmt: skip
+def test_a_drain_explains_only_the_plain_errors_that_follow_it(world, after_s, reason, what):
+    world.nodes(2, cpu=1)
+    _, drained, peer = run_job(world)
+    if after_s < 0:
+        world.exit(peer, 1, reason)
+        world.now -= after_s
+    world.set_status(drained, conditions=true(keys.DISRUPTION_TARGET, "EvictionByEvictionAPI"))
+    world.delete(drained)
+    if after_s >= 0:
+        world.now += after_s
+        world.exit(peer, 1, reason)
+
+    entries = world.ask("job", namespace="default", name="train").entries
+
+    assert [entry.what for entry in entries if entry.reason == reason] == [what]

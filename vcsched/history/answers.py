@@ -101,7 +101,7 @@ class Run(Part, kw_only=True):
 
 
 class Entry(Part, kw_only=True):
-    """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, suspended or ended.
+    """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, disrupted, suspended or ended.
 
     `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
     `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job.

@@ -11,6 +11,7 @@ from sqlalchemy import func, select
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
 from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord, failure_text
 from vcsched.history.store.listing import fields_for, with_sums
+from vcsched.history.store.peers import explains
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_NODE_LOST, REASON_PREEMPTION
@@ -43,7 +44,8 @@ def timeline(query: Query) -> Timeline:
     notes = [replace(note, message=query.redacted(note.message)) for note in job.notes]
     by = f" by {job.user}" if job.user else ""
     entries = [Entry(at=job.submitted, what="submitted", message=f"to queue {job.queue}{by}")]
-    entries += sorted([*_evictions(query, job), *notes, *_attempts(first, job)], key=_order)
+    events = [*_evictions(query, job), *notes]
+    entries += sorted([*events, *_attempts(first, job, events)], key=_order)
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state
@@ -71,7 +73,7 @@ def _find(query: Query) -> JobRecord:
     return msgspec.convert(row, JobRecord, from_attributes=True)
 
 
-def _attempts(by_start: list[Run], job: JobRecord) -> Iterator[Entry]:
+def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Iterator[Entry]:
     """Yield the start and the first failure of each set of pods. The last entry of a job has its final failure."""
     for group in _started_together(by_start):
         nodes = sorted({run.node for run in group})
@@ -82,7 +84,11 @@ def _attempts(by_start: list[Run], job: JobRecord) -> Iterator[Entry]:
         if not failed:
             continue
         at, run = min(failed, key=lambda each: each[0])
-        if job.state != FAILED or (at <= by_start[-1].started and by_start[-1] is not group[-1]):
+        if job.min_member > 1 and any(explains(event, run) for event in events):
+            others = f" and {len(failed) - 1:,} more" if len(failed) > 1 else ""
+            message = f"pod {run.pod} on {run.node}{others} exited with an error when the gang lost a pod"
+            yield Entry(at=at, what="disrupted", reason=run.reason, message=message)
+        elif job.state != FAILED or (at <= by_start[-1].started and by_start[-1] is not group[-1]):
             message = failure_text(f"pod {run.pod} on {run.node}", run.reason, run.exit_code)
             message += f"; {_pods(len(failed))} of this start failed" if len(failed) > 1 else ""
             yield Entry(at=at, what="failure", reason=run.reason, message=message)

@@ -8,16 +8,13 @@ from math import ceil
 from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
 
 from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
+from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
 from vcsched.history.store.query import Query, QueryError, label
 from vcsched.history.store.tables import jobs, runs
-from vcsched.kube.keys import REASON_NODE_LOST
 
 MOST_BUCKETS = 400
 MOST_VALUES = 200_000
 """Rows times buckets of one answer."""
-_HARDWARE = (REASON_NODE_LOST, "DeletionByPodGC", "DeletionByDeviceTaintManager")
-_PEERS_BEFORE_S = 120.0  # a peer can fail before Kubernetes notices the dead node
-_PEERS_AFTER_S = 1800.0  # or as late as PyTorch's default timeout
 
 
 class _Rows(dict[str, UsageRow]):
@@ -115,7 +112,7 @@ def _hardware(spans: Subquery, since: float) -> Executable:
     Peers are matched here and not when they end, because they can be gone before the node is known to be dead.
     """
     lost, peer, job = runs.alias("lost"), runs.alias("peer"), jobs.alias("gang")
-    ended_with_it = peer.c.ended.between(lost.c.evicted - _PEERS_BEFORE_S, lost.c.ended + _PEERS_AFTER_S)
+    ended_with_it = peer.c.ended.between(lost.c.evicted - PEERS_BEFORE_S, lost.c.ended + PEERS_AFTER_S)
     ran_with_it = (peer.c.started <= lost.c.evicted) & (peer.c.ended > lost.c.started)
     has_no_other_cause = (peer.c.reason != COMPLETED) & peer.c.cause.in_(("", "gang"))
     is_peer = (job.c.min_member > 1) & ran_with_it & ended_with_it & has_no_other_cause
@@ -123,7 +120,7 @@ def _hardware(spans: Subquery, since: float) -> Executable:
         select(peer.c.uid, (func.min(lost.c.lost_since) - since).label("saved"))
         .join_from(lost, job, lost.c.job == job.c.uid)
         .join(peer, peer.c.job == lost.c.job)
-        .where(lost.c.cause.in_(_HARDWARE), lost.c.evicted.is_not(None), lost.c.ended >= since - _PEERS_AFTER_S)
+        .where(lost.c.cause.in_(HARDWARE), lost.c.evicted.is_not(None), lost.c.ended >= since - PEERS_AFTER_S)
         .where((peer.c.uid == lost.c.uid) | is_peer)
         .group_by(peer.c.uid)
         .subquery()

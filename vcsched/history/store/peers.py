@@ -1,0 +1,18 @@
+"""When the end of a pod follows from the disruption of another pod of its gang."""
+
+from __future__ import annotations
+
+from vcsched.history.answers import Entry, Run
+from vcsched.kube.keys import REASON_NODE_LOST, REASON_NODE_NOT_READY
+
+HARDWARE = (REASON_NODE_LOST, "DeletionByPodGC", "DeletionByDeviceTaintManager")
+PEERS_BEFORE_S = 120.0  # a peer can fail before Kubernetes notices the dead node
+PEERS_AFTER_S = 1800.0  # or as late as PyTorch's default timeout
+
+
+def explains(entry: Entry, run: Run) -> bool:
+    """Return whether an entry of a gang's timeline is a disruption that accounts for the error of one of its pods."""
+    is_outage = entry.reason in (*HARDWARE, REASON_NODE_NOT_READY)
+    if run.reason != "Error" or run.ended is None or not (is_outage or entry.what == "evicted"):
+        return False
+    return run.started < entry.at and -PEERS_BEFORE_S * is_outage <= run.ended - entry.at <= PEERS_AFTER_S

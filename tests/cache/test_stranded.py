@@ -79,6 +79,14 @@ def test_a_pod_that_allows_it_is_force_deleted_after_a_minute_with_an_event(opti
     assert (logged.pod, logged.action, logged.outcome) == ("default/train-1", "force-delete", "deleted")
 
 
+def test_a_session_reports_a_force_deletion_as_an_eviction():
+    world = running(annotations=SAFE)
+    set_ready(world, "Unknown", "n-1")
+    world.now += 60
+
+    assert world.scheduler.run_once().evicted == 1
+
+
 @pytest.mark.parametrize(
     "options",
     [

@@ -177,6 +177,7 @@ class StrandedPods:
         entry = Evicted(self._cache.clock(), task.key, task.job_key, queue, reason, beneficiary="", to_queue="")
         number = outbox.number(self._deleted, (_subject(task), task.name, text, entry))
         outbox.send(Evict(number, task.namespace, task.name, task.uid, (disrupted,), text, lost_node=node.name))
+        self._cache.evictor.sent += 1
 
     def _deleted(self, subject: tuple[Reference, str, str, Evicted], wrote: Wrote) -> None:
         about, pod, text, entry = subject

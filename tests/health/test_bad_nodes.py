@@ -117,6 +117,20 @@ def test_a_node_that_rejects_a_pod_is_set_aside_and_everybody_is_told():
     assert b"\nvcsched_nodes_set_aside 0.0" in world.scheduler.metrics.exposition()
 
 
+def test_a_bad_node_beyond_the_limit_gets_one_event_that_names_the_limit():
+    world = rejecting(2)
+    world.start("other", **ONE)
+
+    world.end("other-0", reason=REJECTED)
+    for _ in range(3):
+        world.after(200)
+
+    assert [each.message for each in world.events("NodeTriedLast")] == [
+        "node n-1 is tried last: the kubelet rejects pods; "
+        "predicate.SetAsidePercentage allows no more nodes to be set aside"
+    ]
+
+
 def test_the_back_off_doubles_and_a_job_spends_only_two_attempts_on_the_node():
     world = rejecting(1)
     world.retry("train", "second", **ONE)

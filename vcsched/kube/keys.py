@@ -381,6 +381,7 @@ REASON_EVICTION_REFUSED = "EvictionRefused"
 REASON_NODE_NOT_READY = "NodeNotReady"
 REASON_NODE_LOST = "NodeLost"  # also of the condition DisruptionTarget
 REASON_NODE_SET_ASIDE = "NodeSetAside"
+REASON_NODE_TRIED_LAST = "NodeTriedLast"
 REASON_NODE_RETURNED = "NodeReturned"
 REASON_DEVICE_LOST = "DeviceLost"
 REASON_PREEMPTION = "PreemptionByScheduler"

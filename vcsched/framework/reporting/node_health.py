@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING
 
 from vcsched.cache.health.lost_devices import losses_of, warning
 from vcsched.cache.writes.status_writer import reference_of
-from vcsched.kube.keys import REASON_DEVICE_LOST, REASON_NODE_RETURNED, REASON_NODE_SET_ASIDE
+from vcsched.kube.keys import REASON_DEVICE_LOST, REASON_NODE_RETURNED, REASON_NODE_SET_ASIDE, REASON_NODE_TRIED_LAST
 from vcsched.kube.link import Event, Reference
-from vcsched.model.outages import outage_of
+from vcsched.model.health import PODS_FAIL
+from vcsched.model.outages import closure_of, outage_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -37,6 +38,9 @@ class HealthReporter:
                 self._tell(node, "Warning", REASON_NODE_SET_ASIDE, health.fault_of(node, cache.steady()))
             elif before.is_set_aside and not (node.health.is_set_aside or outage_of(node)):
                 self._tell(node, "Normal", REASON_NODE_RETURNED, "no longer set aside")
+            elif node.health.fault not in ("", PODS_FAIL, before.fault) and not closure_of(node):
+                limit = "predicate.SetAsidePercentage allows no more nodes to be set aside"
+                self._tell(node, "Warning", REASON_NODE_TRIED_LAST, f"{health.fault_of(node, cache.steady())}; {limit}")
         if health.marked is not marked:
             faulty = [node.health.is_set_aside for node in health.marked.values() if node.health.fault]
             metrics.set_bad_nodes(faulty.count(True), faulty.count(False))

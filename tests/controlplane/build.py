@@ -92,11 +92,12 @@ def _build(package: str, target: Path) -> None:
         )
     print(f"building {target.name} into {target.parent} (once)", file=sys.stderr, flush=True)
     half_done = target.with_name(f".{target.name}.building")
-    options = ["-trimpath", "-buildvcs=false", "-ldflags", _ldflags(), "-o", str(half_done)]
+    options = ["-trimpath", "-buildvcs=false", "-gcflags=all=-dwarf=false", "-ldflags", _ldflags()]
     done = subprocess.run(
-        [go, "build", *options, package],
+        [go, "build", *options, "-o", str(half_done), package],
         cwd=HERE,
-        env={**os.environ, "CGO_ENABLED": "0"},  # needs no C compiler, runs on any libc
+        # Without cgo it needs no C compiler and runs on any libc. The compiler collects garbage less often.
+        env={"GOGC": "400", "GOMEMLIMIT": "2GiB", **os.environ, "CGO_ENABLED": "0"},
         stderr=subprocess.PIPE,
         text=True,
         check=False,

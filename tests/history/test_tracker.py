@@ -108,6 +108,30 @@ def test_a_timeline_has_the_first_failure_of_each_attempt_once(world):
     assert entries[2].message == f"{where} ran out of memory (exit code 137); 2 pods of this start failed"
 
 
+def test_ranks_that_fail_differently_in_one_second_are_both_named(world):
+    _, first, second = run_job(world)
+
+    world.exit(second, 7, "Error")
+    world.exit(first, 1, "Error")
+
+    assert all(said in timeline(world) for said in ("(exit code 1) and pod", "(exit code 7) in the same second"))
+
+
+def test_a_drain_does_not_evict_a_job_that_was_cancelled_before(world):
+    job, *pods = run_job(world)
+    world.delete(job)
+    for pod in pods:
+        pod["metadata"] |= {"deletionTimestamp": stamp_of(world.now + 30), "deletionGracePeriodSeconds": 30}
+    world.upsert(pods)
+    world.only_job()
+
+    for pod in pods:
+        world.set_status(pod, conditions=true(keys.DISRUPTION_TARGET, "EvictionByEvictionAPI"))
+        world.delete(pod)
+
+    assert (world.only_job().state, world.ask("usage").rows[0].lost_cpu_hours) == ("Cancelled", 0)
+
+
 def test_a_failed_gang_has_the_cause_of_its_first_failure_after_it_is_deleted(world):
     job, first, second = run_job(world)
     world.exit(second, 137, "OOMKilled")

@@ -65,6 +65,7 @@ class TrackedPod:
         """Take in a version of the pod. `job_of` returns "namespace/name" of the job that has an object's uid."""
         has_ended, is_deleted = pod.status.phase in ("Succeeded", FAILED), pod.metadata.deletion_timestamp is not None
         self.is_leaving, self.why = has_ended or is_deleted, pod.condition(keys.POD_SCHEDULED, "False")
+        was_stopped = self._is_stopped
         self._is_stopped |= podflags.was_stopped(pod) or (is_deleted and not has_ended)
         self.queue, self._is_driver = podflags.charged_queue(pod), is_driver(pod.metadata.labels)
         if self.run is None and _is_on_node(pod):
@@ -73,7 +74,7 @@ class TrackedPod:
         if (run := self.run) is None or not self.is_running:
             return
         self.is_safe_to_delete = pod.metadata.annotations.get(keys.SAFE_TO_FORCE_DELETE) == "true"
-        self._note_eviction(run, pod, job_of, now)
+        self._note_eviction(run, pod, job_of, now, was_stopped)
         if (self._is_stopped or run.cause) and (down := known.down_nodes.get(run.node)) is not None:
             self.lose(seconds(down.last_transition_time, self._disrupted))
         statuses = pod.status.container_statuses + pod.status.init_container_statuses
@@ -133,13 +134,17 @@ class TrackedPod:
                 self.run.gpus, self.run.cpus = self.gpus, self.request.get(keys.CPU, 0.0) / 1000
                 self._is_measured = pod.status.phase != "Pending"
 
-    def _note_eviction(self, run: RunRecord, pod: DetailedPod, job_of: Callable[[str], str], now: float) -> None:
+    def _note_eviction(
+        self, run: RunRecord, pod: DetailedPod, job_of: Callable[[str], str], now: float, was_stopped: bool
+    ) -> None:
         self._checkpoint = unix_time(pod.metadata.annotations.get(keys.LAST_CHECKPOINT, ""))
         if self.job.min_member > 1:
             self.job.progress.checkpoint = max(self._checkpoint, self.job.progress.checkpoint)
         if (target := pod.condition(keys.DISRUPTION_TARGET)) is None:
             run.cause, run.beneficiary = "the kubelet" if pod.status.reason == EVICTED else "", ""
             return
+        if was_stopped and not run.cause and target.reason == keys.REASON_EVICTION_API:
+            return  # a drain also marks the pods that are terminating already
         run.cause, self._disrupted = as_text(target.reason or target.type), seconds(target.last_transition_time, now)
         if podflags.makes_way(pod) and (ours := pod.condition(keys.EVICTED_FOR)) is not None:
             run.cause, run.beneficiary = as_text(ours.reason), job_of(ours.message) or run.beneficiary

@@ -14,7 +14,7 @@ from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
-from vcsched.kube.keys import DISRUPTION_TARGET, REASON_NODE_LOST, REASON_PREEMPTION
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API, REASON_NODE_LOST, REASON_PREEMPTION
 from vcsched.model.waiting.words import wait_text
 from vcsched.model.work import hours_text
 
@@ -23,7 +23,7 @@ _TOGETHER_S = 10.0  # pods that start within this time are one entry
 _NAMED_NODES = 4
 _NO_FAILURES = ("", COMPLETED, EVICTED, DELETED, UNKNOWN)
 _CAUSES = {
-    "EvictionByEvictionAPI": "a node drain or another eviction request",
+    REASON_EVICTION_API: "a node drain or another eviction request",
     REASON_PREEMPTION: "a scheduler's preemption",
     "DeletionByTaintManager": "a NoExecute taint of the node",
     "DeletionByDeviceTaintManager": "a NoExecute taint of a device",
@@ -89,9 +89,18 @@ def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Itera
             message = f"pod {run.pod} on {run.node}{others} exited with an error when the gang lost a pod"
             yield Entry(at=at, what="disrupted", reason=run.reason, message=message)
         elif job.state != FAILED or (at <= by_start[-1].started and by_start[-1] is not group[-1]):
-            message = failure_text(f"pod {run.pod} on {run.node}", run.reason, run.exit_code)
+            message = _first_failures([each for ended, each in failed if ended == at])
             message += f"; {_pods(len(failed))} of this start failed" if len(failed) > 1 else ""
             yield Entry(at=at, what="failure", reason=run.reason, message=message)
+
+
+def _first_failures(tied: list[Run]) -> str:
+    """Name one pod for each kind of failure. Kubelets report whole seconds, so any of these may be the cause."""
+    kinds: dict[tuple[str, int | None], Run] = {}
+    for run in tied:
+        kinds.setdefault((run.reason, run.exit_code), run)
+    texts = [failure_text(f"pod {run.pod} on {run.node}", *kind) for kind, run in kinds.items()]
+    return " and ".join(texts[:_NAMED_NODES]) + (" in the same second" if len(texts) > 1 else "")
 
 
 def _started_together(by_start: list[Run]) -> list[list[Run]]:

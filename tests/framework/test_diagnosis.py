@@ -138,7 +138,7 @@ def test_a_hold_is_not_named_to_a_job_that_would_not_fit_without_it():
     assert world.scheduler.diagnoser.diagnose(world.job("small")).code == "held"
 
 
-@pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks", "a guarantee"])
+@pytest.mark.parametrize("obstacle", ["", "full nodes", "a job ahead", "racks", "a guarantee", "an admitted job"])
 def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     world = cluster((4, 1), (8 if obstacle == "full nodes" else 4, 1))
     queue = world.queue("q", capability={GPU: 2})
@@ -146,6 +146,9 @@ def test_a_higher_capability_is_advised_only_where_it_starts_the_job(obstacle):
     world.show(world.get("Queue", "default", ""))
     if obstacle == "a guarantee":
         world.queue("owner", guarantee={GPU: 12})
+    if obstacle == "an admitted job":
+        world.gang("podless", pods=0, min_member=2, min_resources={GPU: 16})
+        world.play(2)
     if obstacle == "a job ahead":
         submit(world, "ahead", queue="q")
     submit(world, pods=2, queue="q", annotations={TOPOLOGY_REQUIRED: "rack"} if obstacle == "racks" else {})

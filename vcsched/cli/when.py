@@ -90,7 +90,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
     yield from ahead(answer.get("ahead"))
     known = "all" if ground["known"] == ground["ended"] else f"{ground['known']:,}"
     if ground.get("timer"):
-        yield row("basis", "the end of a maintenance or back-off of nodes, or the time limit of a broken gang")
+        yield row("basis", "the end of a maintenance or back-off of nodes, or the time limit of a gang that lacks pods")
     elif ground["ended"]:
         yield row(
             "basis",

@@ -169,6 +169,8 @@ class Future:
         self._ends: list[tuple[float, str, bool]] = []  # seconds from now, uid of the pod, whether that is known
         self._learned: set[str] = set()  # uids of the pods that end when equal ones regularly did
         self._stalled: dict[str, list[Task]] = {}  # by job: pods that do not end while their gang is incomplete
+        ends = [hold.until for hold in cache.withheld.table().holds if not hold.rows and hold.until < math.inf]
+        self._holds_end_s = max(ends, default=0.0) - self._began  # of the admitted jobs that lack pods now
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
 
     def basis(self) -> dict[str, Any]:
@@ -208,10 +210,11 @@ class Future:
                 yield from self._decide()
 
     def _next_timer(self) -> float:
-        """Return the seconds passed when a node next reopens or a broken gang is due; infinity if never."""
+        """Return the seconds passed when a node next reopens or a gang that lacks pods is due; infinity if never."""
         cache = self._life.cache
         reopens_s = cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady())
-        return self._passed + max(1.0, min(reopens_s, recovers_in_s(cache)))
+        held_s = self._holds_end_s - self._passed  # the hold ends with one session, and the next one admits
+        return self._passed + max(1.0, min(reopens_s, recovers_in_s(cache), held_s if held_s > -1 else math.inf))
 
     def _end_pods(self) -> list[Pod]:
         """End the next pods, and return the tasks of arrays that follow them. With fewer than `MANY_PODS`, such tasks

@@ -42,7 +42,8 @@ def _withheld(cache: SchedulerCache, job: Job, capability: Capability, name: str
 
 def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capability) -> bool:
     """Return whether a job that fits the free amounts is sure to start with a higher capability: no other job waits
-    under that capability, amounts alone decide where its pods fit, and they are not guaranteed to other queues."""
+    under that capability, amounts alone decide where its pods fit, and they are neither guaranteed to other queues nor
+    held for admitted jobs."""
     state, job = cache.cluster_state, demand.job
     for name in capability.members:
         if any(other is not job and other.is_waiting() for other in reversed(state.queues[name].jobs.values())):
@@ -52,9 +53,13 @@ def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capa
     table = state.queue_table
     unused = np.maximum(table.guarantee[:, : table.n] - table.charged[:, : table.n], 0.0)
     unused[:, capability.members[job.queue_name]] = 0.0
-    guaranteed: dict[str, float] = dict(zip(state.space.names, unused.sum(axis=1).tolist(), strict=True))
+    promised: dict[str, float] = dict(zip(state.space.names, unused.sum(axis=1).tolist(), strict=True))
+    for hold in cache.withheld.table().holds:
+        if not hold.rows and hold.job is not None and hold.job is not job:
+            for name, amount in (hold.job.min_resources or {}).items():
+                promised[name] = promised.get(name, 0.0) + amount
     return all(
-        asked + guaranteed[name] <= cache.usage.free(name) for name, asked in demand.needs.amounts.items() if asked
+        asked + promised[name] <= cache.usage.free(name) for name, asked in demand.needs.amounts.items() if asked
     )
 
 

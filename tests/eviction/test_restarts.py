@@ -37,7 +37,7 @@ def test_nobody_goes_for_a_job_that_may_not_start_when_restarted_pods_are_back()
 
     world.play()
     assert world.victims() == []
-    assert "steady uses 2 of 4; this pod needs 3" in world.why("large")
+    assert "steady uses 2 and others 2 of 4; this pod needs 3" in world.why("large")
 
 
 def test_what_a_queue_has_given_up_for_good_is_worth_an_eviction() -> None:

@@ -17,6 +17,7 @@ from vcsched.daemon.questions.explain import explain
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.when import when
+from vcsched.framework.reporting.notices import HOLDS_S
 from vcsched.kube import keys
 from vcsched.kube.link import Evict, Wrote
 from vcsched.simulator.minting import owner_reference
@@ -112,20 +113,47 @@ def test_a_pod_on_a_dead_node_is_named_before_and_after_its_deletion(world):
 
 
 @pytest.mark.parametrize(
-    ("hard", "said"),
+    ("hard", "used", "said"),
     [
-        ("1", "ResourceQuota q has too little requests.cpu left for another"),
-        ("2", "see the status and events of job/a"),
+        ("1", "1", "ResourceQuota q allows only requests.cpu 1 in all, too little for the gang"),
+        ("2", "2", "ResourceQuota q has too little requests.cpu left for another"),
+        ("2", "1", "see the status and events of job/a"),
     ],
 )
-def test_a_quota_that_refuses_the_other_pods_is_named(world, hard, said):
-    world.quota("q", {"requests.cpu": hard})["status"] = {"hard": {"requests.cpu": hard}, "used": {"requests.cpu": "1"}}
+def test_a_quota_that_refuses_the_other_pods_is_named(world, hard, used, said):
+    quota = world.quota("q", {"requests.cpu": hard})
+    quota["status"] = {"hard": {"requests.cpu": hard}, "used": {"requests.cpu": used}}
     *first, last = submitted()
 
     world.create(*first)
 
     assert_all_say(world, f"1 of 2 pods of the gang exist; {said}")
+    world.now += HOLDS_S
+    world.session()
+    (task,) = world.job("a").tasks.values()
+    assert (task.marked is not None) == ("ResourceQuota" in said)
     assert world.create(last) == 2
+
+
+def test_a_job_behind_an_admitted_job_without_pods_is_expected_when_that_hold_ends(world):
+    world.create(*submitted()[:2])
+    world.gang("next", cpu=1)
+    world.session()
+
+    assert ask(world, when, key="default/next")["seconds"] == 301
+    starts = {row["name"]: row["startsInSeconds"] for row in ask(world, listing, start="yes")["jobs"]}
+    assert starts == {"a": None, "next": 301}
+
+
+def test_the_age_of_a_job_does_not_start_again_with_its_first_pod(world):
+    job, *pods = everything(made("batch/v1", "Job", "a", indexed(2)))
+    job["metadata"]["creationTimestamp"] = stamp_of(world.now - 600)
+    for pod in pods:
+        pod["metadata"]["creationTimestamp"] = stamp_of(world.now)
+
+    world.create(job, *pods)
+
+    assert [row["ageSeconds"] for row in ask(world, listing)["jobs"]] == [600]
 
 
 def test_ranks_are_not_advised_to_start_without_each_other(world):

@@ -16,7 +16,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
+from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, unreadable
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called, kind_and_name
@@ -152,7 +152,7 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, main: str, job: Job, stag
         "pods": len(job.tasks),
         "placed": readiness.ready(job.counts),
         "each": pod.request.by_name.get(main, 0.0) / UNITS.get(main, 1000.0) if pod is not None else 0,
-        "age": age(cache, job.created),
+        "age": job_age(cache, job),
         "stage": stage,
         "says": why.sentence if why is not None else "" if stage else _where(scheduler, job),
     }

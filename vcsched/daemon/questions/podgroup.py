@@ -13,7 +13,7 @@ from vcsched.daemon.questions.protections import protections
 from vcsched.daemon.questions.queue import usage
 from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Gang, Reservation
 from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, obstacle, reason
+from vcsched.daemon.questions.waiting import job_age, obstacle, reason
 from vcsched.model import readiness
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.status import NAMES, STATUSES
@@ -52,7 +52,7 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         trouble=trouble_of(cache, job),
         progress=progress_of(cache, job),
         phase=job.phase or "Pending",
-        age_seconds=age(cache, job.created),
+        age_seconds=job_age(cache, job),
         gang=_gang(job),
         why=reason(why),
         nodes=_nodes(scheduler, job),

@@ -85,5 +85,6 @@ def _amounts(
         "borrowed": held - due if due is not None and held > due else None,
     }
     told = {key: written(given) for key, given in amounts.items() if given and given < math.inf}
+    told = {key: text for key, text in told.items() if text != "0"}  # a rounding error
     average = next((each.average for each in history(scheduler, queue) if each.resource == name), "")
     return {"used": written(held), **told, "average": average}

@@ -7,10 +7,11 @@ from collections.abc import Collection, Container, Iterable, Mapping
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
-from vcsched.cache.job_states import counts_as_waiting
+from vcsched.cache.job_states import counts_as_waiting, owner_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AllWaiting, Reason, Waiting
 from vcsched.daemon.questions.states import PENDING, is_stopped, trouble_of
+from vcsched.kube.workloads import kinds
 from vcsched.model import readiness
 from vcsched.model.job_names import called
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -106,7 +107,7 @@ def _line(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Waiting:
         pod_group=job.key,
         why=reason(obstacle(scheduler, job)),
         queue=job.queue_name,
-        age_seconds=age(cache, job.created),
+        age_seconds=job_age(cache, job),
         placed=readiness.ready(job.counts),
         needs=job.min_available,
         created=readiness.valid(job.counts_of_existing()),
@@ -128,6 +129,13 @@ def obstacle(scheduler: Scheduler, job: Job) -> Diagnosis:
 def reason(found: Diagnosis) -> Reason | None:
     """Return a diagnosis as a part of an answer."""
     return Reason(found.code, found.sentence) if found.causes else None
+
+
+def job_age(cache: SchedulerCache, job: Job) -> int | None:
+    """Return the age of a job in seconds. A batch/v1 Job can be much older than its first pod and its PodGroup."""
+    owner = owner_of(cache, job)
+    stamp = owner.metadata.creation_timestamp if owner is not None and owner.source == kinds.JOB.name else None
+    return age(cache, job.created if stamp is None else min(job.created, stamp.timestamp()))
 
 
 def age(cache: SchedulerCache, created: float) -> int | None:

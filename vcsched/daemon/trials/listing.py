@@ -16,7 +16,7 @@ from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
 from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, progress_of, state_of, trouble_of
-from vcsched.daemon.questions.waiting import age, all_waiting, obstacle, reason, unreadable
+from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, unreadable
 from vcsched.daemon.trials.ahead import in_line
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import ENOUGH
@@ -139,7 +139,7 @@ def _row(cache: SchedulerCache, scheduler: Scheduler, job: Job, main: str, posit
         placed=readiness.holding(existing),
         pods=max(len(tasks), 0 if job.has_started() else job.min_available),
         requests=resources.human(main, max(least, sum(task.request.get(main) for task in tasks))),
-        age_seconds=age(cache, job.created),
+        age_seconds=job_age(cache, job),
         position=position,
         why=reason(obstacle(scheduler, job)) if job.is_waiting() or awaits_pods or job.denial else None,
         trouble=trouble_of(cache, job),

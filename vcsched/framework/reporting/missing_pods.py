@@ -9,7 +9,7 @@ from vcsched.cache.writes.evictions import DELETED, FORCE_DELETE
 from vcsched.kube.keys import EVICTED_FOR
 from vcsched.model import podflags, readiness
 from vcsched.model.job_names import kind_and_name
-from vcsched.model.rules.quota import shortfall
+from vcsched.model.rules.quota import shortfall, too_small
 from vcsched.model.status import FAILED, RELEASING
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.notes import Why
@@ -33,8 +33,9 @@ def incomplete(cache: SchedulerCache, job: Job) -> Why | None:
             return messages.PODS_DELETED(leaving=job.counts[RELEASING], pods=pods, minimum=minimum)
         if job.counts[FAILED]:
             return messages.PODS_FAILED(failed=job.counts[FAILED], pods=pods, minimum=minimum)
-        advice = _full_quota(cache, job) or _advice(job)
-        return messages.PODS_MISSING(pods=pods, minimum=minimum, part="the gang", advice=advice)
+        if obstacle := _full_quota(cache, job):
+            return messages.PODS_OVER_QUOTA(pods=pods, minimum=minimum, obstacle=obstacle)
+        return messages.PODS_MISSING(pods=pods, minimum=minimum, part="the gang", advice=_advice(job))
     if job.invalid is None:
         return None
     for role, minimum in job.role_minimum.items():
@@ -80,5 +81,8 @@ def _full_quota(cache: SchedulerCache, job: Job) -> str:
     quotas = cache.cluster_state.quotas.get(job.namespace)
     if not quotas or not job.tasks or len(job.role_minimum) > 1:
         return ""
-    short = shortfall(quotas, [next(reversed(job.tasks.values())).pod.spec])
-    return short and f"{short} for another"
+    spec = next(reversed(job.tasks.values())).pod.spec
+    if not (short := shortfall(quotas, [spec])):
+        return ""
+    never = too_small(quotas, spec, job.min_available)
+    return f"{never} for the gang" if never else f"{short} for another"

@@ -12,7 +12,7 @@ from itertools import count
 from typing import TYPE_CHECKING
 
 from vcsched.kube.keys import REASON_SCHEDULABLE
-from vcsched.model.waiting import codes
+from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
 from vcsched.model.waiting.notes import Mark, Said
 
@@ -73,7 +73,7 @@ def has_lasted(ssn: Session, job: Job, said: Said, found: Diagnosis, *, is_setba
     """Return whether a reason that differs from the reported one has lasted long enough. If it is new, set a reminder
     for that time."""
     holds_s = INCOMPLETE_S if found.code == codes.INCOMPLETE else HOLDS_S if said.obstacle else 0.0
-    if is_setback:
+    if is_setback or (found.causes and found.causes[0].message is messages.PODS_OVER_QUOTA):
         holds_s = min(holds_s, HOLDS_S)
     if said.other != (key := found.key):
         said.other, said.since = key, ssn.steady

@@ -74,7 +74,8 @@ def _users(usage: ResourceUsage, job: Job, name: str, free: float) -> str:
     """Say who uses how much of a resource: the job with at least half of what is used, or else the number of jobs."""
     users = usage.users(name)
     if users.largest is not None and 2 * users.most >= users.used:
-        return f"{named(users.largest, job.namespace)} uses {human(name, users.most)}"
+        others = f" and others {human(name, usage.total(name) - free - users.most)}" if users.jobs > 1 else ""
+        return f"{named(users.largest, job.namespace)} uses {human(name, users.most)}{others}"
     used = human(name, usage.total(name) - free)
     if users.jobs:
         return f"1 job uses {used}" if users.jobs == 1 else f"{users.jobs:,} jobs use {used}"

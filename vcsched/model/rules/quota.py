@@ -126,10 +126,24 @@ def shortfall(quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]) -> 
         for entry, hard in read(quota.status.hard).items():
             asked = sum([usage.get(charged_as(entry), NONE) for usage in usages], NONE)
             if asked > hard:
-                return f"ResourceQuota {name} allows only {entry} {quota.status.hard[entry]} in all, too little"
+                return _allows_only(name, quota, entry)
             if asked and used.get(entry, NONE) + asked > hard:
                 return f"ResourceQuota {name} has too little {entry} left"
     return ""
+
+
+def too_small(quotas: Mapping[str, ResourceQuota], spec: PodSpec, count: int) -> str:
+    """Say which quota refuses so many equal pods even while it is unused; "" if none."""
+    traits, usage = traits_of(spec), pod_usage(spec)
+    for name, quota in quotas.items():
+        for entry, hard in read(quota.status.hard).items():
+            if count * usage.get(charged_as(entry), NONE) > hard and applies(quota, traits):
+                return _allows_only(name, quota, entry)
+    return ""
+
+
+def _allows_only(name: str, quota: ResourceQuota, entry: str) -> str:
+    return f"ResourceQuota {name} allows only {entry} {quota.status.hard[entry]} in all, too little"
 
 
 def _matches(scope: str, operator: str, values: Iterable[str], traits: Traits) -> bool:

@@ -53,6 +53,11 @@ PODS_MISSING: Final = Message(
     "{pods} of {minimum} pods of {part} exist; {advice}",
     "fewer than {minimum} pods of {part} exist; {advice}",
 )
+PODS_OVER_QUOTA: Final = Message(
+    codes.INCOMPLETE,
+    "{pods} of {minimum} pods of the gang exist; {obstacle}",
+    "fewer than {minimum} pods of the gang exist; {obstacle}",
+)
 AWAITS_OPERATOR: Final = Message(
     codes.LATER_STAGE, "its operator has yet to create {pods}; resources are held until {time}"
 )

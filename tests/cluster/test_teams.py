@@ -6,7 +6,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.cluster.kubectl import SLEEP, SYSTEM, VCSCHED, get, kubectl, leader, rolled_out, run, running, wait
-from tests.cluster.test_user import POD, granted
+from tests.cluster.test_user import POD, granted, offer_gpus
 
 RECLAIM_S = 40
 """Less than the minute for which a queue keeps the share of pods that may be restarting."""
@@ -58,11 +58,14 @@ def borrow_all_gpus(user):
 
 @contextmanager
 def drained(node):
+    """Drain a node and take its GPUs away, as a driver upgrade does. With them, a job may be admitted and wait."""
     try:
         kubectl("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=240s")
+        offer_gpus(node, "0")
         yield
     finally:
         kubectl("uncordon", node)
+        offer_gpus(node, "4")
 
 
 def is_refused_admission(queue):

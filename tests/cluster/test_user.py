@@ -62,9 +62,8 @@ def granted(path, *flags, gpus=1):
     """Install the chart, and yield a user whose kubeconfig is at `path`. Two nodes have `gpus` GPUs each."""
 
     def offer(count):
-        patch = json.dumps({"status": {"capacity": {GPU: count}, "allocatable": {GPU: count}}})
         for node in [node for node in get("nodes") if not node["spec"].get("taints")][:2]:
-            kubectl("patch", "node", name_of(node), "--subresource=status", "--type=merge", "-p", patch)
+            offer_gpus(name_of(node), count)
 
     offer(str(gpus))
     grant = {"namespace": JOBS, "subjects": [{"kind": "ServiceAccount", "name": "user", "namespace": JOBS}]}
@@ -79,6 +78,11 @@ def granted(path, *flags, gpus=1):
     helm("uninstall", "vcsched")
     kubectl("delete", "pv", JOBS, "--ignore-not-found", "--wait=false")
     offer(None)
+
+
+def offer_gpus(node, count):
+    patch = json.dumps({"status": {"capacity": {GPU: count}, "allocatable": {GPU: count}}})
+    kubectl("patch", "node", node, "--subresource=status", "--type=merge", "-p", patch)
 
 
 def prepare_data():

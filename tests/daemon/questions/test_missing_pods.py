@@ -187,3 +187,15 @@ def test_only_a_suspended_job_of_kueue_is_told_of_kueue(world, labels, until):
 
     assert f"it is suspended until {until}" in said
     assert ("Kueue" in said) == bool(labels)
+
+
+def test_a_generated_podgroup_that_comes_after_its_pod_gets_the_reason(world):
+    job, pod = everything(made("batch/v1", "Job", "a", indexed(1)))
+    pod["metadata"]["annotations"][keys.GROUP_MIN_MEMBER] = "1"
+    world.running("full", pods=2, on=["n-0", "n-1"], cpu=1)
+    world.create(job, pod)
+    name = pod["metadata"]["annotations"][keys.GROUP_NAME] = f"podgroup-{job['metadata']['uid']}"
+
+    world.create(made(keys.SCHEDULING_API, "PodGroup", name, {"minMember": 1, "minResources": {"cpu": "1"}}), pod)
+
+    assert "no CPU is free" in world.statuses()[f"default/{name}"].status.conditions[0].message

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from tests.kube.stage import pod, until
-from vcsched.kube.keys import GROUP_NAME
+from vcsched.kube.keys import GROUP_NAME, OWN_FAILURE, POD_SCHEDULED
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import Pod
 from vcsched.kube.watch import ungrouped
@@ -37,6 +37,13 @@ async def test_without_a_controller_nothing_waits() -> None:
 async def test_once_a_controller_has_grouped_a_pod_new_ones_wait_for_it() -> None:
     earlier, bound, grouped = upsert("a", "podgroup-job"), upsert("b", nodeName="n"), upsert("c", "podgroup-job")
     assert passed(earlier, upsert("c"), bound, grouped) == [earlier, bound, grouped]
+
+
+@pytest.mark.parametrize(("condition", "waits"), [(OWN_FAILURE, True), (POD_SCHEDULED, False)])
+async def test_only_the_condition_of_a_scheduler_ends_the_wait(condition, waits):
+    marked = Upsert(msgspec.convert(pod("b") | {"status": {"conditions": [{"type": condition}]}}, Pod))
+
+    assert (marked not in passed(upsert("a", "podgroup-job"), upsert("b"), marked)) == waits
 
 
 async def test_pods_go_on_when_the_controller_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,7 +15,7 @@ import logging
 import time
 from collections.abc import Callable
 
-from vcsched.kube.keys import GROUP_NAME
+from vcsched.kube.keys import GROUP_NAME, POD_SCHEDULED
 from vcsched.kube.link import Deleted, Inbound, Unreadable, Upsert
 from vcsched.kube.objects import Pod
 from vcsched.kube.workloads.references import is_generated
@@ -46,7 +46,7 @@ class UngroupedPods:
             meta = pod.metadata
             if group := meta.annotations.get(GROUP_NAME):
                 self.has_controller = self.has_controller or is_generated(group, meta)
-            elif self.has_controller and not pod.spec.node_name and not pod.status.conditions and _needs_one(pod):
+            elif self.has_controller and _is_new(pod) and _needs_one(pod):
                 self._hold(meta.uid, message)
                 return
             if meta.uid in self._held:
@@ -76,6 +76,11 @@ class UngroupedPods:
                 self._put(message)
         if self._held:
             self._timer = asyncio.get_running_loop().call_later(WAIT_S / 10, self._release)
+
+
+def _is_new(pod: Pod) -> bool:
+    """Whether no scheduler has decided on a pod. Controllers may have written other conditions."""
+    return not pod.spec.node_name and all(each.type != POD_SCHEDULED for each in pod.status.conditions)
 
 
 def _needs_one(pod: Pod) -> bool:

@@ -67,3 +67,27 @@ def test_new_views_do_not_keep_an_old_one_cached_for_ever() -> None:
         cluster.view(cluster.asked)
 
     assert cluster.view(0) == 1
+
+
+def test_a_slow_api_server_delays_only_the_answer_that_needs_it_and_is_asked_once() -> None:
+    is_asked, responds, reads = asyncio.Event(), asyncio.Event(), []
+
+    async def complete(question, answer):
+        if question == "jobs":
+            reads.append(answer)
+            is_asked.set()
+            await responds.wait()
+        return answer.upper()
+
+    async def clients():
+        shown = Shown(lambda question, _: asyncio.sleep(0, question), lambda: (0, 0.0), lambda: 0.0, complete)
+        leaves, stays = [asyncio.create_task(shown.answer("jobs", {})) for _ in range(2)]
+        async with asyncio.timeout(60):
+            await is_asked.wait()
+            other = await shown.answer("waiting", {})
+            leaves.cancel()
+            responds.set()
+            return other, await stays
+
+    assert asyncio.run(clients()) == ("WAITING", "JOBS")
+    assert reads == ["jobs"]

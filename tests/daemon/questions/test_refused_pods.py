@@ -39,9 +39,7 @@ def answers(*, used="3", scope=None, active=0, is_readable=True):
         return msgspec.json.encode(job if path.endswith("/jobs/a") else {"items": [quota]})
 
     def completed(question, answer):
-        return msgspec.to_builtins(
-            asyncio.run(with_refused_pods(lambda *_: asyncio.sleep(0, answer), read)(question, {}))
-        )
+        return msgspec.to_builtins(asyncio.run(with_refused_pods(read, question, answer)))
 
     group = explain(world.cache, world.scheduler, {"kind": "job", "key": "default/a"})
     queue = explain(world.cache, world.scheduler, {"kind": "queue", "key": "default"})

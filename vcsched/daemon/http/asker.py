@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from vcsched.daemon.http.lanes import Lane
 from vcsched.daemon.http.polled import PolledTrials
-from vcsched.daemon.http.shown import Shown
+from vcsched.daemon.http.shown import Complete, Shown, unchanged
 from vcsched.daemon.http.sight import Sights
 from vcsched.daemon.questions.answers import SHOWN, TRIED, takes_long
 from vcsched.daemon.questions.questions import ask
@@ -33,8 +33,8 @@ class Asker:
 
     def __init__(self, scheduling: SchedulingThread, read: Read | None = None) -> None:
         self._scheduling = scheduling
-        self._ask = self._ask_session if read is None else with_refused_pods(self._ask_session, read)
-        self.shown = Shown(self._ask, scheduling.news)
+        self._complete: Complete = unchanged if read is None else partial(with_refused_pods, read)
+        self.shown = Shown(self._ask_session, scheduling.news, complete=self._complete)
         self._short, self._long = Lane(), Lane()
         self._polled = PolledTrials(self._long)
         self.see = Sights(self.listable, partial(self.ask, "namespaces", {})).of
@@ -51,7 +51,9 @@ class Asker:
         if question == "plan":
             stats = await asyncio.to_thread(self._scheduling.io.stats)
             args = {**args, "has_podgroup_controller": stats.has_podgroup_controller}
-        return await (self.shown.answer if question in SHOWN else self._ask)(question, args)
+        if question in SHOWN:
+            return await self.shown.answer(question, args)
+        return await self._complete(question, await self._ask_session(question, args))
 
     async def _ask_session(self, question: str, args: Mapping[str, Any]) -> Any:
         if question not in TRIED:

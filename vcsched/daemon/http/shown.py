@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Hashable, Mapping
+from collections.abc import Awaitable, Callable, Hashable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -25,6 +25,14 @@ RARELY, FRESH_S, OLDEST_S = 5.0, 1.0, 30.0
 
 _PAGES = "pages"
 
+Complete = Callable[[str, Any], Awaitable[Any]]
+"""Adds to the answer to a question what only the API server knows."""
+
+
+async def unchanged(_question: str, answer: Any) -> Any:
+    """The `Complete` that adds nothing."""
+    return answer
+
 
 @dataclass
 class _Batch:
@@ -33,7 +41,7 @@ class _Batch:
     began: float
     changes: int
     took_s: float = 0.0
-    answers: dict[Hashable, Any] = field(default_factory=dict)
+    answers: dict[Hashable, asyncio.Task[Any]] = field(default_factory=dict)
 
     def is_fresh(self, now: float) -> bool:
         return now < self.began + min(max(FRESH_S, RARELY * self.took_s), OLDEST_S)
@@ -42,23 +50,32 @@ class _Batch:
 class Shown:
     """Answers by question and arguments: one batch for all pages, and one for each question of a command."""
 
-    def __init__(self, ask: Ask, news: News, clock: Callable[[], float] = time.monotonic) -> None:
-        self._ask, self._news, self._clock = ask, news, clock
+    def __init__(
+        self, ask: Ask, news: News, clock: Callable[[], float] = time.monotonic, complete: Complete = unchanged
+    ) -> None:
+        self._ask, self._news, self._clock, self._complete = ask, news, clock, complete
         self._one_question = asyncio.Lock()
         self._one_page = asyncio.Lock()  # taken first, so that a command waits for one page at most
         self._batches: dict[Hashable, _Batch] = {}
 
     async def answer(self, question: str, args: Mapping[str, Any]) -> Any:
-        """Return the cached answer, or else ask."""
+        """Return the cached answer, or else ask. No other question waits while an answer is completed."""
         key, is_of_page = (question, tuple(sorted(args.items()))), question in OF_PAGES
         async with self._one_page if is_of_page else nullcontext(), self._one_question:
             began = self._clock()
             self._batches = {name: each for name, each in self._batches.items() if each.is_fresh(began)}
             batch = self._batches.setdefault(_PAGES if is_of_page else key, _Batch(began, self._news()[0]))
             if key not in batch.answers:
-                batch.answers[key] = await self._ask(question, args)
+                answer = await self._ask(question, args)
                 batch.took_s += self._clock() - began
-            return batch.answers[key]
+                batch.answers[key] = asyncio.create_task(self._completed(question, answer, batch))
+        return await asyncio.shield(batch.answers[key])  # other clients may wait for it when this one leaves
+
+    async def _completed(self, question: str, answer: Any, batch: _Batch) -> Any:
+        began = self._clock()
+        answer = await self._complete(question, answer)
+        batch.took_s += self._clock() - began
+        return answer
 
     def news(self) -> tuple[int, float]:
         """Return the `News` for pages, without the changes that cached views lack. A page asks once for each change

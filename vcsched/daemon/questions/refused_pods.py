@@ -27,7 +27,7 @@ from vcsched.model.rules.quota import applies, shortfall, traits_of
 from vcsched.model.waiting.codes import NO_PODS, QUOTA
 
 if TYPE_CHECKING:
-    from vcsched.daemon.questions.failure_policy import Ask, Read
+    from vcsched.daemon.questions.failure_policy import Read
 
 MOST_JOBS = 50
 """So many Jobs are read for one list."""
@@ -36,24 +36,19 @@ _KEY = re.compile(r"(?P<namespace>[^/]+)/job:(?P<name>[^:]+):(?P<uid>[^:]+)")  #
 _ROWS = {"listing": "jobs", "waiting": "first", "jobs": "jobs"}
 
 
-def with_refused_pods(ask: Ask, read: Read) -> Ask:
-    """Wrap `ask` so that the answers to "explain", "waiting", "when", "listing" and "jobs" are completed."""
-
-    async def asking(question: str, args: Mapping[str, Any], *more: Any, **named: Any) -> Any:
-        answer = await ask(question, args, *more, **named)
-        if isinstance(answer, AboutPodGroup) and answer.trouble is not None and answer.trouble.stage == NO_PODS:
-            return await asyncio.to_thread(_Reader(read).of_group, answer)
-        if isinstance(answer, AboutQueue) and any(map(_waits_for_pods, answer.waiting.first)):
-            return await asyncio.to_thread(_Reader(read).of_queue, answer)
-        if isinstance(answer, dict):
-            if question == "when" and _has_no_pods(answer):
-                return await asyncio.to_thread(_Reader(read).of_row, answer)
-            if (field := _ROWS.get(question)) and any(map(_has_no_pods, answer[field])):
-                rows = await asyncio.to_thread(_Reader(read).of_rows, answer[field], answer.get("resource", ""))
-                return answer | {field: rows}
-        return answer
-
-    return asking
+async def with_refused_pods(read: Read, question: str, answer: Any) -> Any:
+    """Return a completed answer to "explain", "waiting", "when", "listing" or "jobs", and any other as it is."""
+    if isinstance(answer, AboutPodGroup) and answer.trouble is not None and answer.trouble.stage == NO_PODS:
+        return await asyncio.to_thread(_Reader(read).of_group, answer)
+    if isinstance(answer, AboutQueue) and any(map(_waits_for_pods, answer.waiting.first)):
+        return await asyncio.to_thread(_Reader(read).of_queue, answer)
+    if isinstance(answer, dict):
+        if question == "when" and _has_no_pods(answer):
+            return await asyncio.to_thread(_Reader(read).of_row, answer)
+        if (field := _ROWS.get(question)) and any(map(_has_no_pods, answer[field])):
+            rows = await asyncio.to_thread(_Reader(read).of_rows, answer[field], answer.get("resource", ""))
+            return answer | {field: rows}
+    return answer
 
 
 def _has_no_pods(row: Obj) -> bool:

@@ -16,7 +16,7 @@ from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.queue import deserved_of
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
-from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, unreadable
+from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, submitted_at, unreadable
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called, kind_and_name
@@ -93,7 +93,7 @@ def jobs(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -
     flaws = unreadable(cache) if waits and not queue else []
     found = [job for job in of_queue if job.namespace not in hidden and _has_text(job, text)]
     unread = [_unread(key, flaw) for key, flaw in flaws if key.partition("/")[0] not in hidden and text in key]
-    found.sort(key=lambda job: (job.created, job.key))
+    found.sort(key=lambda job: (submitted_at(cache, job), job.key))
     named = [(job, _stage(cache, scheduler, job) if waits else "") for job in found]
     stages = Counter([*(name for _, name in named if name), *(line["stage"] for line in unread)])
     others = 0 if text or stage else len(of_queue) + len(flaws) - len(found) - len(unread)

@@ -37,7 +37,7 @@ def waiting(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     flaws = unreadable(cache, namespace)
     unread = [Waiting(key, Reason("invalid", flaw)) for key, flaw in flaws if key.partition("/")[0] not in hidden]
     seen = [job for job in cache.stranded.jobs() if namespace in ("", job.namespace) and job.namespace not in hidden]
-    running = _oldest([job for job in seen if not job.is_waiting()], MOST)
+    running = _oldest(cache, [job for job in seen if not job.is_waiting()], MOST)
     stranded = [f"{called(job)}: {cache.stranded.why(cache.stranded.of(job)[0]).sentence}" for job in running]
     return AllWaiting(answer.count + len(flaws), [*unread[:MOST], *answer.first], stranded)
 
@@ -89,17 +89,17 @@ def listed(
 ) -> AllWaiting:
     """How many jobs wait, and the first of them by age that are not in `hidden` namespaces."""
     seen = [job for job in waits if job.namespace not in hidden] if hidden else waits
-    return AllWaiting(len(waits), [_line(cache, scheduler, job) for job in _oldest(seen, most)])
+    return AllWaiting(len(waits), [_line(cache, scheduler, job) for job in _oldest(cache, seen, most)])
 
 
-def _oldest(jobs: Collection[Job], most: int) -> list[Job]:
-    """The first by age and name. In a branch whatever is read is copied, so names are read only of those that may be
-    among them."""
+def _oldest(cache: SchedulerCache, jobs: Collection[Job], most: int) -> list[Job]:
+    """The first by age and name. In a branch whatever is read is copied, so owners and names are read only of the
+    jobs that the scheduler has known longest."""
     by_age = sorted(jobs, key=_CREATED)
     if len(by_age) > most:
         last = _CREATED(by_age[most - 1])
         by_age = by_age[: bisect_right(by_age, last, key=_CREATED)]
-    return sorted(by_age, key=lambda job: (job.created, job.key))[:most]
+    return sorted(by_age, key=lambda job: (submitted_at(cache, job), job.key))[:most]
 
 
 def _line(cache: SchedulerCache, scheduler: Scheduler, job: Job) -> Waiting:
@@ -132,10 +132,15 @@ def reason(found: Diagnosis) -> Reason | None:
 
 
 def job_age(cache: SchedulerCache, job: Job) -> int | None:
-    """Return the age of a job in seconds. A batch/v1 Job can be much older than its first pod and its PodGroup."""
+    """Return the age of a job in seconds."""
+    return age(cache, submitted_at(cache, job))
+
+
+def submitted_at(cache: SchedulerCache, job: Job) -> float:
+    """Return the unix time of a job's creation. A batch/v1 Job can be much older than its pods and its PodGroup."""
     owner = owner_of(cache, job)
     stamp = owner.metadata.creation_timestamp if owner is not None and owner.source == kinds.JOB.name else None
-    return age(cache, job.created if stamp is None else min(job.created, stamp.timestamp()))
+    return job.created if stamp is None else min(job.created, stamp.timestamp())
 
 
 def age(cache: SchedulerCache, created: float) -> int | None:

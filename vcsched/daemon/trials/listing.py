@@ -16,7 +16,7 @@ from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import JobList, ListedJob, Reason
 from vcsched.daemon.questions.states import ENDED, PENDING, RUNNING, SUSPENDED, progress_of, state_of, trouble_of
-from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, unreadable
+from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, submitted_at, unreadable
 from vcsched.daemon.trials.ahead import in_line
 from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import ENOUGH
@@ -64,7 +64,9 @@ def listing(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]
     life = Life(cache, scheduler)
     pending = {job for job in jobs if state_of(cache, job) == PENDING}
     positions = _positions(life, {job.queue_name for job in pending}) if pending else {}
-    jobs.sort(key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), job.created, job.key))
+    jobs.sort(
+        key=lambda job: (job not in pending, job.queue_name, positions.get(job, 0), submitted_at(cache, job), job.key)
+    )
     main = resources_shown(cache.cluster_state)[0]
     rows = {job: _row(cache, scheduler, job, main, positions.get(job)) for job in jobs[:MOST]}
     if args.get("start"):

@@ -90,7 +90,7 @@ class _BranchByCpuTime(Branch):
 def _starts(play: Play, gangs: list[Job]) -> tuple[list[float], float]:
     """In a branch: return the CPU time after which the simulation has started each gang, and its unshared memory."""
     started: dict[Job, float] = {}
-    for _ in Future(Life(play.cache, play.scheduler), 1.0, {}).sessions():
+    for _ in Future(Life(play.cache, play.scheduler), 1.0, {}, merges_tasks=True).sessions():
         if (cpu_s := time.process_time()) > COURSE_S or len(started) == len(gangs):
             break
         started |= {job: cpu_s for job in gangs if job.has_started() and job not in started}

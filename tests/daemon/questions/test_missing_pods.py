@@ -145,15 +145,28 @@ def test_a_job_behind_an_admitted_job_without_pods_is_expected_when_that_hold_en
     assert starts == {"a": None, "next": 301}
 
 
+def test_a_job_behind_two_admitted_jobs_without_pods_is_expected_when_the_first_hold_ends(world):
+    for name in "ab":
+        world.create(made(keys.SCHEDULING_API, "PodGroup", name, {"minMember": 1, "minResources": {"cpu": "1"}}))
+        world.now += 100
+    world.gang("next", cpu=1)
+    world.session()
+
+    assert ask(world, when, key="default/next")["seconds"] == 101
+
+
 def test_the_age_of_a_job_does_not_start_again_with_its_first_pod(world):
     job, *pods = everything(made("batch/v1", "Job", "a", indexed(2)))
     job["metadata"]["creationTimestamp"] = stamp_of(world.now - 600)
     for pod in pods:
         pod["metadata"]["creationTimestamp"] = stamp_of(world.now)
 
+    world.running("younger", on="n-0", cpu=0)
+    world.get("PodGroup", "younger")["metadata"]["creationTimestamp"] = stamp_of(world.now - 60)
+
     world.create(job, *pods)
 
-    assert [row["ageSeconds"] for row in ask(world, listing)["jobs"]] == [600]
+    assert [row["ageSeconds"] for row in ask(world, listing)["jobs"]] == [600, 60]
 
 
 def test_ranks_are_not_advised_to_start_without_each_other(world):

@@ -16,7 +16,7 @@ from tests.workloads.operators import everything, indexed, made, template
 from vcsched.cli import jobs
 from vcsched.cli.when import _lines
 from vcsched.daemon.questions.deadlines import deadlines
-from vcsched.daemon.trials.branch import Branch
+from vcsched.daemon.trials.branch import Branch, TookTooLongError
 from vcsched.daemon.trials.estimates import Estimates
 from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.listing import listing
@@ -272,12 +272,7 @@ def test_the_list_marks_only_the_start_that_is_guessed(world: SessionWorld, earl
     assert " in ~" in lines["podgroup/for-cpu"]
 
 
-@pytest.mark.parametrize(
-    ("at_once", "pods", "succeeded", "seconds"), [(2, 2, 0, 1800), (2, 2, 2, 1200), (2, 1, 0, 600), (1, 2, 0, 600)]
-)
-def test_the_later_tasks_of_an_array_go_before_a_job_that_needs_more_than_one_of_them_frees(
-    at_once, pods, succeeded, seconds
-):
+def behind_an_array(at_once, pods, succeeded):
     world, pod = WorkloadWorld(), template()
     world.nodes(2, cpu=1)
     pod["spec"]["activeDeadlineSeconds"] = 600
@@ -287,5 +282,37 @@ def test_the_later_tasks_of_an_array_go_before_a_job_that_needs_more_than_one_of
     world.create(*everything(array))
     world.gang("later", pods=pods, cpu=1, min_resources=None)
     world.session()
+    return world
 
-    assert ask(world, "later")["seconds"] == pytest.approx(seconds, rel=0.1)
+
+@pytest.mark.parametrize("many_pods", [1000, 1], ids=["small cluster", "large cluster"])
+@pytest.mark.parametrize(
+    ("at_once", "pods", "succeeded", "seconds"), [(2, 2, 0, 1800), (2, 2, 2, 1200), (2, 1, 0, 600), (1, 2, 0, 600)]
+)
+def test_the_later_tasks_of_an_array_go_before_a_job_that_needs_more_than_one_of_them_frees(
+    monkeypatch, many_pods, at_once, pods, succeeded, seconds
+):
+    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", many_pods)
+
+    answer = ask(behind_an_array(at_once, pods, succeeded), "later")
+
+    assert [answer["seconds"], *answer["between"]] == pytest.approx([seconds] * 3, rel=0.1)
+
+
+def test_the_range_is_open_if_there_is_no_time_to_end_the_tasks_of_an_array_one_by_one(monkeypatch):
+    class OnlyOnce(Branch):
+        has_run = False
+
+        def answer(self, *args):
+            found = super().answer(*args)
+            if OnlyOnce.has_run:
+                raise TookTooLongError
+            OnlyOnce.has_run = True
+            return found
+
+    monkeypatch.setattr("vcsched.daemon.trials.when.MANY_PODS", 1)
+    monkeypatch.setattr("vcsched.daemon.trials.when.Branch", OnlyOnce)
+
+    answer = ask(behind_an_array(2, 2, 0), "later") | {"reliable": True}
+
+    assert next(_lines(answer, False)).endswith("between 10m and an unknown time")

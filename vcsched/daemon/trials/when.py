@@ -10,7 +10,7 @@ from __future__ import annotations
 import heapq
 import math
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -63,7 +63,7 @@ GRAIN = 0.05
 """With fewer than `MANY_PODS`, those that end within this part of the time that has passed end together."""
 ON_NODES = frozenset((ALLOCATED, BINDING, BOUND, RUNNING, RELEASING))
 _UNKNOWN: dict[str, Any] = {"seconds": None, "why": None, "ended": 0, "known": 0, "ahead": 0, "domain": ""}
-_UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False}
+_UNKNOWN |= {"assumes": False, "states": False, "stopped_at": None, "timer": False, "too_early": False}
 
 
 def when(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) -> Estimate | None:
@@ -89,7 +89,14 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 
     def simulated(pace: float, horizon_s: float = math.inf) -> dict[str, Any]:
-        course, reached = Branch(partial(_course, life, job.key, pace, args.get("deadlines", {}), horizon_s)), [0]
+        future = partial(Future, life, pace, args.get("deadlines", {}))
+        quick = course_of(partial(future, merges_tasks=True), horizon_s)
+        if quick["too_early"] and (exact := course_of(future, horizon_s))["stopped_at"] is None:
+            return exact
+        return quick
+
+    def course_of(future: Callable[[], Future], horizon_s: float) -> dict[str, Any]:
+        course, reached = Branch(lambda: _course(life, job.key, future(), horizon_s)), [0]
         try:
             return dict(course.answer(min(COURSE_S, until - time.monotonic()), reached.append))
         except TookTooLongError:
@@ -100,10 +107,10 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         certain = simulated(NEVER, _step_after(expected["seconds"]))
         if is_same_start(certain["seconds"], expected["seconds"]):
             expected = certain
-    times = [expected["seconds"]]
+    times = [expected["seconds"], _latest(expected)]
     if expected["assumes"] and expected["states"]:
         earliest, latest = simulated(PACES[0]), simulated(PACES[2])
-        times += [earliest["seconds" if earliest["stopped_at"] is None else "stopped_at"], latest["seconds"]]
+        times += [earliest["seconds" if earliest["stopped_at"] is None else "stopped_at"], _latest(latest)]
     elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
         times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
     found = [seconds for seconds in times if seconds is not None]
@@ -121,6 +128,12 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     )
 
 
+def _latest(course: Mapping[str, Any]) -> int | None:
+    """Return the start in a course as the upper end of a range; None if the job may start later."""
+    seconds: int | None = None if course["too_early"] else course["seconds"]
+    return seconds
+
+
 def is_same_start(certain_s: float | None, expected_s: float) -> bool:
     """Return whether a start at the pace `NEVER` is the expected one, within the steps of the simulated clock."""
     return certain_s is not None and math.isclose(certain_s, expected_s, rel_tol=STEP, abs_tol=STEP_S)
@@ -130,11 +143,10 @@ def _step_after(passed_s: float) -> float:
     return passed_s + max(STEP_S, STEP * passed_s)
 
 
-def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], horizon_s: float) -> dict[str, Any]:
+def _course(life: Life, key: str, future: Future, horizon_s: float) -> dict[str, Any]:
     """Let pods end and sessions run until the job has started, and report how far the clock has got."""
     job = life.cache.cluster_state.jobs[key]
     before = [each for each in (job.queue.jobs.values() if job.queue is not None else ()) if not each.has_started()]
-    future = Future(life, pace, deadlines)
     why = None
     for passed in future.sessions():
         if job in future.expired:
@@ -142,7 +154,7 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], h
         elif job.has_started():
             ahead = max(0, sum(each.has_started() and each not in future.expired for each in before) - 1)
             found = {"seconds": round(passed), "ahead": ahead, "domain": domain_of(life.scheduler, job)}
-            return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer}
+            return _UNKNOWN | future.basis() | found | {"timer": future.is_at_timer, "too_early": future.has_merged}
         if why is not None or passed > horizon_s:
             break
         report(round(passed))
@@ -152,17 +164,29 @@ def _course(life: Life, key: str, pace: float, deadlines: Mapping[str, float], h
 class Future:
     """One simulation. `ended` counts the pods that have ended, and `known` those of them whose end was not assumed.
     `has_guessed` says that one of them ended at an assumed or a learned time. `expired` has the jobs that reached their
-    deadline while they waited."""
+    deadline while they waited.
 
-    def __init__(self, life: Life, pace: float, deadlines: Mapping[str, float], *, uses_learned: bool = True) -> None:
+    The tasks of arrays end one at a time, so that a gang does not find all their nodes free. With `merges_tasks` and
+    `MANY_PODS` they share sessions like other pods, and `has_merged` says that several ended in the current step."""
+
+    def __init__(
+        self,
+        life: Life,
+        pace: float,
+        deadlines: Mapping[str, float],
+        *,
+        uses_learned: bool = True,
+        merges_tasks: bool = False,
+    ) -> None:
         cache = life.cache
         self.ended = self.known = 0
-        self.has_guessed = self.is_at_timer = False
+        self.has_guessed = self.is_at_timer = self.has_merged = False
         self.expired: set[Job] = set()
         self._life, self._pace, self._deadlines, self._uses_learned = life, pace, deadlines, uses_learned
         self._began, steady = cache.clock(), cache.steady()
         self._passed = 0.0
         self._is_large = sum(task.status in ON_NODES for task in cache.cluster_state.tasks.values()) >= MANY_PODS
+        self._merges_tasks = merges_tasks and self._is_large
         self._assumes = self._states = False  # whether some pod has an assumed end, and some a stated one
         self._arrays = Arrays(cache)
         self._run_times = RunTimes.of(cache.cluster_state, self._began)
@@ -170,7 +194,7 @@ class Future:
         self._learned: set[str] = set()  # uids of the pods that end when equal ones regularly did
         self._stalled: dict[str, list[Task]] = {}  # by job: pods that do not end while their gang is incomplete
         ends = [hold.until for hold in cache.withheld.table().holds if not hold.rows and hold.until < math.inf]
-        self._holds_end_s = max(ends, default=0.0) - self._began  # of the admitted jobs that lack pods now
+        self._hold_ends_s = sorted(end - self._began for end in ends)  # of the admitted jobs that lack pods now
         cache.clock, cache.steady = lambda: self._began + self._passed, lambda: steady + self._passed
 
     def basis(self) -> dict[str, Any]:
@@ -203,28 +227,28 @@ class Future:
                 self._passed = later
             else:
                 next_tasks = self._end_pods()
-            self.is_at_timer = self._passed == timer
+            self.is_at_timer, self.has_merged = self._passed == timer, len(next_tasks) > 1
             yield from self._decide()
             if next_tasks:  # the Job controller takes a second, in which a session sees what has become free
                 life.happen(upserts(next_tasks))
                 yield from self._decide()
 
     def _next_timer(self) -> float:
-        """Return the seconds passed when a node next reopens or a gang that lacks pods is due; infinity if never."""
+        """Return the seconds passed when a node next reopens, a broken gang is due or a hold ends; else infinity."""
         cache = self._life.cache
         reopens_s = cache.cluster_state.health.reopens_in_s(cache.clock(), cache.steady())
-        held_s = self._holds_end_s - self._passed  # the hold ends with one session, and the next one admits
-        return self._passed + max(1.0, min(reopens_s, recovers_in_s(cache), held_s if held_s > -1 else math.inf))
+        # A hold ends with one session, and the next one admits.
+        held_s = next((end - self._passed for end in self._hold_ends_s if end - self._passed > -1), math.inf)
+        return self._passed + max(1.0, min(reopens_s, recovers_in_s(cache), held_s))
 
     def _end_pods(self) -> list[Pod]:
-        """End the next pods, and return the tasks of arrays that follow them. With fewer than `MANY_PODS`, such tasks
-        end one at a time, so that a gang does not find all their nodes free."""
+        """End the next pods, and return the tasks of arrays that follow them."""
         ended, next_tasks = [], []
         for pod in self._next_to_end():
             ended.append(pod)
             if (following := self._arrays.next_task(pod)) is not None:
                 next_tasks.append(following)
-                if not self._is_large:
+                if not self._merges_tasks:
                     break
         self._life.happen(upserts(ended))
         return next_tasks

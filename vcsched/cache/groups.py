@@ -78,7 +78,7 @@ class Groups:
         meta, spec = obj.metadata, obj.spec
         first = job.obj is None
         policies_changed = first or spec.sub_group_policy != job.policies or spec.network_topology != job.topology
-        if job.bare:
+        if first:
             job.verdict = None  # only its pods have been told why it waits
         job.obj = obj
         job.bare = False

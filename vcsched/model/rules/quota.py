@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -120,26 +120,32 @@ def applies(quota: ResourceQuota, traits: Traits) -> bool:
 
 def shortfall(quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]) -> str:
     """Say which quota has too little left for the API server to create these pods; "" if none."""
-    pods = [(traits_of(spec), pod_usage(spec)) for spec in specs]
-    for name, quota in quotas.items():
-        used, usages = read(quota.status.used), [usage for traits, usage in pods if applies(quota, traits)]
-        for entry, hard in read(quota.status.hard).items():
-            asked = sum([usage.get(charged_as(entry), NONE) for usage in usages], NONE)
-            if asked > hard:
-                return _allows_only(name, quota, entry)
-            if asked and used.get(entry, NONE) + asked > hard:
-                return f"ResourceQuota {name} has too little {entry} left"
+    for name, entry, asked, hard in _charges(quotas, specs):
+        if asked > hard:
+            return _allows_only(name, quotas[name], entry)
+        if read(quotas[name].status.used).get(entry, NONE) + asked > hard:
+            return f"ResourceQuota {name} has too little {entry} left"
     return ""
 
 
 def too_small(quotas: Mapping[str, ResourceQuota], spec: PodSpec, count: int) -> str:
     """Say which quota refuses so many equal pods even while it is unused; "" if none."""
-    traits, usage = traits_of(spec), pod_usage(spec)
-    for name, quota in quotas.items():
-        for entry, hard in read(quota.status.hard).items():
-            if count * usage.get(charged_as(entry), NONE) > hard and applies(quota, traits):
-                return _allows_only(name, quota, entry)
+    for name, entry, asked, hard in _charges(quotas, [spec]):
+        if count * asked > hard:
+            return _allows_only(name, quotas[name], entry)
     return ""
+
+
+def _charges(
+    quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]
+) -> Iterator[tuple[str, str, Fraction, Fraction]]:
+    """Yield the quota's name, the entry, the charge and the limit, for each entry that these pods are charged to."""
+    pods = [(traits_of(spec), pod_usage(spec)) for spec in specs]
+    for name, quota in quotas.items():
+        usages = [usage for traits, usage in pods if applies(quota, traits)]
+        for entry, hard in read(quota.status.hard).items():
+            if asked := sum([usage.get(charged_as(entry), NONE) for usage in usages], NONE):
+                yield name, entry, asked, hard
 
 
 def _allows_only(name: str, quota: ResourceQuota, entry: str) -> str:

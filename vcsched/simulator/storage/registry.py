@@ -15,7 +15,7 @@ from typing import Any
 
 import msgspec
 
-from vcsched.kube.keys import DISRUPTION_TARGET
+from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API
 from vcsched.simulator.storage import admission
 from vcsched.simulator.storage.binding import bound
 from vcsched.simulator.storage.errors import ApiError, not_found
@@ -243,7 +243,7 @@ class Registry:
         options = dict(eviction.get("deleteOptions") or {})
         check_delete(PODS, pod["metadata"], options.pop("preconditions", None) or {})  # the mark changes the version
         mark = admission.condition(
-            DISRUPTION_TARGET, "True", self.now(), reason="EvictionByEvictionAPI", message="Eviction API: evicting"
+            DISRUPTION_TARGET, "True", self.now(), reason=REASON_EVICTION_API, message="Eviction API: evicting"
         )
         status = {**pod["status"], "conditions": admission.set_condition(pod["status"].get("conditions") or [], mark)}
         self.update(PODS, namespace, name, lambda old: {**old, "status": status}, subresource="status")

@@ -32,16 +32,18 @@ def test_completed_jobs_of_other_queues_do_not_delay_a_reclaim(user):
     wait_for_the_reclaim()
 
 
-def test_a_job_that_was_not_admitted_reclaims_once_a_drained_node_is_back(user):
+@pytest.mark.parametrize("gpus", ["4", "0"], ids=["uncordon", "driver upgrade"])
+def test_a_job_that_was_not_admitted_reclaims_once_a_drained_node_is_back(user, gpus):
+    """While the drained node offers its GPUs, the job may also be admitted and wait."""
     borrow_all_gpus(user)
 
-    with drained(running("borrower")[0]["spec"]["nodeName"]):
+    with drained(running("borrower")[0]["spec"]["nodeName"], gpus):
         kubectl("rollout", "restart", "deployment/vcsched-scheduler", namespace=SYSTEM)
         rolled_out("vcsched-scheduler", "vcsched-controllers")
         leader()
         wait(lambda: get("pods", "-l", "job-name=borrower", "--field-selector=status.phase=Pending"))
         submit(user, "-q nlp --name owner --gpus 4")
-        wait(lambda: is_refused_admission("nlp"))
+        wait(lambda: is_told_to_wait("nlp", {"Pending"} if gpus == "0" else {"Pending", "Inqueue"}))
 
     wait_for_the_reclaim()
 
@@ -57,21 +59,21 @@ def borrow_all_gpus(user):
 
 
 @contextmanager
-def drained(node):
-    """Drain a node and take its GPUs away, as a driver upgrade does. With them, a job may be admitted and wait."""
+def drained(node, gpus):
+    """Drain a node, which offers so many GPUs meanwhile."""
     try:
         kubectl("drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=240s")
-        offer_gpus(node, "0")
+        offer_gpus(node, gpus)
         yield
     finally:
         kubectl("uncordon", node)
         offer_gpus(node, "4")
 
 
-def is_refused_admission(queue):
+def is_told_to_wait(queue, phases):
     groups = [each for each in get("podgroups.scheduling.volcano.sh") if each["spec"]["queue"] == queue]
     statuses = [each.get("status", {}) for each in groups]
-    return any(status.get("phase") == "Pending" and status.get("conditions") for status in statuses)
+    return any(status.get("phase") in phases and status.get("conditions") for status in statuses)
 
 
 def wait_for_the_reclaim():

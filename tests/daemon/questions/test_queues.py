@@ -82,3 +82,14 @@ def test_gpus_are_shown_although_a_shared_device_is_more_numerous() -> None:
     world.session()
 
     assert msgspec.to_builtins(queues(world.cache, world.scheduler, {}))["resource"] == "nvidia.com/gpu"
+
+
+def test_a_share_that_is_used_up_to_a_rounding_error_has_no_remark(world: SessionWorld, monkeypatch) -> None:
+    world.nodes(1, cpu=4)
+    world.running("all", on="n-0", cpu=4)
+    world.session()
+    monkeypatch.setattr("vcsched.daemon.questions.queues.deserved_of", lambda *_: 4000.0000001)
+
+    table = list(lines(msgspec.to_builtins(queues(world.cache, world.scheduler, {}))))
+
+    assert table[-1].split() == ["default", "1", "0", "4", "4", "-", "-"]

@@ -443,6 +443,9 @@ def test_submit_warns_of_a_closed_queue_and_of_a_label_that_no_node_has(stage, h
         ("jobs -q reserch", 1, "there is no queue reserch"),
         ("nodes --by rakc", 0, "has a value for the label rakc"),
         ("explain job/paused", 1, "it may be suspended"),
+        ("when sparkapplication/unsubmitted", 1, "have ended or failed to start"),
+        ("explain pipelinerun/build", 1, "name one of its jobs"),
+        ("when pipelinerun/build", 1, "name one of its jobs"),
     ],
 )
 def test_a_likely_mistake_is_named(stage, line, status, said):

@@ -13,6 +13,7 @@ from vcsched.cli.options import CLUSTER, NAMESPACE, checked_name, default_namesp
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import Found, find_one, served_kinds
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads.kinds import CREATORS
 
 
 @click.command(epilog="Example: vcsched logs -f job/train --rank 0")
@@ -30,7 +31,7 @@ def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | Non
     kind, _, name = "/".join(words).rpartition("/")
     if "/" in kind:
         raise click.UsageError("give one name, such as job/train, and its namespace with -n")
-    if (kind := kind_of(kind) or kind.lower()) in ("cronjob", "rayservice", "pipelinerun", "queue", "node"):
+    if (kind := kind_of(kind) or kind.lower()) in (*CREATORS, "queue", "node"):
         raise click.UsageError(f"a {kind} has no pods of its own; name one of its jobs")
     namespace = checked_name(namespace or default_namespace(), "namespace")
     with connected() as cluster:

@@ -23,6 +23,7 @@ from vcsched.formats import ANSWER
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.printable import printable
 from vcsched.kube.selector_text import parse_selector
+from vcsched.kube.workloads.kinds import CREATORS
 from vcsched.model.rules.selectors import problem
 
 Ask = Callable[[str, Mapping[str, Any]], Awaitable[Any]]
@@ -93,13 +94,10 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         if namespace is None:
             raise Refused(_EXPLAIN, 400)
         sight = await sight_of(asked, namespace, see)
-        hint = ", or another scheduler places it: see its spec.schedulerName" if kind == "pod" else ""
-        if kind == "job":
-            hint = ", or it has no pods of this scheduler: it may be suspended, or have another spec.schedulerName"
         if kind == "waiting":
             return await told(ask, kind, {"key": key, "hidden": sight.hidden})
         args = {"kind": kind, "key": key, "owner": asked.query.get("owner", ""), "hidden": sight.hidden}
-        answer = await told(ask, "explain", args, f"there is no {kind} {key}{hint}")
+        answer = await told(ask, "explain", args, f"there is no {kind} {key}{_hint(kind, asked)}")
         if isinstance(answer, AboutPodGroup):
             answer = await _tried_out(ask, answer, sight, asked)
         elif isinstance(answer, AboutPod) and answer.group is not None:
@@ -135,7 +133,7 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
             with suppress(Refused):
                 group = await told(ask, "explain", {"kind": "job", "key": key, "owner": owner})
                 key = group.pod_group if group is not None else key
-        answer = await told(ask, "when", {"key": key}, f"there is no podgroup or job {key}")
+        answer = await told(ask, "when", {"key": key}, f"there is no podgroup or job {key}{_hint('job', asked)}")
         await told(ask, "estimated", answer)
         return answer
 
@@ -160,6 +158,20 @@ def question_routes(ask: Ask, see: See) -> Mapping[str, Route]:
         return {"formatVersion": ANSWER, "file": await told(ask, "record", {"seconds": seconds})}
 
     return {f"/{work.__name__}": in_json(work) for work in (explain, helps, plan, queues, when, jobs, nodes, record)}
+
+
+def _hint(kind: str, asked: Asked) -> str:
+    """Return the end of the error for a pod or job that is unknown here, but may exist."""
+    if kind == "pod":
+        return ", or another scheduler places it: see its spec.schedulerName"
+    if kind != "job":
+        return ""
+    if (owner := asked.query.get("owner")) in CREATORS:
+        return f"; a {owner} has no pods of its own: name one of its jobs, which `vcsched jobs` lists"
+    return (
+        ", or it has no pods of this scheduler: it may be suspended, have ended or failed to start, "
+        "or have another spec.schedulerName"
+    )
 
 
 def _selector(asked: Asked) -> str:

@@ -103,6 +103,8 @@ STEPS = (
 """Kinds of which each pod is a job of its own."""
 WRAPPERS = ("rayjob", "rayservice", "trainjob")
 """Names of the kinds that stand for the RayCluster or JobSet that they create."""
+CREATORS = ("cronjob", "rayservice", "pipelinerun")
+"""Names of the kinds that have no pods of their own, and create any number of jobs."""
 
 SOURCES: tuple[Source, ...] = (
     POD_GROUP,

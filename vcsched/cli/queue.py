@@ -12,11 +12,12 @@ from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import CLUSTER, checked_name, together
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import COMMAND, send_command
-from vcsched.kube.keys import DEVICE_CLASS_PREFIX
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX, PROTECTION_LIMIT
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
 from vcsched.model.amounts.quantity import QuantityError, exact
+from vcsched.model.gotext import parse_duration
 
 QUEUE = KINDS[Queue]
 WAIT_S = 15.0
@@ -41,6 +42,17 @@ def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str
     raise click.BadParameter(f"{text!r} is not {_AMOUNTS}, such as cpu=64,memory=1Ti")
 
 
+def _limit(ctx: click.Context, _: click.Parameter, text: str | None) -> Obj:
+    """Return the metadata that sets a protection limit. For `set`, `none` removes it."""
+    if text is None:
+        return {}
+    if text == "none":
+        return {"annotations": {PROTECTION_LIMIT: None}} if ctx.command.name == "set" else {}
+    if (seconds := parse_duration(text)) is None or seconds < 0:
+        raise click.BadParameter(f"{text!r} is not a duration such as 30m or 24h, or none")
+    return {"annotations": {PROTECTION_LIMIT: text}}
+
+
 @click.group()
 def queue() -> None:
     """Create, change, open, close and delete queues. `vcsched queues` lists them."""
@@ -62,6 +74,13 @@ _FIELDS = together(
     click.option(
         "--reclaimable/--no-reclaimable", default=None, help="Whether other queues may reclaim what it borrowed."
     ),
+    click.option(
+        "--protection-limit",
+        "metadata",
+        callback=_limit,
+        metavar="DURATION|none",
+        help="Longest minimum run time; other protections from reclaim then hold only within the queue's own share.",
+    ),
     click.option("--dry-run", is_flag=True, help="Have the API server check it, and change nothing."),
     click.option(
         "--force", is_flag=True, help="Accept what has no effect yet, such as a resource that no node offers."
@@ -72,10 +91,10 @@ _FIELDS = together(
 
 @queue.command(epilog="Example: vcsched queue create research --weight 2 --capability nvidia.com/gpu=64")
 @_FIELDS
-def create(name: str, dry_run: bool, output: str, **fields: Any) -> None:
+def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
     """Create a queue. A setting that the scheduler would ignore is refused."""
     spec = {"weight": 1, "reclaimable": True} | _spec(**fields)
-    body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name}, "spec": spec}
+    body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
@@ -83,13 +102,14 @@ def create(name: str, dry_run: bool, output: str, **fields: Any) -> None:
 
 @queue.command("set", epilog="Example: vcsched queue set research --capability nvidia.com/gpu=96,cpu-")
 @_FIELDS
-def set_queue(name: str, dry_run: bool, output: str, **fields: Any) -> None:
+def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
     """Change a queue. Fields and resources that are not named stay; RESOURCE- removes one."""
-    if not (spec := _spec(**fields)):
+    if not (spec := _spec(**fields)) and not metadata:
         raise click.UsageError("give what is to change, such as --weight 2")
     with connected() as cluster:
         _existing(cluster, name)
-        made = cluster.request("PATCH", QUEUE.path(name=name), {"spec": spec}, {"dryRun": "All"} if dry_run else {})
+        patch = {"metadata": metadata, "spec": spec}
+        made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
 

@@ -35,7 +35,7 @@ class BestCase:
         self._free: FloatArray = ssn.node_table.future[:, : ssn.node_table.n].copy()
         self._victims: dict[int, list[Task]] = {}  # by node row
         for task in [task for job in losers for task in job.tasks.values()]:
-            if task.node is not None and task.status in EVICTABLE and task.preemptable:
+            if task.node is not None and task.status in EVICTABLE and (task.preemptable or task.is_exposed):
                 self._victims.setdefault(task.node.row, []).append(task)
                 for column, amount in task.request.items:
                     self._free[column, task.node.row] += amount

@@ -100,7 +100,7 @@ class OverShare(VictimIndex):
         current = self._current
         for task in node.tasks.values():
             job = task.job
-            if task.status != RUNNING or not task.preemptable or job is None or job.queue is None:
+            if task.status != RUNNING or not (task.preemptable or task.is_exposed) or job is None or job.queue is None:
                 continue
             known = current.get(job.queue)
             kind, highest = (known and known.get(task.request)) or self._verdict(job.queue, task.request)

@@ -23,6 +23,7 @@ from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
 from vcsched.model.job import Deferral, Job
 from vcsched.model.job_names import called
+from vcsched.model.protection import SYSTEM_CLASSES, SYSTEM_NAMESPACE
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.words import time_text
@@ -41,13 +42,10 @@ if TYPE_CHECKING:
 TaskTest = Callable[["Task"], bool]
 Unit = list["Task"]  # pods that are evicted together: one pod, or a gang that cannot spare its first member
 
-_CRITICAL = frozenset({"system-cluster-critical", "system-node-critical"})
-_SYSTEM_NAMESPACE = "kube-system"
-
 
 def is_critical(task: Task) -> bool:
     """Return whether the cluster itself may need this pod."""
-    return task.namespace == _SYSTEM_NAMESPACE or task.pod.spec.priority_class_name in _CRITICAL
+    return task.namespace == SYSTEM_NAMESPACE or task.pod.spec.priority_class_name in SYSTEM_CLASSES
 
 
 def is_refused(ssn: Session, task: Task) -> bool:
@@ -217,10 +215,11 @@ class PreemptionContext:
 
     def may_look_at(self, task: Task) -> bool:
         """Return whether the action considers this pod as a victim, and the API server would evict it."""
-        if self.ssn.eviction_policy.protects and is_critical(task):
-            return False
-        if self._is_for_gangs and task.job is not None and not podflags.is_gang_victim(task.job.obj):
-            return False
+        if not (self.between_queues and task.is_exposed):
+            if self.ssn.eviction_policy.protects and is_critical(task):
+                return False
+            if self._is_for_gangs and task.job is not None and not podflags.is_gang_victim(task.job.obj):
+                return False
         if self._excluded and task.job is not None and (task.job.queue, task.request) in self._excluded:
             return False
         return self.wanted(task) and not is_refused(self.ssn, task) and not is_too_young(self.ssn, task, self.ask.job)

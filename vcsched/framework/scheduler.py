@@ -21,6 +21,7 @@ from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
 from vcsched.framework.health_rules import HealthRules
 from vcsched.framework.plugin import Plugin
+from vcsched.framework.protected_share import ProtectedShare
 from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
 from vcsched.framework.queues.statuses import QueueStatuses
@@ -88,6 +89,7 @@ class Scheduler:
         self.blocked_jobs = BlockedJobs(cache.cluster_state)
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
+        self._protected_share = ProtectedShare(Arguments())
         self._health_reporter = HealthReporter(cache)
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
@@ -186,10 +188,16 @@ class Scheduler:
         """Return a new session with its plugins opened."""
         health = self.cache.cluster_state.health
         self._health_reporter.refresh(self.metrics)
+        plugins: list[tuple[Opening, Plugin]] = [self._health_rules] if health.is_active else []
+        plugins += self.plugins
+        if self._protected_share.is_needed(self.cache.cluster_state):
+            plugins.append(
+                (Opening(ProtectedShare.name, len(self.configuration.tiers), _always), self._protected_share)
+            )
         ssn = Session(
             self.cache,
             self.configuration,
-            [self._health_rules, *self.plugins] if health.is_active else self.plugins,
+            plugins,
             self.search,
             self.metrics,
             self.rng,

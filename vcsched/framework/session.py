@@ -150,6 +150,8 @@ class Session(SessionAliases):
         self.is_at_share: Callable[[Queue], bool] | None = None  # whether its jobs wait for those of other queues
         self.shares: Callable[[], FloatArray] | None = None  # by column and queue row
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
+        self.has_budget: Callable[[Task], bool] | None = None  # whether a disruption budget limits a pod's eviction
+        self.cools_down: Callable[[Task], bool] | None = None  # whether a cooldown time forbids it now
         self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
         self.after_actions: Callable[[Session], None] | None = None  # called before their holds are undone
         self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens

@@ -12,7 +12,14 @@ from functools import lru_cache
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.kube.keys import KEEP_BROKEN_GANG, LAST_CHECKPOINT, MIN_RUNTIME, PODS, SAFE_TO_FORCE_DELETE
+from vcsched.kube.keys import (
+    KEEP_BROKEN_GANG,
+    LAST_CHECKPOINT,
+    MIN_RUNTIME,
+    PODS,
+    PROTECTION_LIMIT,
+    SAFE_TO_FORCE_DELETE,
+)
 from vcsched.model.amounts.resources import CPU
 from vcsched.model.gotext import parse_bool, parse_duration
 
@@ -21,7 +28,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
 
 MINUTE_S: Final = 60.0
-TERMS: Final = frozenset({MIN_RUNTIME, LAST_CHECKPOINT, KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE})
+TERMS: Final = frozenset({MIN_RUNTIME, PROTECTION_LIMIT, LAST_CHECKPOINT, KEEP_BROKEN_GANG, SAFE_TO_FORCE_DELETE})
 """The annotations that say when a pod may be ended."""
 _SKEW_S: Final = 300.0  # how far the clock of a pod may be ahead
 
@@ -81,7 +88,25 @@ def hours_text(gpu_hours: float, cpu_hours: float) -> str:
     return f"{hours:,.{1 if hours >= 1 else 2}f} {unit}-hours" if hours >= 0.005 else ""
 
 
+def protection_limit_s(queue: Queue | None, queues: Mapping[str, Queue]) -> float:
+    """Return the shortest protection limit of a queue and its ancestors; infinity if they have none."""
+    limit = inf
+    for _ in range(len(queues)):  # parents may form a cycle
+        if queue is None:
+            break
+        if (stated := _stated_s(queue.obj.metadata.annotations, PROTECTION_LIMIT)) is not None:
+            limit = min(limit, stated)
+        queue = queues.get(queue.obj.spec.parent)
+    return limit
+
+
 def min_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
+    """Return the minimum run time of a pod, within the protection limit of its queue."""
+    asked = _asked_runtime_s(task, queues)
+    return min(asked, protection_limit_s(task.job.queue, queues)) if asked and task.job is not None else asked
+
+
+def _asked_runtime_s(task: Task, queues: Mapping[str, Queue]) -> float:
     """Return the longest of the minimum run times that a pod, its PodGroup and its queue state. A queue without one
     has that of its parent."""
     job = task.job
@@ -110,8 +135,9 @@ def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
     for name, meaning in (KEEP_BROKEN_GANG, "true"), (SAFE_TO_FORCE_DELETE, "false"):
         if name in annotations and parse_bool(annotations[name]) is None:
             return f"annotation {name} is {annotations[name][:80]!r} and is read as {meaning}; use true or false"
-    if (text := annotations.get(MIN_RUNTIME)) is not None and _duration_s(text) is None:
-        return f"annotation {MIN_RUNTIME} is {text[:80]!r} and is ignored; use a duration such as 30m or 24h"
+    for name in PROTECTION_LIMIT, MIN_RUNTIME:
+        if (text := annotations.get(name)) is not None and _duration_s(text) is None:
+            return f"annotation {name} is {text[:80]!r} and is ignored; use a duration such as 30m or 24h"
     if (text := annotations.get(LAST_CHECKPOINT)) is None:
         return ""
     stated = f"annotation {LAST_CHECKPOINT} is {text[:80]!r}"
@@ -120,8 +146,8 @@ def flaw_of_terms(annotations: Mapping[str, str], now: float) -> str:
     return f"{stated}, in the future, so the pod is evicted first" if unix_time(text) > now + _SKEW_S else ""
 
 
-def _stated_s(annotations: Mapping[str, str]) -> float | None:
-    text = annotations.get(MIN_RUNTIME)
+def _stated_s(annotations: Mapping[str, str], key: str = MIN_RUNTIME) -> float | None:
+    text = annotations.get(key)
     return None if text is None else _duration_s(text)
 
 

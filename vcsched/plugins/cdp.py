@@ -6,7 +6,7 @@ running pods only. It also applies to the gang actions (`gangVictimScope`).
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from vcsched.framework.plugin import PERMIT, Plugin
@@ -14,10 +14,13 @@ from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import COOLDOWN_TIME, POD_SCHEDULED
 from vcsched.model.gotext import parse_duration
 from vcsched.model.waiting.words import time_text
+from vcsched.model.work import protection_limit_s
 
 if TYPE_CHECKING:
+    from vcsched.conf.arguments import Arguments
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 
@@ -26,8 +29,13 @@ class Cooldown(Plugin):
 
     _ssn: Session
 
+    def __init__(self, args: Arguments) -> None:
+        super().__init__(args)
+        self._queues: Mapping[str, Queue] = {}
+
     def open(self, ssn: Session) -> None:
-        self._ssn = ssn
+        self._ssn, self._queues, now = ssn, ssn.queues, ssn.now
+        ssn.cools_down = lambda task: (protected_until(task, self._queues) or now) > now
         ssn.preemptable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
         ssn.reclaimable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
         if ssn.compat.gang_victim_scope == "protective":
@@ -38,7 +46,7 @@ class Cooldown(Plugin):
         now = self._ssn.now
         free = []
         for task in candidates:
-            until = protected_until(task)
+            until = protected_until(task, self._queues)
             if until is None or until <= now:
                 free.append(task)
             else:
@@ -46,11 +54,11 @@ class Cooldown(Plugin):
         return free, PERMIT
 
     def protection(self, job: Job, victim: Task, now: float) -> str:
-        until = protected_until(victim)
+        until = protected_until(victim, self._queues)
         return "" if until is None or until <= now else f"its cooldown lasts until {time_text(until, now)}"
 
 
-def protected_until(task: Task) -> float | None:
+def protected_until(task: Task, queues: Mapping[str, Queue]) -> float | None:
     """The unix time at which the cooldown of a running pod ends; None for a pod without one."""
     meta, status = task.pod.metadata, task.pod.status
     text = meta.labels.get(COOLDOWN_TIME, meta.annotations.get(COOLDOWN_TIME))
@@ -59,6 +67,8 @@ def protected_until(task: Task) -> float | None:
     cooldown = parse_duration(text)
     if cooldown is None:
         return None
+    if task.job is not None:
+        cooldown = min(cooldown, protection_limit_s(task.job.queue, queues))
     for condition in status.conditions:
         if condition.type == POD_SCHEDULED and condition.status == "True":
             since = condition.last_transition_time

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.eviction.victims import is_critical
 from vcsched.framework.plugin import PERMIT, Plugin
 from vcsched.framework.rule_points import VictimPolicyTraits
+from vcsched.model.protection import is_waived
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -28,4 +29,5 @@ class Conformance(Plugin):
 
 def not_critical(evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
     """The candidates without critical pods and those of the system's namespace, in their order."""
-    return [task for task in candidates if not is_critical(task)], PERMIT
+    job = None if evictor is None else evictor.job
+    return [task for task in candidates if not is_critical(task) or is_waived(task, job)], PERMIT

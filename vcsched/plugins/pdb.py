@@ -18,6 +18,7 @@ from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness
+from vcsched.model.protection import is_waived
 from vcsched.model.rules.selectors import LabelRule, compile_label_selector
 
 if TYPE_CHECKING:
@@ -126,6 +127,7 @@ class Pdb(Plugin):
     def open(self, ssn: Session) -> None:
         self._strict = ssn.compat.pdb_strict
         self._budgets.begin(ssn)
+        ssn.has_budget = lambda task: bool(self._budgets.of(task))
         ssn.preemptable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
         ssn.reclaimable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
         if ssn.compat.gang_victim_scope == "protective":
@@ -137,12 +139,12 @@ class Pdb(Plugin):
             ssn.ledgers.add(self, self._budgets)
 
     def vote(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
-        return self.within_budgets(candidates), PERMIT
+        return self.within_budgets(candidates, None if evictor is None else evictor.job), PERMIT
 
     def protection(self, job: Job, victim: Task, now: float) -> str:
         """Name a budget that allows fewer evictions than the job needs among the pods of the victim's job."""
         pods = [victim] if victim.job is None else victim.job.tasks.values()
-        for budget in self._budgets.of(victim):
+        for budget in [] if is_waived(victim, job) else self._budgets.of(victim):
             left = max(0, self._budgets.left(budget))
             covered: Iterable[Task] = filter(budget.covers, pods)
             if left < _evictions_needed(job, victim) and any(islice(covered, left, None)):
@@ -151,7 +153,7 @@ class Pdb(Plugin):
                 return f"{name} allows {f'only {left:,}' if left else 'no'} further eviction{'s' if left > 1 else ''}"
         return ""
 
-    def within_budgets(self, tasks: Sequence[Task]) -> list[Task]:
+    def within_budgets(self, tasks: Sequence[Task], evictor: Job | None = None) -> list[Task]:
         """The tasks, in their order, that may be evicted one after the other.
 
         A task that exceeds one budget still uses its others.
@@ -169,7 +171,7 @@ class Pdb(Plugin):
                     rest = budget.obj.status.disruptions_allowed if self._strict else budgets.left(budget)
                 left[budget.key] = rest - 1
                 too_far |= rest < 1
-            if not too_far:
+            if not too_far or is_waived(task, evictor):
                 free.append(task)
         return free
 

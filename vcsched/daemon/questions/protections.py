@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from vcsched.eviction.victims import is_critical
 from vcsched.kube.keys import PREEMPTABLE
 from vcsched.model.amounts.resources import dearest_first
+from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.words import named, wait_text
@@ -59,9 +60,9 @@ def _protection(scheduler: Scheduler, job: Job, other: Job, victim: Task) -> str
     ledger, steady = scheduler.cache.evictor.ledger, scheduler.cache.steady()
     if job.pending and all(task.never_preempts for task in job.pending.values()):
         return "this job has preemptionPolicy Never"
-    if not victim.preemptable:
+    if not victim.preemptable and not is_waived(victim, job):
         return f'that job has {PREEMPTABLE}: "false"'
-    if is_critical(victim):
+    if is_critical(victim) and not is_waived(victim, job):
         return "that job has a system priority class or runs in kube-system"
     if other.queue is not None and other.queue is not job.queue:
         if not other.queue.reclaimable:

@@ -20,6 +20,7 @@ from vcsched.framework import orders
 from vcsched.framework.points import EvictionContext
 from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
+from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE, RUNNING
 from vcsched.placement.domain_search import required_sub_jobs
 from vcsched.placement.pod_run import is_pipelined, is_ready
@@ -144,7 +145,8 @@ class ReferenceGangSearch:
         return sorted(kept, key=cmp_to_key(compare))
 
     def _is_victim(self, job: Job, other: Job, task: Task) -> bool:
-        if other is job or other.queue is None or not task.preemptable or not podflags.is_gang_victim(other.obj):
+        may_go = (task.preemptable and podflags.is_gang_victim(other.obj)) or is_waived(task, job)
+        if other is job or other.queue is None or not may_go:
             return False
         if self._reclaims:
             return task.status == RUNNING and other.queue is not job.queue and other.queue.reclaimable

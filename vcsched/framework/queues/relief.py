@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from vcsched.model.protection import is_waived
 from vcsched.model.status import EVICTABLE
 
 if TYPE_CHECKING:
@@ -43,16 +44,17 @@ def _victims(ssn: Session, tasks: list[Task], together: Task) -> Iterator[list[T
     if job is None or job.queue is None:
         return
     if ("preempt" in actions or "gangpreempt" in actions) and job.priority > min(ssn.cluster_state.priorities.counts):
-        for pods in _evictable(other for other in job.queue.jobs.values() if other.priority < job.priority):
+        for pods in _evictable(job, [other for other in job.queue.jobs.values() if other.priority < job.priority]):
             yield ssn.preemptable(tasks[0], pods)
     if ("reclaim" in actions or "gangreclaim" in actions) and ssn.preemptive(job.queue, tasks):
         for limit in ssn.reclaimable.limits(job.queue, together):
             others = [queue for queue in limit.queues if queue is not job.queue and queue.reclaimable]
-            for pods in _evictable(other for queue in others for other in queue.jobs.values()):
+            for pods in _evictable(job, [other for queue in others for other in queue.jobs.values()]):
                 yield ssn.reclaimable(tasks[0], pods)
 
 
-def _evictable(jobs: Iterable[Job]) -> Iterator[list[Task]]:
+def _evictable(evictor: Job, jobs: Iterable[Job]) -> Iterator[list[Task]]:
     for job in jobs:
-        if pods := [task for task in job.tasks.values() if task.status in EVICTABLE and task.preemptable and task.node]:
+        placed = [task for task in job.tasks.values() if task.status in EVICTABLE and task.node]
+        if pods := [task for task in placed if task.preemptable or is_waived(task, evictor)]:
             yield pods

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from vcsched.framework.queues.borrowing import reclaims
+from vcsched.framework.reporting.protected import ProtectedBorrowers
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
@@ -25,6 +26,7 @@ class Borrowers:
     def __init__(self, ssn: Session) -> None:
         self._state, self._shares, self._reclaims = ssn.cluster_state, ssn.shares, reclaims(ssn)
         self._version = ssn.cluster_state.global_version, ssn.space.width
+        self._protected = ProtectedBorrowers(ssn)
         self._by_column: dict[int, dict[Queue, float]] = {}
 
     def owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float]:
@@ -52,7 +54,7 @@ class Borrowers:
         named = [f"{human(name, owing[other])} by queue {_title(other)}" for other in list(owing)[:NAMED]]
         more = f", more by {counted(len(owing) - NAMED, 'other queue')}" if len(owing) > NAMED else ""
         borrowed = messages.BORROWED(queue=queue.name, borrowers=", ".join(named) + more)
-        return [borrowed] if self._reclaims else [borrowed, messages.RECLAIM_OFF()]
+        return [borrowed, *(self._protected.notes(owing, name, amount) if self._reclaims else [messages.RECLAIM_OFF()])]
 
 
 def _title(queue: Queue) -> str:

@@ -164,6 +164,12 @@ OVER_WITH_SHARED: Final = Message(
 NO_NEW_NODES: Final = Message(
     codes.LIMIT, "it asks an autoscaler for no node, because " + _AT_LIMIT + ", which the pods before it would fill"
 )
+_PROTECTED: Final = "with {protection} it may run only within queue {queue}'s own share of {resource}"
+OVER_PROTECTED_SHARE: Final = Message(
+    codes.LIMIT,
+    _PROTECTED + ", which is {share}; protected pods use {used}, and it needs {needs}: remove the protection to borrow",
+    _PROTECTED + ": remove the protection to borrow",
+)
 QUOTA_FULL: Final = Message(
     codes.QUOTA,
     "quota {quota} of namespace {namespace} full: {usage}{holder}",
@@ -247,6 +253,7 @@ MAINTENANCE_NO_END: Final = Message(
     "", _DUE + ", and its run time is unknown: set `submit --time` or the pods' activeDeadlineSeconds", _DUE_BRIEF
 )
 BORROWED: Final = Message("", "queue {queue} is below its share, which others have borrowed: {borrowers}", "")
+BORROWER_PROTECTED: Final = Message("", "pods of queue {queue} are protected from reclaim by {protection}", "")
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(

@@ -32,8 +32,10 @@ from vcsched.framework.reporting.limits import (
 )
 from vcsched.framework.reporting.needs import Needs, needs_of
 from vcsched.framework.rule_points import Limit, Spares, VictimPolicyTraits
+from vcsched.kube.keys import PROTECTION_LIMIT
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.limits import Excess, excesses, listed
+from vcsched.model.queue import ROOT
 from vcsched.model.waiting.blocked import STANDS, RetryHint
 from vcsched.model.waiting.notes import Why
 from vcsched.placement.fit import nominated_node
@@ -77,6 +79,7 @@ class Proportion(Plugin):
         self._ahead: tuple[FloatArray, FloatArray, FloatArray] | None = None  # most requested, deserved, allowance
         self._with_demand: dict[int, tuple[FloatArray, list[bool]]] = {}  # by queue row; ends with `_inputs`
         self._own: FloatArray | None = None  # see `own_shares`; ends with `_inputs`
+        self._own_version = -1  # and when a Queue changes
         self._with_all_pods: FloatArray | None = None  # see `shares`; ends with the session
         self._guarantees = Guarantees()
         self._gauges = QueueGauges()
@@ -214,11 +217,12 @@ class Proportion(Plugin):
         return self._with_all_pods
 
     def own_shares(self) -> FloatArray:
-        """Return what queues would deserve if each that has or has had jobs requested everything."""
-        if self._own is None:
+        """Return what queues would deserve if each that is in use requested everything."""
+        if self._own is None or self._own_version != self._ssn.cluster_state.global_version:
+            self._own_version = self._ssn.cluster_state.global_version
             shared, _, alive, active, weights, requested, *limits = self._inputs
             in_use = active.copy()
-            in_use[[queue.row for queue in self._ssn.queues.values() if queue.departures]] = True
+            in_use[[queue.row for queue in self._ssn.queues.values() if _is_in_use(queue)]] = True
             everything = self._usable.within_groups(np.broadcast_to(shared[:, None], requested.shape))
             self._own, _ = divide(self._tolerance, shared, alive, in_use, weights, everything, *limits)
         return self._own
@@ -462,6 +466,11 @@ class Proportion(Plugin):
 
     def _is_open(self, queue: Queue) -> bool:
         return queue.is_open(self._stateless_is_closed)
+
+
+def _is_in_use(queue: Queue) -> bool:
+    """Return whether a queue without jobs owns a share: it has had some, or a protection limit marks it as a team's."""
+    return queue.departures > 0 or (queue.name != ROOT and PROTECTION_LIMIT in queue.obj.metadata.annotations)
 
 
 def _is_partially_bound(task: Task) -> bool:

@@ -1,0 +1,46 @@
+"""The protections from eviction that have no end, and the pods that they cover. `work` has the minimum run time."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from vcsched.kube.keys import PREEMPTABLE
+from vcsched.model.podflags import is_gang_victim
+from vcsched.model.status import HOLDING
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+SYSTEM_NAMESPACE: Final = "kube-system"
+SYSTEM_CLASSES: Final = frozenset({"system-cluster-critical", "system-node-critical"})
+
+
+def stated_protection(task: Task, *, by_group: bool) -> str:
+    """Return the name of the protection that a pod asks for, or "". With `by_group`, that of its PodGroup counts too,
+    as it does for the gang actions."""
+    if not task.preemptable or (by_group and task.job is not None and not is_gang_victim(task.job.obj)):
+        return f'{PREEMPTABLE}: "false"'
+    name = task.pod.spec.priority_class_name
+    return f"priority class {name}" if name in SYSTEM_CLASSES else ""
+
+
+def is_waived(victim: Task, evictor: Job | None) -> bool:
+    """Return whether a pod's protections do not hold against a job: the pod is exposed, and the job reclaims."""
+    return (
+        victim.is_exposed and evictor is not None and victim.job is not None and evictor.queue is not victim.job.queue
+    )
+
+
+def protected_units(job: Job, protects: Callable[[Task], object], pending: Sequence[Task] = ()) -> list[list[Task]]:
+    """Return the placed pods of a job, and those of `pending`, that a protection covers. A gang cannot lose a part of
+    its minimum, so one protected pod covers that minimum, which is the first unit. Each further one is a unit too."""
+    tasks = [*[task for task in job.tasks.values() if task.status in HOLDING], *pending]
+    protected = {task for task in tasks if protects(task)}
+    if not protected:
+        return []
+    tasks.sort(key=lambda task: task not in protected)
+    size = len(tasks) if job.is_indivisible() else max(1, job.min_available)
+    return [tasks[:size], *[[task] for task in tasks[size:] if task in protected]]

@@ -50,10 +50,13 @@ class Teams(Cluster):
         self.gang(name, pods=pods, cpu=1, requests={NVIDIA_GPU: gpus}, min_resources=None, **options)
 
     def ends_a_job(self, queue: str = "a") -> None:
-        self.gang("short", cpu=1, queue=queue)
+        """Let a job end on a further GPU, which then leaves the cluster."""
+        node = self.node("n-99", cpu=1, resources={NVIDIA_GPU: 1})
+        self.started("short", [99], hours=0, gpus=1, queue=queue)
         self.step(times=3)
         self.jobs.finish("short")
         self.step(times=2)
+        self.delete(node)
 
     def outcome(self) -> tuple[bool, list[str]]:
         """Return whether the new job runs, and the jobs that have lost pods."""

@@ -1,4 +1,4 @@
-"""Defers a reclaim that would lose much work while the borrowers' jobs keep ending by themselves.
+"""Defers a reclaim that would lose much work while the borrowers' jobs keep freeing the job's main resource.
 
 Within its own share, a queue waits until that has cost it as much as the victims would lose. Beyond that share it
 evicts no work: it would lose the same resources when the idle queues return, so work would be lost twice.
@@ -6,6 +6,7 @@ evicts no work: it would lose the same resources when the idle queues return, so
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT
@@ -30,15 +31,17 @@ AT_ONCE_S: Final = 3600.0
 def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float) -> Deferral | None:
     """Return why a job does not make the evictions of a statement yet, or None. The statement is in effect."""
     queue, victims = job.queue, [op.task for op in statement.ops if op.kind == EVICT]
-    ends = [task.job.queue.last_end for task in victims if task.job is not None and task.job.queue is not None]
-    until = min(ends, default=0.0) + patience_s
-    if until <= ssn.now or queue is None or ssn.own_shares is None:
+    borrowers = {task.job.queue for task in victims if task.job is not None and task.job.queue is not None}
+    if queue is None or ssn.own_shares is None or any(each.last_end + patience_s <= ssn.now for each in borrowers):
         return None
     tasks = [op.task for op in statement.ops if op.kind != EVICT]
     loss, taken = loss_of(ssn, victims), total_of([task.request for task in tasks])
     own = ssn.own_shares()[:, queue.row].tolist()
     main = main_resource(taken, own)
     if not loss.work or loss.priority < job.priority or main is None:
+        return None
+    until = min([each.last_ends.get(ssn.space.names[main], -inf) for each in borrowers]) + patience_s
+    if until <= ssn.now:
         return None
     work = hours_text(*hours_lost(victims, ssn.now)) or "work"
     if not is_own(ssn, queue, taken, are_held=True):

@@ -68,6 +68,8 @@ class Lengths:
                 continue
             if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
                 job.queue.last_end = now
+                for request in {each.request for each in job.tasks.values()}:
+                    job.queue.last_ends.update({name: now for name, amount in request.by_name.items() if amount > 0})
                 self.finished.append(job)
             self.note_overrun(task, now)
             self._seen.append(now - started)

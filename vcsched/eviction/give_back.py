@@ -2,18 +2,24 @@
 
 The search for one task evicts no unnecessary pod. But a later task of the job may evict a gang or a large pod, and so
 free resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all
-pipelined tasks still fit.
+pipelined tasks still fit: first on their nodes, and then on others.
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+import numpy as np
+
 from vcsched.columns.journal import EVICT, PIPELINE
-from vcsched.placement.fit import WithoutLeaving, fit_test
+from vcsched.eviction.cost import priorities_of
+from vcsched.model.status import PIPELINED
+from vcsched.placement.fit import WithoutLeaving, fit_test, free_node
+from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import IntArray
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.node import Node
@@ -34,9 +40,11 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
     """
     if sum(op.kind == EVICT for op in statement.ops) < 2:
         return True
-    units = _units(statement, action)
-    pipelined = [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
-    units.sort(key=lambda unit: (-len(unit), -max(task.job.priority if task.job else 0 for task, _ in unit)))
+    return _spare_in_place(ssn, statement, action) and _spare_by_moving(ssn, statement, action)
+
+
+def _spare_in_place(ssn: Session, statement: Statement, action: str) -> bool:
+    units, pipelined = _units(statement, action), _pipelined(statement)
     nodes = {placement.node.name for placement in pipelined}
     units, size = [unit for unit in units if _is_room_left(ssn, unit, nodes)], 1
     while units:  # each check pipelines all tasks again, so the batches grow while they succeed
@@ -57,6 +65,65 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
     return True
 
 
+def _spare_by_moving(ssn: Session, statement: Statement, action: str) -> bool:
+    """Undo the evictions whose pipelined tasks also fit what is left on other nodes. The tasks of a job with a topology
+    stay where the gang placer has put them."""
+    units, pipelined = _units(statement, action), _pipelined(statement)
+    job = pipelined[0].task.job if pipelined else None
+    if len(units) < 2 or job is None or ssn.topology.layout(job) is not None:
+        return True
+    rows = _rows_with_slots(ssn, pipelined)
+    for unit in units:
+        if not len(rows):
+            break
+        nodes = {task.node for task, _ in unit}
+        moving = [each for each in pipelined if each.node in nodes]
+        if not moving:
+            continue
+        for placement in reversed(moving):
+            statement.withdraw(placement.task)
+        for task, _ in unit:
+            statement.spare(task)
+        if _move(ssn, statement, moving, rows) and not _first_displaced(ssn, statement, _pipelined(statement)):
+            pipelined = _pipelined(statement)
+            rows = _rows_with_slots(ssn, pipelined)
+            continue
+        for placement in moving:
+            if placement.task.status == PIPELINED:
+                statement.withdraw(placement.task)
+        for task, reason in unit:
+            statement.evict(task, reason)
+        if not all(each.task.status == PIPELINED or _pipeline(statement, each) for each in pipelined):
+            return False
+    return True
+
+
+def _rows_with_slots(ssn: Session, pipelined: list[_Pipelined]) -> IntArray:
+    """Return the rows whose future idle resources would hold one of these tasks."""
+    table = ssn.node_table
+    has_slot = np.zeros(table.n, dtype=np.bool_)
+    for task in {each.task.form: each.task for each in pipelined}.values():
+        fits = slots_in(table.future[:, : table.n], task.form.request.items) > 0
+        if fits.any():
+            rows = ssn.search.openable(ssn.search.ask(task))
+            has_slot[rows] |= fits[rows]
+    return has_slot.nonzero()[0]
+
+
+def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows: IntArray) -> bool:
+    """Pipeline tasks on these rows or their former nodes. Returns False at the first one that finds no node."""
+    rows = np.union1d(rows, [each.node.row for each in withdrawn])
+    for placement in withdrawn:
+        node = free_node(ssn, ssn.search.ask(placement.task), rows)
+        if node is None or statement.pipeline(placement.task, node, after_eviction=True):
+            return False
+    return True
+
+
+def _pipelined(statement: Statement) -> list[_Pipelined]:
+    return [_Pipelined(op.task, op.node, op.after_eviction) for op in statement.ops if op.kind == PIPELINE]
+
+
 def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
     """Return the evicted pods with their reasons, grouped so that a gang that goes as a whole is one unit."""
     evictions = [op for op in statement.ops if op.kind == EVICT]
@@ -65,7 +132,7 @@ def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
     for op in evictions:
         task = op.task
         units.setdefault(task.job_key if task.job_key in whole else task.uid, []).append((task, op.reason))
-    return list(units.values())
+    return sorted(units.values(), key=lambda unit: (-len(unit), -priorities_of(unit[0][0])[0]))
 
 
 def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], nodes: set[str]) -> bool:

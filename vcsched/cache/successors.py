@@ -7,7 +7,8 @@ have their turn. It is only promised its room, since nobody is there to have it,
 session ends. Pods that had to make way for others are not expected back.
 
 When one rank is disrupted, the others often exit. Such a gang, and one that moves, is *recovering*: its pods are
-expected even if none is left on a node.
+expected even if none is left on a node. So is a job that crashes soon after pods were evicted for it. Otherwise a
+borrower would start before each retry, and be evicted again.
 """
 
 from __future__ import annotations
@@ -62,9 +63,13 @@ class Successors:
     def lost(self, task: Task) -> None:
         """A pod has failed, has been told to end, or is gone."""
         job, pod = task.job, task.pod
-        if job is not None and job.min_available > 1 and _is_of_batch_job(pod) and task.uid not in job.failures:
+        if job is not None and _is_of_batch_job(pod) and task.uid not in job.failures:
             job.failures = (*job.failures, task.uid)[:_MOST_FAILURES]
-        if not self.are_awaited or job is None or not job.whole_with or task.best_effort:
+        if not self.are_awaited or job is None or task.best_effort:
+            return
+        if self._crashes_on_freed(job, task):
+            job.has_crashed, job.is_recovering = True, not job.is_whole()
+        elif not job.whole_with:
             return
         if podflags.makes_way(pod):
             job.is_recovering = job.is_recovering and podflags.is_released(pod)
@@ -74,6 +79,13 @@ class Successors:
             job.is_recovering = True
         if job.is_partial_gang():
             self._await(job, task)
+
+    def _crashes_on_freed(self, job: Job, task: Task) -> bool:
+        """Return whether a pod that will be retried has failed by itself soon after evictions for its job."""
+        if task.status != FAILED or job.freed_until <= self._cache.steady():
+            return False
+        meta = task.pod.metadata
+        return bool(meta.owner_references) and meta.deletion_timestamp is None and not podflags.is_disrupted(task.pod)
 
     def move(self, job: Job, survivors: list[Task]) -> None:
         """Expect the pods of a gang that were just evicted, so that it starts whole on other nodes."""

@@ -76,7 +76,9 @@ class Job:
         "derived",
         "failures",
         "fit_errors",
+        "freed_until",
         "gated_count",
+        "has_crashed",
         "invalid",
         "is_recovering",
         "is_superseded",
@@ -160,6 +162,8 @@ class Job:
         self.restored = 0  # how many of them are known only from `status.succeeded`
         self.collected_owner = ""  # uid of their controller
         self.failures: tuple[str, ...] = ()  # uids of the first pods of a batch/v1 Job that failed since one succeeded
+        self.freed_until = -inf  # the steady time until which its retries keep what evictions have freed for it
+        self.has_crashed = False  # a pod has failed within that time, and none has succeeded since
         self.placeable = 0  # pending tasks without gates that ask for something
         self.gated_count = 0
         self.releasing_placed = 0  # releasing tasks that are on a node

@@ -32,7 +32,7 @@ def test_a_team_reclaims_gpus_although_it_fills_the_cpu_nodes(cluster_of, cpu_jo
     assert cluster.starts(owner, HOUR), cluster.why(owner)
 
 
-@pytest.mark.parametrize("crashes", [False, faulty(True, reason="the end of any job counts for patience")])
+@pytest.mark.parametrize("crashes", [False, True])
 def test_a_team_reclaims_gpus_although_a_cpu_job_of_the_borrower_has_crashed(cluster_of, crashes):
     cluster = cluster_of("sharing", h100=2, cpu=1)
     for number in range(2):
@@ -46,7 +46,6 @@ def test_a_team_reclaims_gpus_although_a_cpu_job_of_the_borrower_has_crashed(clu
     assert cluster.starts(owner, 2 * HOUR), cluster.why(owner)
 
 
-@known_fault("a borrower takes the GPUs between two retries, and is evicted again")
 def test_a_job_that_keeps_crashing_causes_at_most_two_evictions(cluster_of):
     cluster = cluster_of("sharing", h100=2, period_s=30)
     for number in range(3):
@@ -60,7 +59,22 @@ def test_a_job_that_keeps_crashing_causes_at_most_two_evictions(cluster_of):
     assert len(cluster.evicted) <= 2
 
 
-@known_fault("the reprieve of a victim never moves a pod to another freed node")
+@pytest.mark.parametrize("size", [1, 2])
+def test_a_borrower_gets_the_gpus_of_a_crashing_job_only_when_that_is_over(cluster_of, size):
+    cluster = cluster_of("sharing", h100=2, period_s=30)
+    for number in range(2):
+        cluster.submit(f"borrower-{number}", "a", gpus=8)
+    cluster.run(MINUTE)
+    job = cluster.submit("crashes", "b", size=size, gpus=8 // size, crashes=True)
+    require(cluster.run(HOUR, until=lambda: job.starts == 3 and not job.pods), "the job has crashed three times")
+    cluster.run(15)
+
+    (victim,) = cluster.evicted
+    assert victim.starts == 1
+    cluster.cancel(job)
+    assert cluster.starts(victim, 15), cluster.why(victim)
+
+
 def test_a_small_job_is_spared_if_the_other_victim_frees_enough(cluster_of):
     cluster = cluster_of("sharing", h100=3)
     cluster.set_weight("b", 3)

@@ -221,7 +221,7 @@ def _move(cache: SchedulerCache, task: Task, status: int) -> None:
         if status in (FAILED, RELEASING):
             cache.successors.lost(task)
         elif status == SUCCEEDED:
-            task.job.failures = ()
+            task.job.failures, task.job.has_crashed = (), False
     for kind in task.held:
         kind.observed(task)
 

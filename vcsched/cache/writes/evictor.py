@@ -43,6 +43,9 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
+FREED_FOR_S = 3600.0
+"""How long after an eviction the job's retries keep the resources. The six retries of a Job take eleven minutes."""
+
 _V3 = logging.INFO - 3
 _FOR_ITS_GANG = "releasing the nodes of a gang that is below its minimum"
 
@@ -127,6 +130,7 @@ class Evictor:
         winner = self._cluster_state.jobs.get(entry.beneficiary)
         if winner is not None:
             self.ledger.won(winner, loser, entry.queue, self._steady())
+            winner.freed_until, winner.has_crashed = self._steady() + FREED_FOR_S, False
         if (about := _group_or_owner(task)) is not None:
             self._outbox.send(Event(about=about, type="Normal", reason=REASON_EVICT, message=reason))
 

@@ -24,6 +24,7 @@ from .tables import report
 FILE = HERE / "deliberate.toml"
 # The switches that can change a decision, in the order in which they are tried.
 DECIDING = (
+    "reclaimsMinimumOnly",
     "victimRestart",
     "victimVeto",
     "evictUnchecked",

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, ClassVar
 from vcsched.framework import orders
 from vcsched.framework.turns import Turns
 from vcsched.model.hypernode import ROOT
+from vcsched.model.status import PIPELINED
 from vcsched.placement.eligibility import is_due, may_be_placed
 from vcsched.placement.fit import takes
 from vcsched.placement.nominations import has_nomination, place_on_nominated_nodes, show_leaving
@@ -60,6 +61,9 @@ class Allocate:
         else:
             left = [job for job in untried if job not in done] if done else untried
             self._take_turns(ssn, Turns(ssn, left, retry_candidates, done), work)
+        for job in first:
+            if job.counts[PIPELINED] and ssn.eviction_policy.keeps_nominations:
+                ssn.blocked_jobs.lift(job)  # its further pods have failed, but each session must hold these nodes
 
     def _complete(self, ssn: Session, partially_bound: list[Job], work: dict[Job, Work], jobs: list[Job]) -> None:
         """Try `jobs`, giving each partially bound gang its turn before all jobs of equal or lower priority, whatever

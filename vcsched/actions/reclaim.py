@@ -1,6 +1,7 @@
-"""reclaim: a starving job evicts pods of other queues that hold more than their share (spec 04 §7).
+"""reclaim: a job evicts pods of other queues that hold more than their share (spec 04 §7).
 
-Queues that are below their share take turns in queue order, and their starving jobs follow in job order.
+Queues that are below their share take turns in queue order, and their starving jobs follow in job order. Then
+arrays and elastic jobs take the rest of the share.
 `eviction.search` finds the victims; this module says which pods they may be, and how ties are broken.
 """
 
@@ -24,6 +25,9 @@ from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under_limit
 from vcsched.eviction.victims import PreemptionContext
 from vcsched.framework.orders import queue_of_queues
+from vcsched.model.job import Deferral
+from vcsched.model.waiting import messages
+from vcsched.model.waiting.words import time_text
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable, Iterator
@@ -34,7 +38,7 @@ if TYPE_CHECKING:
     from vcsched.framework.rule_points import Limit, Victims
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
-    from vcsched.model.job import Deferral, Job
+    from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
     from vcsched.search.rules import Ask
@@ -68,7 +72,9 @@ class Reclaim:
                 return
         else:
             classes = [[job] for job in pending_jobs(ssn)]
-        jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None)
+        has_shares = bool(ssn.preemptive.registered and ssn.reclaimable.weighs_queues)
+        grows = has_shares and search.skips_jobs and not ssn.compat.reclaims_minimum_only
+        jobs_of = by_queue(ssn, classes, search.could_help if search.skips_jobs else None, grows=grows)
 
         # In Volcano's order a queue moves up while it waits, when others reclaim from it.
         queues = queue_of_queues(ssn, jobs_of, all_move=not ssn.eviction_policy.reclaim_spares)
@@ -78,7 +84,7 @@ class Reclaim:
                 continue
             for job in rules.entitled(queue, jobs_of[queue]):
                 with ssn.guard(job):
-                    search.make_room_for(job)
+                    search.make_room_for(job, jobs_of[queue].further_pods(job))
         search.end()
         self._idle.end(ssn)
 
@@ -137,6 +143,9 @@ class BetweenQueues(VictimRules):
     def may_evict_for(self, task: Task) -> bool:
         assert task.job is not None
         return not task.never_preempts and self.ssn.preemptive(task.job.queue, [task])
+
+    def may_evict_for_part(self, job: Job, tasks: list[Task]) -> bool:
+        return self.ssn.preemptive(job.queue, tasks)
 
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
         """A gang that may reclaim as a whole also does so for pods that alone may not, such as a launcher without GPUs
@@ -197,6 +206,9 @@ class BetweenQueues(VictimRules):
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
         if not self._avoids_cycles:
             return None
+        if job.has_crashed and job.has_started() and (left_s := job.freed_until - self.ssn.steady) > 0:
+            now = self.ssn.now
+            return Deferral(now, now + left_s, messages.CRASHED(time=time_text(now + left_s, now)), now + left_s)
         return deferral_of(self.ssn, job, statement, patience_s(self.ssn.configuration.arguments_of(self.action)))
 
     def lower_bound(self, bounds: Bounds) -> list[FloatArray]:

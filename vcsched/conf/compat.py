@@ -58,6 +58,13 @@ class Compatibility:
         "Reclaim picks the node whose victims have the lowest priority and then lose the least work. With `rotating`, "
         "it picks the first suitable node of a rotating order.",
     )
+    reclaims_minimum_only: bool = _switch(
+        "reclaimsMinimumOnly",
+        False,
+        True,
+        "Arrays and elastic jobs reclaim up to their queue's share. With `true`, with `evictUnchecked` or with a "
+        "rotating node order, they reclaim only their minimum.",
+    )
     preempt_no_reprieve: bool = _switch(
         "preemptNoReprieve",
         False,

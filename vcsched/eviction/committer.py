@@ -19,7 +19,7 @@ class EvictionCommitter:
     def __init__(self, ssn: Session, action: str, *, reprieves: bool) -> None:
         self._ssn = ssn
         self._action = action
-        self._needless: list[Statement] = []
+        self._needless: dict[Job, Statement] = {}
         self._reprieves = reprieves
 
     def settle(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
@@ -36,8 +36,10 @@ class EvictionCommitter:
             statement.rollback()
             return False
         if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
-            self._needless.append(statement)
+            self._needless.setdefault(job, ssn.statement()).absorb(statement)
             return True
+        if job in self._needless:  # of its earlier turns
+            statement.absorb(self._needless.pop(job))
         self.commit(statement, job)
         return True
 
@@ -59,5 +61,5 @@ class EvictionCommitter:
 
     def close(self) -> None:
         """Release the nodes that jobs held without evicting."""
-        for statement in self._needless:
+        for statement in self._needless.values():
             statement.rollback()

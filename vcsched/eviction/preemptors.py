@@ -11,6 +11,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any
 
 from vcsched.columns.change_log import Cursor
+from vcsched.eviction.further_pods import PODS_PER_TURN, may_grow
 from vcsched.eviction.shares import limits_go_by_amounts
 from vcsched.framework import orders
 from vcsched.framework.faults import FAULTS
@@ -29,11 +30,18 @@ EquivalenceClass = list["Job"]
 
 
 def is_starving(ssn: Session, job: Job) -> bool:
-    """Return whether a job has pending pods, may be placed, and is below what the plugins let it evict for.
+    """Return whether a job has pending pods, may be placed, and is below what the plugins let it evict for."""
+    return _may_evict(ssn, job) and ssn.job_starving(job)
 
-    Nothing is evicted for a gang whose replacement pods have not been created yet, or for a job that has just lost
-    its freed resources to another scheduler.
-    """
+
+def _is_growing(ssn: Session, job: Job) -> bool:
+    """Return whether a job has its minimum, and may evict for further pods."""
+    return job.has_started() and may_grow(ssn, job) and _may_evict(ssn, job)
+
+
+def _may_evict(ssn: Session, job: Job) -> bool:
+    """Nothing is evicted for a gang whose replacement pods have not been created yet, or for a job that has just lost
+    its freed resources to another scheduler."""
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or job in ssn.cache.successors.expected:
         return False
@@ -41,7 +49,7 @@ def is_starving(ssn: Session, job: Job) -> bool:
     if pause is not None and not ssn.compat.ignores_foreign_nominations:
         ssn.wake_in(pause.until - ssn.steady)
         return False
-    return may_be_placed(ssn, job) and ssn.job_starving(job)
+    return may_be_placed(ssn, job)
 
 
 def pending_jobs(ssn: Session) -> list[Job]:
@@ -120,12 +128,13 @@ class Preemptors:
 class PreemptorQueue:
     """The starving jobs of one queue in job order, without the classes that no eviction can help at present.
 
-    `members` lists the jobs that have been queued so far.
+    `members` lists those that have been queued so far. With `grows`, the jobs that have their minimum follow the
+    starving ones of their priority, and take turns for as long as they gain pods.
     """
 
-    def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None) -> None:
-        self._ssn, self._could_help = ssn, could_help
-        self._waiting = orders.job_queue(ssn)
+    def __init__(self, ssn: Session, could_help: Callable[[Task], bool] | None, *, grows: bool = False) -> None:
+        self._ssn, self._could_help, self._grows = ssn, could_help, grows
+        self._waiting, self._growing = orders.job_queue(ssn), orders.job_queue(ssn)
         self._key = ssn.job_order.sort_key()
         self._last: tuple[Any, ...] = ()  # the position in job order of the job that was popped last
         self._deferred: list[EquivalenceClass] = []
@@ -143,18 +152,41 @@ class PreemptorQueue:
         if is_starving(self._ssn, job):
             self._waiting.push(job)
             self.members.append(job)
+        elif self._grows and _is_growing(self._ssn, job):
+            self._growing.push(job)
+
+    def further_pods(self, job: Job) -> int:
+        """Return for how many pods above its minimum the job that has the turn may evict."""
+        if not self._grows or job.placeable <= job.missing_pods() or not may_grow(self._ssn, job):
+            return 0
+        return int(not self._ssn.job_starving(job)) if self._waiting or self._growing else PODS_PER_TURN
 
     def __iter__(self) -> Iterator[Job]:
         """Yield the jobs in order. When one has been pipelined, the deferred classes are examined again, because its
         victims may have freed more than it needs."""
         self._review()
-        while self._waiting:
-            job = self._waiting.pop()
-            if self._deferred:
-                self._last = self._position(job)
+        while self._waiting or self._growing:
+            job = self._pop()
+            before = job.counts[PIPELINED]
             yield job
-            if job.counts[PIPELINED]:
+            if job.counts[PIPELINED] > before:
                 self._review()
+                if self._grows and may_grow(self._ssn, job):
+                    self._growing.push(job)
+
+    def _pop(self) -> Job:
+        if not self._waiting:
+            return self._growing.pop()
+        job = self._waiting.pop()
+        if self._growing:
+            rival = self._growing.pop()
+            if rival.priority > job.priority and self._ssn.job_less(rival, job):
+                self._waiting.push(job)
+                return rival
+            self._growing.push(rival)
+        if self._deferred:
+            self._last = self._position(job)
+        return job
 
     def _review(self) -> None:
         deferred, self._deferred = self._deferred, []
@@ -184,9 +216,9 @@ def distinct_tasks(job: Job) -> Iterable[Task]:
 
 
 def by_queue(
-    ssn: Session, classes: Iterable[EquivalenceClass], could_help: Callable[[Task], bool] | None
+    ssn: Session, classes: Iterable[EquivalenceClass], could_help: Callable[[Task], bool] | None, *, grows: bool = False
 ) -> dict[Queue, PreemptorQueue]:
-    """Distribute the classes among the queues that have a starving job. With no `could_help`, every job gets a turn."""
+    """Distribute the classes among the queues that have a preemptor. With no `could_help`, every job gets a turn."""
     if not limits_go_by_amounts(ssn) or not ssn.cluster_state.uses_caches:
         could_help = None
     found: dict[Queue, PreemptorQueue] = {}
@@ -194,8 +226,8 @@ def by_queue(
         queue = jobs[0].queue
         assert queue is not None
         if queue not in found:
-            if not any(is_starving(ssn, job) for job in jobs):
+            if not any(is_starving(ssn, job) or (grows and _is_growing(ssn, job)) for job in jobs):
                 continue
-            found[queue] = PreemptorQueue(ssn, could_help)
+            found[queue] = PreemptorQueue(ssn, could_help, grows=grows)
         found[queue].add(jobs)
     return found

@@ -50,7 +50,7 @@ def reclaim_search(ssn: Session) -> VictimSearch:
 class _Reference(VictimSearch):
     skips_jobs: ClassVar[bool] = False
 
-    def make_room_for(self, job: Job) -> None:
+    def make_room_for(self, job: Job, further: int = 0) -> None:
         """Try every task, because even a failed search moves the node at which the next one begins."""
         if self.ssn.topology.layout(job) is not None:
             super().make_room_for(job)

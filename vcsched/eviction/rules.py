@@ -42,6 +42,10 @@ class VictimRules:
         """Return whether the task may evict at all."""
         raise NotImplementedError
 
+    def may_evict_for_part(self, job: Job, tasks: list[Task]) -> bool:
+        """Return whether a job that has its minimum may evict for these further tasks, which only start together."""
+        return False
+
     def evicting(self, job: Job, tasks: list[Task]) -> list[Task]:
         """Return those of a gang's tasks for which victims are chosen together. The first one stands for all."""
         return [task for task in tasks if self.may_evict_for(task)]

@@ -10,7 +10,7 @@ For each pending task of a job:
 5. Stop when no further candidate can be cheaper, and keep the cheapest.
 
 The evictions are committed only if the job then has all the tasks that it needs to start. The action supplies the
-victim filter and the cost order as `VictimRules`. For the gang actions, and for a job with a topology, `whole_gangs`
+victim filter and the cost order as `VictimRules`. For the gang actions, topologies and sub-groups, `whole_gangs`
 chooses the victims of all tasks together, from the same index and with the same filter, and asks the gang placer
 whether they suffice. It also takes over where the search fails for a gang whose pods differ or depend on each other.
 """
@@ -29,6 +29,7 @@ from vcsched.eviction.committer import EvictionCommitter
 from vcsched.eviction.cost import Loss, cheapest_on
 from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
+from vcsched.eviction.further_pods import FurtherPods
 from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
@@ -79,6 +80,7 @@ class VictimSearch:
         self._searched: dict[Job, set[str]] = {}  # the domains that an interrupted search has ruled out
         self._free: dict[Shape, IntArray] = {}
         self._free_at = -1, -1
+        self._further = 0
         self._partner_rows: set[int] = set()
 
     def begin(self, rules: VictimRules) -> None:
@@ -88,6 +90,7 @@ class VictimSearch:
         self._failed.begin(rules.ssn)
         self._searched = {job: names for job, names in self._searched.items() if job.pending}
         self._planner: GangPlanner | None = None
+        self._further_pods: dict[Job, FurtherPods] = {}
 
     def end(self) -> None:
         """End the action's turn."""
@@ -99,16 +102,21 @@ class VictimSearch:
 
     # ------------------------------------------------------------------ a job
 
-    def make_room_for(self, job: Job) -> None:
-        """Pipeline the pending tasks of a job until it no longer starves. Commit if it can then start, else undo."""
-        ssn = self.ssn
+    def make_room_for(self, job: Job, further: int = 0) -> None:
+        """Pipeline the pending tasks of a job until it no longer starves, and then up to `further` pods, segments or
+        sub-groups. Commit if it can then start, else undo."""
+        ssn, pipelined = self.ssn, job.counts[PIPELINED]
+        self._further = further
         signature = job_signature(ssn, job) if self.rules.voters.judges_alike else job
         before = job.deferral
         search = self.rules.action, signature
         if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search, job):
             start = steps_taken(ssn)
-            self._for_job(job, signature)
-            if not job.counts[PIPELINED]:
+            if further and not ssn.job_starving(job):
+                self._above_minimum(job)
+            else:
+                self._for_job(job, signature)
+            if job.counts[PIPELINED] == pipelined:
                 ssn.search_budget.failed(search, steps := steps_taken(ssn) - start, job)
                 if steps > MANY_STEPS and job not in self._searched:
                     self._failed.pause(signature)
@@ -124,7 +132,7 @@ class VictimSearch:
         tasks = waiting_tasks(ssn, job)
         if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
             return
-        if self.rules.voters is ssn.unified_evictable or ssn.topology.layout(job) is not None:
+        if self._needs_planner(job):
             self._for_whole_gang(job, tasks, signature)
             return
         statement = ssn.statement()
@@ -143,7 +151,7 @@ class VictimSearch:
                 self._partner_rows |= gangs.rows_of_partners(ssn, victims) if job.min_available > 1 else set()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
-        if self._is_deferred(job, statement, signature) or self._committer.settle(statement, job):
+        if self._is_deferred(job, statement, signature) or self._conclude(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
         if is_intricate or self._is_limited_by_node(tasks[0]):
@@ -156,12 +164,54 @@ class VictimSearch:
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
         searched = self._searched.pop(job, set())
         statement = planner.plan(job, tasks, searched)
-        if self._is_deferred(job, statement, signature) or self._committer.settle(statement, job, is_reprieved=True):
+        if self._is_deferred(job, statement, signature) or self._conclude(statement, job, is_reprieved=True):
             return
         if planner.is_interrupted:
             self._searched[job] = searched
         else:
             self._failed.add(self.ssn, signature)
+
+    def _needs_planner(self, job: Job) -> bool:
+        ssn = self.ssn
+        return self.rules.voters is ssn.unified_evictable or bool(job.policies) or ssn.topology.layout(job) is not None
+
+    def _above_minimum(self, job: Job) -> None:
+        could_help = job in self._further_pods or any(map(self.could_help, distinct_tasks(job)))
+        if not (could_help and self._conclude(self.ssn.statement(), job)):
+            self._failed.add(self.ssn, job)
+
+    def _conclude(self, statement: Statement, job: Job, *, is_reprieved: bool = False) -> bool:
+        """Add the further pods of a job that has its minimum with this statement. Returns whether it is kept."""
+        mark = statement.mark()
+        if self._further and self.ssn.job_pipelined(job):
+            self._grow(job, statement)
+        return self._committer.settle(statement, job, is_reprieved=is_reprieved and mark == statement.mark())
+
+    def _grow(self, job: Job, statement: Statement) -> None:
+        """Pipeline further pods. Each is entitled, and deferred, as a job of its own would be."""
+        if job not in self._further_pods:
+            self._further_pods[job] = FurtherPods(self.ssn, job)
+        pods, left = self._further_pods[job], self._further
+        self._partner_rows = set()
+        while left and (tasks := pods.candidates()):
+            step = self._for_one_more(job, tasks, remember=not statement)
+            if step and not self._is_deferred(job, step, job):
+                statement.absorb(step)
+                left -= 1
+            else:
+                pods.give_up(tasks)
+
+    def _for_one_more(self, job: Job, tasks: list[Task], *, remember: bool) -> Statement:
+        """Evict for one of these pods, or for one segment or sub-group. The statement is empty if that fails."""
+        step, tasks = self.ssn.statement(), self.rules.evicting(job, tasks)
+        if tasks and self._needs_planner(job):
+            planner = self._planner = self._planner or GangPlanner(self.rules)
+            plan = planner.plan(job, tasks, set()).plan()
+            if plan and self.rules.may_evict_for_part(job, [op.task for op in plan if op.kind != EVICT]):
+                step.replay(plan)
+        elif tasks:
+            self.place(tasks[0], step, remember=remember)
+        return step
 
     def _is_deferred(self, job: Job, statement: Statement, signature: Hashable) -> bool:
         """Undo a job's evictions if the action prefers to wait, and return whether it does."""

@@ -32,7 +32,7 @@ def job_signature(ssn: Session, job: Job) -> Hashable:
     job does not.
     """
     rights = standing(job)
-    tasks = waiting_tasks(ssn, job)
+    tasks = [] if rights is job else waiting_tasks(ssn, job)
     if rights is job or any(task.held and ssn.search.shapes.of(task).needs for task in tasks):
         return job
     if (layout := ssn.topology.request(job)) is not None:

@@ -93,6 +93,9 @@ def place_on_nominated_nodes(
     ahead = _precedence_to_beat(ssn, [job for job, _ in waiting], rivals, could_be_whole)
     for job, statement in waiting:  # afterwards, so that none takes the free node of another nomination
         if job.priority > ahead and _move(ssn, job, statement):
+            for task in work[job]:  # only its minimum has moved
+                if task.status == PENDING:
+                    _place(ssn, statement, task)
             _start(job, statement, work)
         else:
             del work[job]  # the statement is left open until the session ends

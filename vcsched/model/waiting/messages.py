@@ -259,6 +259,8 @@ PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(
     "", "{cause}, so it evicts nothing for another {wait}", "{cause}, so it pauses its evictions"
 )
+_CRASHED: Final = "one of its pods failed after a reclaim, so it reclaims no more until one succeeds"
+CRASHED: Final = Message("", _CRASHED + ", or until {time}", _CRASHED)
 _PATIENT: Final = "reclaim would lose work, so it waits for jobs to end"
 PATIENT: Final = Message(
     "", "reclaim would lose {work}, so it waits for jobs to end until {time} at the latest", _PATIENT

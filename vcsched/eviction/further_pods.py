@@ -1,0 +1,48 @@
+"""The pods of arrays and elastic jobs above their minimum, for which `reclaim` evicts up to the queue's share."""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import TYPE_CHECKING, Final
+
+from vcsched.framework.orders import waiting_tasks
+from vcsched.model.status import PENDING
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+PODS_PER_TURN: Final = 64
+"""The victims of so many pods are reprieved together, which can take quadratic time."""
+
+_SORTED_PER_STEP: Final = 4  # pods, for a step of `framework.search_budget`
+
+
+def may_grow(ssn: Session, job: Job) -> bool:
+    """Return whether a job has pods to place, and no plugin but `gang` objects to evictions for it."""
+    voters = ssn.job_starving.registered
+    return bool(job.placeable and voters) and all(each.function(job) for each in voters if each.plugin != "gang")
+
+
+class FurtherPods:
+    """The pending pods of a job that are still worth a search, in task order. It lasts for one action, so that a large
+    array is sorted once."""
+
+    def __init__(self, ssn: Session, job: Job) -> None:
+        self._tasks = deque([task for task in waiting_tasks(ssn, job) if not task.best_effort])
+        self._has_parts = bool(job.policies) or ssn.topology.layout(job) is not None
+        ssn.search_budget.other_steps += len(self._tasks) // _SORTED_PER_STEP
+
+    def candidates(self) -> list[Task]:
+        """Return the next pod, or all of them if the gang placer has to choose a segment or sub-group."""
+        if self._has_parts:
+            return [task for task in self._tasks if task.status == PENDING]
+        while self._tasks and self._tasks[0].status != PENDING:
+            self._tasks.popleft()
+        return [self._tasks[0]] if self._tasks else []
+
+    def give_up(self, failed: list[Task]) -> None:
+        """Drop these pods and all of the same form."""
+        forms = {task.form for task in failed}
+        self._tasks = deque([task for task in self._tasks if task.form not in forms])

@@ -177,6 +177,38 @@ def test_a_queue_reclaims_its_share_from_the_borrower_and_leaves_a_guarantee_fre
     assert (running, len(cluster.victims)) == ([2, 2], 2), state_of(cluster, "b-own")
 
 
+@pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim"])
+def test_a_reclaim_does_not_free_the_unused_guarantee_of_the_victims_sibling(evicts):
+    cluster = Cluster(configuration(shares=TREE, evicts=evicts))
+    cluster.node("n", cpu=12)
+    cluster.queue("root")
+    for name, parent, cpu in ("p1", "root", 8), ("a", "p1", 6), ("b", "p1", 2):
+        cluster.queue(name, parent=parent, guarantee={"cpu": cpu})
+    for name, parent in ("p2", "root"), ("c", "p2"):
+        cluster.queue(name, parent=parent, deserved={"cpu": 4})
+    for name, pods in ("a", 5), ("b", 5), ("c", 2):
+        cluster.running(name, on="n", pods=pods, min_member=1, cpu=1, queue=name)
+
+    cluster.gang("new", cpu=2, queue="c")
+    cluster.step(times=2)
+    cluster.restart()
+    cluster.settle()
+
+    assert ([len(cluster.nodes_of(name)) for name in ("a", "b", "new")], len(cluster.victims)) == ([5, 3, 1], 2)
+
+
+@pytest.mark.parametrize("evicts", ["reclaim", "gangreclaim", "preempt, reclaim", "gangpreempt, gangreclaim"])
+def test_a_new_guarantee_is_freed_only_when_its_owner_has_a_job(shares, evicts):
+    cluster = beside_a_guarantee(shares, evicts=evicts)
+    submit(cluster, "a", pods=5, min_member=1, on=["n-0", "n-1", "n-2", "n-3", "fifth"], phase="Running")
+
+    for count, name in enumerate(["a-urgent" if "preempt" in evicts else "b", "c"], 1):
+        submit(cluster, name, priority_class="high")
+        cluster.step(times=7)
+
+        assert (len(cluster.nodes_of(name)), len(cluster.victims)) == (1, count), state_of(cluster, name)
+
+
 @pytest.mark.parametrize("evicts", ["preempt", "gangpreempt"])
 def test_an_urgent_job_preempts_in_its_queue_and_leaves_a_guarantee_free(shares, evicts):
     cluster = beside_a_guarantee(shares, evicts=evicts)

@@ -112,10 +112,7 @@ class VictimSearch:
         search = self.rules.action, signature
         if not self._failed.stands(ssn, signature) and ssn.search_budget.allows(search, job):
             start = steps_taken(ssn)
-            if further and not ssn.job_starving(job):
-                self._above_minimum(job)
-            else:
-                self._for_job(job, signature)
+            self._search(job, signature)
             if job.counts[PIPELINED] == pipelined:
                 ssn.search_budget.failed(search, steps := steps_taken(ssn) - start, job)
                 if steps > MANY_STEPS and job not in self._searched:
@@ -126,6 +123,19 @@ class VictimSearch:
             ssn.wake_at(job.deferral.until)
             if before is None or not before.holds(ssn.now):
                 ssn.accounting.touch(job)
+
+    def _search(self, job: Job, signature: Hashable) -> None:
+        set_preemptor = self.ssn.set_preemptor
+        try:
+            if set_preemptor is not None:
+                set_preemptor(job)
+            if self._further and not self.ssn.job_starving(job):
+                self._above_minimum(job)
+            else:
+                self._for_job(job, signature)
+        finally:
+            if set_preemptor is not None:
+                set_preemptor(None)
 
     def _for_job(self, job: Job, signature: Hashable) -> None:
         ssn = self.ssn

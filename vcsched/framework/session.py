@@ -152,6 +152,7 @@ class Session(SessionAliases):
         self.own_shares: Callable[[], FloatArray] | None = None  # the same if all queues wanted theirs
         self.has_budget: Callable[[Task], bool] | None = None  # whether a disruption budget limits a pod's eviction
         self.cools_down: Callable[[Task], bool] | None = None  # whether a cooldown time forbids it now
+        self.set_preemptor: Callable[[Job | None], None] | None = None  # called around a job's search for victims
         self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
         self.after_actions: Callable[[Session], None] | None = None  # called before their holds are undone
         self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens

@@ -1,7 +1,8 @@
 """Keeps unused guarantees free. Each queue's own limit leaves them, but several queues together could still take them.
 
 The rule is a limit that all queues share. A queue below its share therefore reclaims from the borrowers, and does not
-take the idle resources of a guarantee.
+take the idle resources of a guarantee. If borrowers hold a part of a guarantee already, a job that evicts need not free
+that part: the owner reclaims it when it has a job.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.columns.space import PODS
 from vcsched.columns.table import FloatArray, IntArray
 from vcsched.framework.queues.others import left_by_others
@@ -29,6 +31,7 @@ from vcsched.model.waiting.notes import Why
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from vcsched.columns.table import Cells
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -60,6 +63,9 @@ class Guarantees:
         self._paths: Mapping[str, tuple[int, ...]] = {}
         self._total: list[float] = []
         self._usages: dict[int, _Usage] = {}
+        self._preemptor: Job | None = None
+        self._lent: dict[int, list[float]] = {}  # by column, how far each of its `_margins` was below 0
+        self._held: list[float] = []  # by column, what its queue held
 
     def set_amounts(self, amounts: FloatArray) -> None:
         """Set what is kept free, by resource and queue row."""
@@ -77,20 +83,44 @@ class Guarantees:
         """Start a session. Dedicated nodes count, because they may be where a guarantee is meant to be used."""
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
+            ssn.set_preemptor = self.set_preemptor
             self._total = (np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service).tolist()
+
+    def set_preemptor(self, job: Job | None) -> None:
+        """Record what is lent of the guarantees before a job evicts. None ends its search."""
+        self._preemptor, self._lent = job, {}
+        if job is not None and job.queue is not None:
+            self._held = self._ssn.queue_table.charged[:, job.queue.row].tolist()
+            for column in self.columns:
+                self._lent[column] = [max(0.0, -margin) for margin in self._margins(job.queue, column, _rank(job))]
+
+    def is_exchange(self, queue: Queue, task: Task, limit: Cells) -> bool:
+        """Return whether a task only replaces its victims in a queue that holds more than the guarantees leave as its
+        limit. The caller checks capabilities."""
+        if not self.columns or not (task.job is self._preemptor or nominated_node_name(task)):
+            return False
+        for column, amount in task.request.items:
+            most = limit[column][queue.row]
+            if column in self.columns:
+                most = max(most, self._held[column]) if task.job is self._preemptor else inf
+            if amount > 0 and column != PODS and self._ssn.queue_table.cells.charged[column][queue.row] + amount > most:
+                return False
+        return True
 
     def short(self, queue: Queue, task: Task) -> list[tuple[int, float]]:
         """Return the columns and amounts of a task's request that would take what others are guaranteed.
 
-        A partially bound gang may be completed. A trial is not judged, because it may assume the end of only some pods,
-        nor is a task that cannot start, so that its reason comes from the nodes and autoscalers see it.
+        A partially bound gang may be completed, and a nominated task takes what was freed for it.
+        A trial is not judged, because it may assume the end of only some pods, nor is a task that cannot start, so that
+        its reason comes from the nodes and autoscalers see it.
         """
         job, ssn = task.job, self._ssn
         if not self.columns or job is None or ssn.open_trials or ssn.usable.is_unmet(queue, task):
             return []
-        if job.partially_bound and not job.is_whole():
+        if (job.partially_bound and not job.is_whole()) or nominated_node_name(task):
             return []
-        return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job))]
+        evicts = job is self._preemptor
+        return [(c, n) for c, n in task.request.items if n > 0 and n > self._left(queue, c, _rank(job), evicts=evicts)]
 
     def hint(self, queue: Queue, task: Task) -> RetryHint | None:
         """Return what has to become free for a task; None if no guarantee refuses it."""
@@ -121,17 +151,26 @@ class Guarantees:
         besides = ", in use or reserved" if self._reserved.against(queue, column, _rank(job)) else " or in use"
         return guaranteed_away(queue.name, excess, needs, owners, besides)
 
-    def _left(self, queue: Queue, column: int, rank: float) -> float:
+    def _left(self, queue: Queue, column: int, rank: float, *, evicts: bool = False) -> float:
         """Return how much more of a resource a queue may take; infinity if the others use their guarantees."""
         if column not in self.columns:
             return inf
-        (_, taken, unused, left, unused_count), path = self._usage(column), self._path(queue)
+        (_, _, unused, _, unused_count), path = self._usage(column), self._path(queue)
         if unused_count == sum([bool(unused[row]) for row in path]):
             return inf
-        left -= self._reserved.against(queue, column, rank)
-        for row in path[:-1]:
-            left = min(max(left, 0.0) + float(unused[row]), float(self._most[column, row] - taken[row]))
+        margins = self._margins(queue, column, rank)
+        if evicts:
+            margins = [margin + lent for margin, lent in zip(margins, self._lent[column], strict=True)]
+        left = margins[0]
+        for level in range(1, len(path)):
+            left = min(max(left, 0.0) + float(unused[path[level - 1]]), margins[level])
         return max(left, 0.0) + float(unused[queue.row])
+
+    def _margins(self, queue: Queue, column: int, rank: float) -> list[float]:
+        """Return what is neither held nor guaranteed: in the cluster, and within the limit of each ancestor."""
+        usage = self._usage(column)
+        within = [float(self._most[column, row] - usage.taken[row]) for row in self._path(queue)[:-1]]
+        return [usage.left - self._reserved.against(queue, column, rank), *within]
 
     def _usage(self, column: int) -> _Usage:
         """Return the usage of a resource. It is cached until a node's pods change or a session begins."""

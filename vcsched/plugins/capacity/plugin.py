@@ -233,7 +233,9 @@ class Capacity(Plugin):
         way = self._books.ways.get(queue.name)
         if task.devices is not None and self._devices.excess(self._ssn, self._books, queue, task) is not None:
             return False
-        return way is not None and self._books.fits(way, task)
+        if way is not None and self._books.fits(way, task):
+            return True
+        return self._guarantees.is_exchange(queue, task, self._books.most) and self.is_within_capability(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Whether the queue and its ancestors could hold the task on a cluster of any size."""

@@ -316,10 +316,16 @@ class Proportion(Plugin):
         """
         if not self._is_open(queue) or (self._guarantees.columns and self._guarantees.short(queue, task)):
             return False
-        if self._covers(self._bounds[_is_partially_bound(task)], queue, task):
+        if self._covers(self._bounds[_is_partially_bound(task)], queue, task) or self._is_exchange(queue, task):
             return True
         is_nominated = self._ssn.eviction_policy.keeps_nominations and nominated_node(self._ssn, task) is not None
         return (is_nominated or self._usable.is_unmet(queue, task)) and self._covers(self._limit, queue, task)
+
+    def _is_exchange(self, queue: Queue, task: Task) -> bool:
+        """Whether the task exceeds the limit, but only replaces its victims."""
+        if not self._guarantees.is_exchange(queue, task, self._limit) or self._covers(self._limit, queue, task):
+            return False
+        return self.is_within_capability(queue, task) and self._divided_excess(queue, task) is None
 
     def _under_limit(self, surplus: Surplus, queue: Queue, task: Task) -> Limit | None:
         return surplus.under_limit(queue, task) or self._guarantees.under_limit(queue, task)
@@ -330,7 +336,8 @@ class Proportion(Plugin):
 
     def fits_lastingly(self, queue: Queue, task: Task) -> bool:
         """Whether the queue may still hold the task when the victims that are evicted for it have gone."""
-        return self._covers(self._lasting_bound if self._is_open(queue) else self._lasting[1], queue, task)
+        bound = self._lasting_bound if self._is_open(queue) else self._lasting[1]
+        return self._covers(bound, queue, task) or self._is_exchange(queue, task)
 
     def is_within_capability(self, queue: Queue, task: Task) -> bool:
         """Whether the queue is open and could hold the task on a cluster of any size."""

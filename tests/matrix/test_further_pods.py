@@ -101,6 +101,14 @@ def test_an_array_whose_tasks_crash_does_not_evict_for_each_retry():
     assert running(cluster, "new") == [2]
 
 
+def test_further_pods_break_no_gang_where_that_is_forbidden():
+    cluster = Teams(("gangreclaim", "capacity"), 2, allowWholeBundle=False)
+    cluster.started("first", [0] * 4 + [1] * 4, hours=0, gpus=2, min_member=6)
+    cluster.wants(2, pods=4, min_member=1)
+
+    assert running(cluster, "first", "new") == [6, 2]
+
+
 def test_further_pods_do_not_preempt():
     cluster = filled(("preempt", "proportion"))
     cluster.wants(1, pods=4, min_member=1)

@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
 from vcsched.eviction.give_back import give_back_needless
+from vcsched.framework.faults import FAULTS
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.framework.statement import Statement
     from vcsched.model.job import Job
 
+BATCH: Final = 64
+"""Evictions are committed once so many victims and pipelined tasks have been collected."""
+
 
 class EvictionCommitter:
-    """Commits or undoes what one action did for each job. Call `close` when the action ends."""
+    """Commits or undoes what one action did for each job. Call `close` when the action ends.
 
-    def __init__(self, ssn: Session, action: str, *, reprieves: bool) -> None:
+    With `batches`, the victims of successive jobs are reprieved together, because a large victim of a later job may
+    free enough for the earlier ones too. `has_failed` says that a batch had to be undone.
+    """
+
+    def __init__(self, ssn: Session, action: str, *, reprieves: bool, batches: bool = False) -> None:
+        self.has_failed = False
+        self._batches = batches
+        self._batch: list[tuple[Job, Statement]] = []
         self._ssn = ssn
         self._action = action
         self._needless: dict[Job, Statement] = {}
@@ -26,7 +37,7 @@ class EvictionCommitter:
         """Keep the statement if the job can start with its pipelined tasks, else undo it. Returns whether it is kept.
 
         A job that needs no eviction is left to `allocate`. It holds its nodes until the action ends, so that no other
-        job counts on them.
+        job counts on them. But it joins an open batch, whose victims it may depend on.
         """
         ssn = self._ssn
         if not statement or not ssn.job_pipelined(job):
@@ -35,19 +46,48 @@ class EvictionCommitter:
         if self._reprieves and not is_reprieved and not give_back_needless(ssn, statement, self._action):
             statement.rollback()
             return False
-        if not statement.has_evictions and ssn.eviction_policy.keeps_nominations:
+        if not (statement.has_evictions or self._batch) and ssn.eviction_policy.keeps_nominations:
             self._needless.setdefault(job, ssn.statement()).absorb(statement)
             return True
         if job in self._needless:  # of its earlier turns
             statement.absorb(self._needless.pop(job))
-        self.commit(statement, job)
+        self._batch.append((job, statement))
+        if self._batches and sum([len(each.ops) for _, each in self._batch]) < BATCH:
+            ssn.committed()  # for the next jobs, as if it were
+            freed = [op.node.row for op in statement.ops if op.kind == EVICT and op.node is not None]
+            ssn.cluster_state.freed_log.rows.extend(freed)
+        else:
+            self._commit_batch()
         return True
 
-    def commit(self, statement: Statement, job: Job) -> None:
+    def _commit_batch(self) -> None:
+        batch, self._batch = self._batch, []
+        if len(batch) < 2 or _is_chain(batch):
+            for job, statement in batch:
+                self.commit(statement, job, nominates=True)
+            return
+        ssn, joint = self._ssn, self._ssn.statement()
+        origins = {op.task: statement for _, statement in batch for op in statement.ops}
+        for _, statement in batch:
+            joint.absorb(statement)
+        try:
+            is_intact = give_back_needless(ssn, joint, self._action)
+        except FAULTS:
+            is_intact = False  # a fault is reported if it recurs in a job's own turn
+        if not is_intact:
+            self.has_failed = True
+            joint.rollback()
+            return
+        for op in joint.ops:
+            origins[op.task].ops.append(op)
+        for job, statement in batch:
+            self.commit(statement, job, nominates=True)
+
+    def commit(self, statement: Statement, job: Job, *, nominates: bool = False) -> None:
         """Commit a job's statement. If it evicts, every pipelined task is nominated, also to a node that was free:
         without that node the job would not start, and the evictions would be unnecessary."""
         ssn, action = self._ssn, self._action
-        if statement.has_evictions and ssn.eviction_policy.keeps_nominations:
+        if (nominates or statement.has_evictions) and ssn.eviction_policy.keeps_nominations:
             for op in statement.ops:
                 if op.kind == PIPELINE:
                     op.after_eviction = op.task.after_eviction = True
@@ -60,6 +100,17 @@ class EvictionCommitter:
         statement.commit()
 
     def close(self) -> None:
-        """Release the nodes that jobs held without evicting."""
+        """Commit the last batch, and release the nodes that jobs held without evicting."""
+        self._commit_batch()
         for statement in self._needless.values():
             statement.rollback()
+
+
+def _is_chain(batch: list[tuple[Job, Statement]]) -> bool:
+    """Return whether a queue evicts after losing pods to another. Sparing those could take it beyond its share."""
+    losers: set[str] = set()
+    for job, statement in batch:
+        if job.queue_name in losers:
+            return True
+        losers |= {op.task.job.queue_name for op in statement.ops} - {job.queue_name}
+    return False

@@ -25,13 +25,18 @@ def may_grow(ssn: Session, job: Job) -> bool:
     return bool(job.placeable and voters) and all(each.function(job) for each in voters if each.plugin != "gang")
 
 
+def has_parts(ssn: Session, job: Job) -> bool:
+    """Return whether a job has sub-groups or a topology, so that only the gang placer can judge its pods."""
+    return bool(job.policies) or ssn.topology.layout(job) is not None
+
+
 class FurtherPods:
     """The pending pods of a job that are still worth a search, in task order. It lasts for one action, so that a large
     array is sorted once."""
 
     def __init__(self, ssn: Session, job: Job) -> None:
         self._tasks = deque([task for task in waiting_tasks(ssn, job) if not task.best_effort])
-        self._has_parts = bool(job.policies) or ssn.topology.layout(job) is not None
+        self._has_parts = has_parts(ssn, job)
         ssn.search_budget.other_steps += len(self._tasks) // _SORTED_PER_STEP
 
     def candidates(self) -> list[Task]:

@@ -1,19 +1,22 @@
-"""The reprieve of a whole job's victims, before its evictions are committed.
+"""The reprieve of the victims of one or several jobs, before the evictions are committed.
 
-The search for one task evicts no unnecessary pod. But a later task of the job may evict a gang or a large pod, and so
+The search for one task evicts no unnecessary pod. But a later task may evict a gang or a large pod, and so
 free resources where pods were evicted for an earlier task. Each eviction is therefore undone, to see whether all
 pipelined tasks still fit: first on their nodes, and then on others.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from itertools import combinations, islice
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
 from vcsched.columns.journal import EVICT, PIPELINE
+from vcsched.columns.space import PODS
 from vcsched.eviction.cost import priorities_of
-from vcsched.model.status import PIPELINED
+from vcsched.eviction.gangs import partition_of, spare
+from vcsched.model.status import PIPELINED, RELEASING
 from vcsched.placement.fit import WithoutLeaving, fit_test, free_node
 from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
@@ -24,6 +27,9 @@ if TYPE_CHECKING:
     from vcsched.framework.statement import Statement
     from vcsched.model.node import Node
     from vcsched.model.task import Task
+
+MOST_CORES: Final = 8
+"""The sets of pods that are tried as the surviving minimum of one elastic job."""
 
 
 class _Pipelined(NamedTuple):
@@ -38,18 +44,23 @@ def give_back_needless(ssn: Session, statement: Statement, action: str) -> bool:
     Returns False if a task has lost its node on the way, and the statement must be rolled back. A ledger chooses
     devices again each time a task is pipelined, and is not certain to find its earlier choice.
     """
-    if sum(op.kind == EVICT for op in statement.ops) < 2:
-        return True
-    return _spare_in_place(ssn, statement, action) and _spare_by_moving(ssn, statement, action)
+    while sum(op.kind == EVICT for op in statement.ops) > 1:
+        if not _spare_in_place(ssn, statement, action):
+            return False
+        size = len(statement.ops)
+        if not _spare_by_moving(ssn, statement, action):
+            return False
+        if len(statement.ops) == size:  # else a task may have left the node of a further victim
+            break
+    return True
 
 
 def _spare_in_place(ssn: Session, statement: Statement, action: str) -> bool:
     units, pipelined = _units(statement, action), _pipelined(statement)
-    nodes = {placement.node.name for placement in pipelined}
-    units, size = [unit for unit in units if _is_room_left(ssn, unit, nodes)], 1
+    units, size = [unit for unit in units if _is_room_left(ssn, unit)], 1
     while units:  # each check pipelines all tasks again, so the batches grow while they succeed
         batch = [victim for unit in units[:size] for victim in unit]
-        is_spared = _is_room_left(ssn, batch, nodes)
+        is_spared = _is_room_left(ssn, batch)
         if is_spared:
             for task, _ in batch:
                 statement.spare(task)
@@ -66,25 +77,31 @@ def _spare_in_place(ssn: Session, statement: Statement, action: str) -> bool:
 
 
 def _spare_by_moving(ssn: Session, statement: Statement, action: str) -> bool:
-    """Undo the evictions whose pipelined tasks also fit what is left on other nodes. The tasks of a job with a topology
-    stay where the gang placer has put them."""
+    """Undo the evictions whose pipelined tasks also fit what is left on other nodes, and keep the minimum of an elastic
+    job where that fits. The tasks of a job with a topology stay where the gang placer has put them."""
     units, pipelined = _units(statement, action), _pipelined(statement)
-    job = pipelined[0].task.job if pipelined else None
-    if len(units) < 2 or job is None or ssn.topology.layout(job) is not None:
+    cores = [core for unit in units if len(unit) > 1 for core in _cores(ssn, unit)]
+    if len(units) < 2 and not cores:
         return True
-    rows = _rows_with_slots(ssn, pipelined)
-    for unit in units:
-        if not len(rows):
-            break
-        nodes = {task.node for task, _ in unit}
-        moving = [each for each in pipelined if each.node in nodes]
-        if not moving:
+    jobs = {each.task.job for each in pipelined}
+    movable = {job for job in jobs if job is not None and ssn.topology.layout(job) is None}
+    rows = _rows_with_slots(ssn, [each for each in pipelined if each.task.job in movable])
+    for unit in units + cores if len(rows) else cores:
+        nodes = {task.node for task, _ in unit} if len(rows) else set()
+        moving = [each for each in pipelined if each.node in nodes and each.task.job in movable]
+        if any(task.status != RELEASING for task, _ in unit):
+            continue
+        if not (moving or (unit in cores and _is_room_left(ssn, unit))):
             continue
         for placement in reversed(moving):
             statement.withdraw(placement.task)
+        fits = _is_room_left(ssn, unit)
         for task, _ in unit:
             statement.spare(task)
-        if _move(ssn, statement, moving, rows) and not _first_displaced(ssn, statement, _pipelined(statement)):
+        if fits and _move(ssn, statement, moving, rows) and not _first_displaced(ssn, statement, _pipelined(statement)):
+            for op in statement.ops:
+                if op.kind == EVICT and op.task.job is unit[0][0].job:
+                    op.reason = action  # its job no longer goes as a whole
             pipelined = _pipelined(statement)
             rows = _rows_with_slots(ssn, pipelined)
             continue
@@ -96,6 +113,18 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str) -> bool:
         if not all(each.task.status == PIPELINED or _pipeline(statement, each) for each in pipelined):
             return False
     return True
+
+
+def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
+    """Return some sets of an evicted gang's pods with which it would keep its minimum."""
+    job = gang[0][0].job
+    if job is None or job.is_indivisible() or job.role_minimum or job.policies or partition_of(ssn, gang[0][0]):
+        return []
+    missing = max(1, -spare(job))
+    if missing >= len(gang):
+        return []
+    likeliest_first = sorted(gang, key=lambda victim: not _is_room_left(ssn, [victim]))
+    return [list(core) for core in islice(combinations(likeliest_first, missing), MOST_CORES)]
 
 
 def _rows_with_slots(ssn: Session, pipelined: list[_Pipelined]) -> IntArray:
@@ -135,16 +164,16 @@ def _units(statement: Statement, action: str) -> list[list[tuple[Task, str]]]:
     return sorted(units.values(), key=lambda unit: (-len(unit), -priorities_of(unit[0][0])[0]))
 
 
-def _is_room_left(ssn: Session, unit: list[tuple[Task, str]], nodes: set[str]) -> bool:
+def _is_room_left(ssn: Session, unit: list[tuple[Task, str]]) -> bool:
     """Return whether the nodes with pipelined tasks would also have the resources for these pods."""
-    future = ssn.node_table.cells.future
+    cells = ssn.node_table.cells
     asked: dict[tuple[int, int], float] = {}
     for task, _ in unit:
-        if task.node is not None and task.node.name in nodes:
+        if task.node is not None and cells.pipelined[PODS][task.node.row] > 0:
             for column, amount in task.request.items:
                 at = (column, task.node.row)
                 asked[at] = asked.get(at, 0.0) + amount
-    return all(future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
+    return all(cells.future[column][row] > amount - EPSILON for (column, row), amount in asked.items())
 
 
 def _first_displaced(ssn: Session, statement: Statement, pipelined: list[_Pipelined]) -> list[_Pipelined]:

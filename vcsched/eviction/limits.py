@@ -43,7 +43,8 @@ class LimitVictims:
         place = 0
         while place < len(first) or self._unsorted or self._unlisted:
             if place < len(first):
-                yield first[place]
+                if first[place].status != RELEASING:
+                    yield first[place]
                 place += 1
             elif self._unsorted:
                 first += sorted(self._unsorted.pop(), key=attrgetter("uid"))

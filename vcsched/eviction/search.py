@@ -29,7 +29,7 @@ from vcsched.eviction.committer import EvictionCommitter
 from vcsched.eviction.cost import Loss, cheapest_on
 from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
-from vcsched.eviction.further_pods import FurtherPods
+from vcsched.eviction.further_pods import FurtherPods, has_parts
 from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.planner import GangPlanner
@@ -81,12 +81,14 @@ class VictimSearch:
         self._free: dict[Shape, IntArray] = {}
         self._free_at = -1, -1
         self._further = 0
+        self._batch_has_failed = False
         self._partner_rows: set[int] = set()
 
     def begin(self, rules: VictimRules) -> None:
         """Start the action's turn in a session."""
         self.ssn, self.rules = rules.ssn, rules
-        self._committer = EvictionCommitter(rules.ssn, rules.action, reprieves=self.reprieves())
+        batches = self.skips_jobs and rules.ssn.eviction_policy.keeps_nominations and not self._batch_has_failed
+        self._committer = EvictionCommitter(rules.ssn, rules.action, reprieves=self.reprieves(), batches=batches)
         self._failed.begin(rules.ssn)
         self._searched = {job: names for job, names in self._searched.items() if job.pending}
         self._planner: GangPlanner | None = None
@@ -95,6 +97,7 @@ class VictimSearch:
     def end(self) -> None:
         """End the action's turn."""
         self._committer.close()
+        self._batch_has_failed = self._committer.has_failed
 
     def reprieves(self) -> bool:
         """Return whether victims that turn out to be unnecessary are spared."""
@@ -142,7 +145,7 @@ class VictimSearch:
         tasks = waiting_tasks(ssn, job)
         if not any(map(self.could_help, distinct_tasks(job))) or not self.rules.may_evict_for_all(job, tasks):
             return
-        if self._needs_planner(job):
+        if self.rules.voters is ssn.unified_evictable or has_parts(ssn, job):
             self._for_whole_gang(job, tasks, signature)
             return
         statement = ssn.statement()
@@ -181,10 +184,6 @@ class VictimSearch:
         else:
             self._failed.add(self.ssn, signature)
 
-    def _needs_planner(self, job: Job) -> bool:
-        ssn = self.ssn
-        return self.rules.voters is ssn.unified_evictable or bool(job.policies) or ssn.topology.layout(job) is not None
-
     def _above_minimum(self, job: Job) -> None:
         could_help = job in self._further_pods or any(map(self.could_help, distinct_tasks(job)))
         if not (could_help and self._conclude(self.ssn.statement(), job)):
@@ -214,8 +213,8 @@ class VictimSearch:
     def _for_one_more(self, job: Job, tasks: list[Task], *, remember: bool) -> Statement:
         """Evict for one of these pods, or for one segment or sub-group. The statement is empty if that fails."""
         step, tasks = self.ssn.statement(), self.rules.evicting(job, tasks)
-        if tasks and self._needs_planner(job):
-            planner = self._planner = self._planner or GangPlanner(self.rules)
+        planner = self._planner = self._planner or GangPlanner(self.rules)
+        if tasks and (has_parts(self.ssn, job) or not planner.allows_whole):
             plan = planner.plan(job, tasks, set()).plan()
             if plan and self.rules.may_evict_for_part(job, [op.task for op in plan if op.kind != EVICT]):
                 step.replay(plan)

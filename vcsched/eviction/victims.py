@@ -129,8 +129,9 @@ class PreemptionContext:
         return self.vote(self._evictor, candidates)
 
     def allows(self, task: Task) -> bool:
-        """Return whether the plugins allow this one pod now. In the gang actions, a plugin of any tier may refuse."""
-        return self._may_go_whole([task]) if self._is_for_gangs else bool(self.vote(self._evictor, [task]))
+        """Return whether the plugins allow this pod, a `unit` by itself. In the gang actions `unit` has asked them,
+        because a plugin of any tier may refuse."""
+        return self._is_for_gangs or bool(self.vote(self._evictor, [task]))
 
     def _sorted(self, tasks: Iterable[Task]) -> list[Task]:
         """Return the pods in their current eviction order."""
@@ -152,7 +153,7 @@ class PreemptionContext:
         if victim.status not in EVICTABLE or not self._is_beyond_share(victim):
             return []
         if not ssn.eviction_policy.whole_gangs or victim.job is self.ask.job or not gangs.breaks(victim):
-            return [victim]
+            return [victim] if not self._is_for_gangs or self._may_go_whole([victim]) else []
         gang = [victim, *gangs.others(victim)]
         return gang if self._may_go_whole(gang) else []
 

@@ -69,6 +69,7 @@ def place_on_nominated_nodes(
 
     nominated = [job for job, tasks in work.items() if any(nominated_node_name(task) for task in tasks)]
     order = sorted(nominated, key=cmp_to_key(compare))
+    order.sort(key=lambda job: (-job.priority, job.freed_until))  # who evicted first need not wait for later victims
     for gang in reversed(partially_bound):
         if gang in order:
             order.remove(gang)

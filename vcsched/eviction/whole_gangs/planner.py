@@ -100,7 +100,7 @@ class GangPlanner:
         self._rules = rules
         arguments = ssn.configuration.arguments_of(rules.action)
         self._most_domains = arguments.int("maxDomains", 8, least=1)
-        self._allows_whole = arguments.bool("allowWholeBundle", True)
+        self.allows_whole = arguments.bool("allowWholeBundle", True)
         self._budget = SESSION_BUDGET
         self.is_interrupted = False
 
@@ -196,7 +196,7 @@ class GangPlanner:
             on_rows = [node for row in rows.tolist() if (node := ssn.cluster_state.node_at[row]) is not None]
             victims = [task for node in on_rows for task, _ in prospects.index.victims_on(node)]
             ssn.search_budget.other_steps += len(victims)
-            offers = offers_of(ctx, victims, allows_whole=self._allows_whole)
+            offers = offers_of(ctx, victims, allows_whole=self.allows_whole)
             return search.cheapest(offers, self._enumeration, highest)
 
         rows = nodes.among(prospects.rows)

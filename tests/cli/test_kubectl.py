@@ -369,6 +369,7 @@ def test_a_scheduler_of_another_version_is_named_as_the_cause(serve, status, bod
         ("submit --image a --memory lots", 2, "no amount"),
         ("submit --image a --name A_", 2, "lower-case"),
         ("queue create q --capability cpu", 2, "is not RESOURCE=AMOUNT"),
+        ("queue create q --protection-limit 1day", 2, "is not a duration"),
         ("examples pytroch", 1, "did you mean pytorch?"),
         ("jobs", 1, "give --kubeconfig or --daemon"),
         ("cancel x", 1, "check --kubeconfig"),
@@ -404,6 +405,15 @@ def test_the_shipped_files_are_found_by_name():
     assert shipped == (Path(__file__).parents[2] / "deploy/volcano-scheduler.conf").read_text()
     assert CliRunner().invoke(main, ["check-conf", "shipped"]).exit_code == 0
     assert {"job", "pytorch", "headroom"} <= set(CliRunner().invoke(main, ["examples"]).output.split())
+
+
+def test_a_queue_gets_and_loses_a_protection_limit(stage):
+    lines = "create kept --protection-limit 1h", "set kept --no-reclaimable", "set kept --protection-limit none"
+
+    made = [json.loads(stage.run(f"queue {line} -o json").stdout)["metadata"] for line in lines]
+    stage.run("queue delete kept --force")
+
+    assert [each.get("annotations", {}).get("vcsched.io/protection-limit") for each in made] == ["1h", "1h", None]
 
 
 def test_kubectl_finds_the_plugin_and_its_completion():

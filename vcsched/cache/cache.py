@@ -16,6 +16,7 @@ from typing import Any
 
 from vcsched.cache.accounting import Accounting
 from vcsched.cache.affinity.counters import PodCounters
+from vcsched.cache.class_quotas import ClassQuotas
 from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.compaction import compact_if_due
 from vcsched.cache.contributions import contribution
@@ -131,6 +132,7 @@ class SchedulerCache:
         self.gate_removals = GateRemovals(self.outbox, self.accounting, self.options.gate_removals, steady)
         self.namespace_queues = NamespaceQueues(self)
         self.queue_access = QueueAccess(self)
+        self.class_quotas = ClassQuotas(self)
         self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
         if self.options.sharding_mode != "none":
             self.binder.use_intents(self.options.sharding_name, clock)
@@ -297,6 +299,7 @@ class SchedulerCache:
         if self.namespace_queues.objects:
             self.namespace_queues.refresh()
         self.queue_access.refresh()
+        self.class_quotas.refresh()
         self.lingering.expire(self.steady())
         self.stranded.advance()
         self.successors.come()

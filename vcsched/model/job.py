@@ -80,6 +80,7 @@ class Job:
         "gated_count",
         "has_crashed",
         "invalid",
+        "is_over_class_quota",
         "is_recovering",
         "is_superseded",
         "keeps_place",
@@ -139,6 +140,7 @@ class Job:
         self.queue_name = ""  # the named queue or, with a denial, the one that its started pods count against
         self.priority = 0
         self.priority_class = ""
+        self.is_over_class_quota = False  # then `priority` is that of its pods; see `cache.class_quotas`
         self.preemptable = False
         self.waiting_time: float | None = None  # seconds
         self.min_available = 0

@@ -21,11 +21,13 @@ def delete_priority_class(cache: SchedulerCache, key: str, uid: str) -> None:
 
 def upsert_quota(cache: SchedulerCache, obj: ResourceQuota) -> None:
     cache.cluster_state.quotas.setdefault(obj.metadata.namespace, {})[obj.metadata.name] = obj
+    cache.class_quotas.quotas_changed(obj.metadata.namespace)
 
 
 def delete_quota(cache: SchedulerCache, key: str, uid: str) -> None:
     namespace, _, name = key.partition("/")
     cache.cluster_state.quotas.get(namespace, {}).pop(name, None)
+    cache.class_quotas.quotas_changed(namespace)
 
 
 def upsert_budget(cache: SchedulerCache, obj: PodDisruptionBudget) -> None:

@@ -118,6 +118,12 @@ def applies(quota: ResourceQuota, traits: Traits) -> bool:
     )
 
 
+def selects_by_class(quota: ResourceQuota) -> bool:
+    """Return whether a quota has the scope PriorityClass."""
+    selected = () if quota.spec.scope_selector is None else quota.spec.scope_selector.match_expressions
+    return "PriorityClass" in (*quota.spec.scopes, *[each.scope_name for each in selected])
+
+
 def shortfall(quotas: Mapping[str, ResourceQuota], specs: Iterable[PodSpec]) -> str:
     """Say which quota has too little left for the API server to create these pods; "" if none."""
     for name, entry, asked, hard in _charges(quotas, specs):

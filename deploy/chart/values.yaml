@@ -39,6 +39,9 @@ custom:
   # For teams that share a cluster: a queue below its share evicts jobs that have borrowed it, whole gangs included.
   # It changes the default configuration, so it cannot be combined with scheduler_config_override.
   scheduler_reclaim_enable: false
+  # Inside a queue, the user who has used the fewest GPUs of late goes first, and a policy keeps people from naming another
+  # user (docs/concepts/fairshare.md#users). It cannot be combined with scheduler_config_override either.
+  scheduler_user_fairshare_enable: false
   # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
   scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never
   scheduler_schedule_period: 1s

@@ -251,6 +251,7 @@ def test_every_comment_above_a_rule_of_the_controllers_names_who_needs_it():
         ({"leader_elect_enable": False}, "without custom.leader_elect_enable it must be 1"),
         ({"controller_enabled_controllers": "jobs"}, 'there is no controller "jobs"'),
         ({"scheduler_config_override": "actions: ["}, "scheduler_config_override is not YAML"),
+        ({"scheduler_user_fairshare_enable": True, "scheduler_config_override": CONFIGURATION}, "cannot be combined"),
         ({"scheduler_reclaim_enable": True, "scheduler_config_override": CONFIGURATION}, "cannot be combined"),
     ],
 )

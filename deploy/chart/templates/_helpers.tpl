@@ -55,6 +55,13 @@ metadata:
 {{- end }}
 {{- $conf = $conf | replace "allocate, " "allocate, reclaim, " | replace "- name: gang" "- name: gang\n    enableReclaimable: false" }}
 {{- end }}
+{{- if $custom.scheduler_user_fairshare_enable }}
+{{- if $custom.scheduler_config_override }}
+{{- fail "custom.scheduler_user_fairshare_enable cannot be combined with custom.scheduler_config_override; turn it off, and in your configuration add the plugin fairshare before drf, with fairshare.tenants: users" }}
+{{- end }}
+{{- $arguments := dict "fairshare.tenants" "users" "fairshare.persistState" "true" "fairshare.stateNamespace" .Release.Namespace }}
+{{- $conf = $conf | replace "- name: drf" (printf "- name: fairshare\n    arguments:%s\n  - name: drf" (toYaml $arguments | nindent 6)) }}
+{{- end }}
 {{- include "vcsched.text" ($custom.scheduler_config_override | default $conf) }}
 {{- end }}
 

@@ -2,9 +2,16 @@
 {{- if include "vcsched.isOn" (dict "value" .Values.custom.admission_enable "otherwise" .Values.custom.controller_enable) }}
 {{- $names := include "vcsched.schedulerNames" . | fromJsonArray | default (list "volcano") }}
 {{- $labels := include "vcsched.labels" (dict "root" . "component" "admission") | fromYaml }}
-{{- $switches := (include "vcsched.schedulerConf" . | fromYaml).compatibility | default dict }}
+{{- $conf := include "vcsched.schedulerConf" . | fromYaml }}
+{{- $switches := $conf.compatibility | default dict }}
 {{- $ignoresLists := dig "ignoresAllowedNamespaces" (eq (toString $switches.profile) "reference") $switches }}
-{{- range $file := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
+{{- $files := (.Files.Get "files/admission/kustomization.yaml" | fromYaml).resources }}
+{{- range $conf.tiers }}{{ range .plugins }}
+{{- if and (eq .name "fairshare") (eq (toString (get (.arguments | default dict) "fairshare.tenants")) "users") }}
+{{- $files = append $files "users/policy.yaml" | uniq }}
+{{- end }}
+{{- end }}{{ end }}
+{{- range $file := $files }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
 {{- range splitList "\n---\n" $text }}
 {{- $object := fromYaml . }}

@@ -26,6 +26,8 @@ def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
     annotations |= min_runtime.inherited(job.obj)
+    for task in job.spec.tasks:  # fairshare orders the job before it has pods
+        annotations = picked(labels_of(task.template) | annotations_of(task.template), [keys.USER]) | annotations
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
     spec = {
         "minTaskMember": {task.name: task.min_available for task in job.spec.tasks},

@@ -13,7 +13,12 @@ WHOLE_QUEUE = ""
 _NEGLIGIBLE = 0.01
 
 Key = tuple[str, str, str]
-"""Queue, namespace and resource."""
+"""Queue, tenant and resource. A tenant is a namespace, or `namespace/user`."""
+
+
+def is_user(tenant: str) -> bool:
+    """Return whether a tenant is a user. Only the accounts of namespaces count for the queue."""
+    return "/" in tenant
 
 
 class Account:
@@ -27,7 +32,7 @@ class Account:
 
 
 class UsageLedger:
-    """`accounts[queue][namespace][resource]`, and the same integral of the cluster's `capacity`."""
+    """`accounts[queue][tenant][resource]`, and the same integral of the cluster's `capacity`."""
 
     def __init__(self, half_life_s: float, now: float) -> None:
         self.half_life_s = half_life_s
@@ -112,9 +117,8 @@ class UsageLedger:
         queue, namespace, resource = key
         self.version += 1
         of_queue = self.accounts.setdefault(queue, {})
-        accounts = [
-            of_queue.setdefault(name, {}).setdefault(resource, Account(now)) for name in (namespace, WHOLE_QUEUE)
-        ]
+        names = [namespace] if is_user(namespace) else [namespace, WHOLE_QUEUE]
+        accounts = [of_queue.setdefault(name, {}).setdefault(resource, Account(now)) for name in names]
         for account in accounts:
             account.used, account.at = self.value(account, now), now
         return accounts

@@ -1,4 +1,4 @@
-"""The fairshare plugin: the order of namespaces inside a queue, and the gate at admission (spec 11 A).
+"""The fairshare plugin: the order of namespaces and users inside a queue, and the gate at admission (spec 11 A).
 
 The ledger and its storage outlast a reload of the configuration. `between_queues` uses the same ledger for queues.
 """
@@ -15,7 +15,7 @@ from vcsched.metrics.namespaces import NamespaceUse
 from vcsched.model.amounts import resources
 from vcsched.model.waiting import messages
 from vcsched.plugins.fairshare.between_queues import QueueHistory
-from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger
+from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, UsageLedger, is_user
 from vcsched.plugins.fairshare.settings import Settings
 from vcsched.plugins.fairshare.shares import max_min
 from vcsched.plugins.fairshare.storage import Storage
@@ -53,7 +53,7 @@ class FairShare(Plugin):
         self._has_begun = False
         self._now = 0.0
         self._gauges_at = -math.inf
-        self._uses: dict[tuple[str, str], float] = {}  # by queue and namespace, as of the start of this session
+        self._uses: dict[tuple[str, str], float] = {}  # by queue and tenant, as of the start of this session
         self._shares: dict[str, dict[str, float]] = {}  # the same of max-min shares
         self._bad_weights: dict[str, str] = {}  # by namespace, as last reported
 
@@ -113,29 +113,35 @@ class FairShare(Plugin):
     # ------------------------------------------------------------------ order
 
     def less_used_first(self, a: Job, b: Job) -> int:
-        """Inside a queue, the namespace that has used less comes first, and then the one that holds less now."""
+        """Inside a queue, the namespace that has used less comes first, and then the one that holds less now. Inside a
+        namespace, the same holds for users."""
         queue = a.queue_name
-        if a.namespace == b.namespace or queue != b.queue_name or queue not in self._tenants.contested:
+        if queue != b.queue_name or queue not in self._tenants.contested:
             return 0
-        one, other = self._use(queue, a.namespace), self._use(queue, b.namespace)
+        of_a, of_b, level = self._tenants.names(a), self._tenants.names(b), int(a.namespace == b.namespace)
+        if of_a == of_b or not of_a or not of_b:
+            return 0
+        one, other = self._use(queue, of_a[level]), self._use(queue, of_b[level])
         if abs(one - other) > _EQUAL:
             return compare(one, other)
-        return compare(self._held(queue, a.namespace), self._held(queue, b.namespace))
+        by_held = compare(self._held(queue, of_a[level]), self._held(queue, of_b[level]))
+        # Equal namespaces go by name: by the age of jobs, the order of their users would not be transitive.
+        return by_held or (compare(a.namespace, b.namespace) if self._settings.has_users else 0)
 
-    def _use(self, queue: str, namespace: str) -> float:
-        use = self._uses.get((queue, namespace))
+    def _use(self, queue: str, tenant: str) -> float:
+        use = self._uses.get((queue, tenant))
         if use is None:
-            factors, weight = self._settings.weights_of(queue).items(), self._weight(namespace)
-            use = sum(self.ledger.used((queue, namespace, name), self._now) * factor for name, factor in factors)
-            use = self._uses[queue, namespace] = use / weight if weight else math.inf
+            factors, weight = self._settings.weights_of(queue).items(), self._weight(tenant)
+            use = sum(self.ledger.used((queue, tenant, name), self._now) * factor for name, factor in factors)
+            use = self._uses[queue, tenant] = use / weight if weight else math.inf
         return use
 
-    def _held(self, queue: str, namespace: str) -> float:
-        tenant = self._tenants.of[queue].get(namespace)
-        if tenant is None:
+    def _held(self, queue: str, tenant: str) -> float:
+        found = self._tenants.of[queue].get(tenant)
+        if found is None:
             return 0.0
-        held = sum(tenant.held[name] * factor for name, factor in self._settings.weights_of(queue).items())
-        return held / (self._weight(namespace) or 1.0)
+        held = sum(found.held[name] * factor for name, factor in self._settings.weights_of(queue).items())
+        return held / (self._weight(tenant) or 1.0)
 
     def _weight(self, namespace: str) -> float:
         obj = self._namespaces.get(namespace)
@@ -178,7 +184,7 @@ class FairShare(Plugin):
             name, ssn = self._settings.key_of(queue.name), self._ssn
             column = ssn.space.index.get(name)
             limit = 0.0 if column is None else float(ssn.queue_table.capability[column, queue.row])
-            needs = {namespace: tenant.need for namespace, tenant in self._tenants.of.get(queue.name, {}).items()}
+            needs = {key: each.need for key, each in self._tenants.of.get(queue.name, {}).items() if not is_user(key)}
             weights = {namespace: self._weight(namespace) for namespace in needs}
             self._shares[queue.name] = max_min(limit if 0 < limit < math.inf else self._total(name), needs, weights)
         return self._shares[queue.name]
@@ -194,6 +200,7 @@ class FairShare(Plugin):
         return [
             PastUse(namespace, resource, ledger.value(account, now) / ledger.horizon_s, ledger.half_life_s)
             for namespace, accounts in ledger.accounts.get(queue.name, {}).items()
+            if not is_user(namespace)
             for resource, account in accounts.items()
         ]
 
@@ -211,4 +218,5 @@ class FairShare(Plugin):
                 self._weight(namespace),
             )
             for namespace in {*shares, *self.ledger.accounts.get(queue.name, ())} - {WHOLE_QUEUE}
+            if not is_user(namespace)
         ]

@@ -20,6 +20,11 @@ class Settings:
     def __init__(self, args: Arguments) -> None:
         about = "Queues inside which namespaces are ordered; all if empty."
         self._queues = frozenset(args.names("fairshare.targetQueues", about=about))
+        about = "`namespaces`, or `users` to also order the users inside each namespace."
+        tenants = args.str("fairshare.tenants", "namespaces", about=about)
+        if tenants not in ("namespaces", "users"):
+            tenants = args.unusable("fairshare.tenants", tenants, "namespaces or users", "namespaces")
+        self.has_users = tenants == "users"
         self._key = _resource(args, _KEY, NVIDIA_GPU, "The resource whose use counts.")
         args.declare(f"{_KEY}.<queue>", "string", "", "The same for one queue.")
         keys = [key for key in args if key.startswith(f"{_KEY}.")]

@@ -15,7 +15,8 @@ import msgspec
 
 from vcsched.model.amounts import resources
 from vcsched.model.status import HOLDING
-from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, Key, UsageLedger
+from vcsched.plugins.fairshare.ledger import WHOLE_QUEUE, Key, UsageLedger, is_user
+from vcsched.plugins.fairshare.tenants import tenants_of
 
 if TYPE_CHECKING:
     from vcsched.framework.plugin import ConfigMaps
@@ -40,11 +41,13 @@ class _Versioned(msgspec.Struct):
     version: int
 
 
-class _OwnState(_Versioned, rename="camel"):
-    """`queues[queue][namespace][resource]` is in seconds times millicores, bytes, or thousandths of a device."""
+class _OwnState(_Versioned, rename="camel", omit_defaults=True):
+    """`queues[queue][namespace][resource]` is in seconds times millicores, bytes, or thousandths of a device.
+    `users` has the same by `namespace/user`, apart so that releases without users can ignore it."""
 
     last_cycle: datetime
     queues: dict[str, dict[str, dict[str, _Used]]]
+    users: dict[str, dict[str, dict[str, _Used]]] = {}
 
 
 class Storage:
@@ -96,8 +99,9 @@ class Storage:
         own, theirs = _OwnState(VERSION, now, {}), dict[str, dict[str, float] | None]()
         for (queue, namespace, resource), account in accounts:
             used = ledger.value(account, ssn.now)
-            own.queues.setdefault(queue, {}).setdefault(namespace, {})[resource] = used
-            if settings.covers(queue) and resource == settings.key_of(queue):
+            part = own.users if is_user(namespace) else own.queues
+            part.setdefault(queue, {}).setdefault(namespace, {})[resource] = used
+            if part is own.queues and settings.covers(queue) and resource == settings.key_of(queue):
                 of_queue = theirs[queue] = theirs.get(queue) or {}
                 of_queue[namespace] = used * resources.scale(resource)
         data = {VOLCANO_KEY: msgspec.json.encode(_VolcanoState(now, theirs)).decode()}
@@ -141,7 +145,7 @@ class Storage:
             at = own.last_cycle.timestamp()
             used = {
                 (queue, namespace, resource): value
-                for queue, namespaces in own.queues.items()
+                for queue, namespaces in [*own.queues.items(), *own.users.items()]
                 for namespace, values in namespaces.items()
                 for resource, value in values.items()
             }
@@ -186,4 +190,5 @@ class Storage:
                     seconds = ledger.began - max(started.timestamp(), written_at)
                     for resource in settings.resources:
                         if used := ledger.integral(task.request.get(resource), seconds):
-                            ledger.add((job.queue_name, job.namespace, resource), used, ledger.began, ssn.now)
+                            for tenant in tenants_of(job, settings):
+                                ledger.add((job.queue_name, tenant, resource), used, ledger.began, ssn.now)

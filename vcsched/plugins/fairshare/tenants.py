@@ -1,13 +1,17 @@
-"""What each namespace holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
+"""What each tenant holds and asks for in each queue, followed through the log of changed jobs (spec 11 A4)."""
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from vcsched.columns.change_log import Cursor
 from vcsched.framework.plugin import EVICT, Ledger, Op
+from vcsched.kube.keys import USER
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -15,9 +19,27 @@ if TYPE_CHECKING:
     from vcsched.plugins.fairshare.settings import Settings
 
 
+_LONGEST_NAME = 253  # names are stored in a ConfigMap, whose size is limited
+
+
+def tenants_of(job: Job, settings: Settings) -> tuple[str, ...]:
+    """Return the tenants that a job is charged to: its namespace, and then its user if users count."""
+    return (job.namespace, f"{job.namespace}/{_user_of(job)}") if settings.has_users else (job.namespace,)
+
+
+def _user_of(job: Job) -> str:
+    """Return the user that a job names, with the precedence that the history has; "" if it names none."""
+    metas = [task.pod.metadata for task in islice(job.tasks.values(), 1)]
+    metas += [] if job.obj is None else [job.obj.metadata]
+    places: list[Mapping[str, str]] = [meta.annotations for meta in metas]
+    places += [] if job.derived is None else [job.derived.labels]
+    places += [meta.labels for meta in reversed(metas)]
+    return next((place[USER][:_LONGEST_NAME] for place in places if place.get(USER)), "")
+
+
 class Tenant:
-    """A namespace with jobs in a queue. `held` follows the operations of a session; `need` is what it holds and asks
-    for of the queue's resource when the session opens."""
+    """A namespace or user with jobs in a queue. `held` follows the operations of a session; `need` is what it holds
+    and asks for of the queue's resource when the session opens."""
 
     __slots__ = ("held", "jobs", "need")
 
@@ -29,12 +51,13 @@ class Tenant:
 
 class _Counted(NamedTuple):
     queue: str
+    tenants: tuple[str, ...]
     held: tuple[float, ...]  # of `Settings.resources`
     need: float
 
 
 class Tenants(Ledger):
-    """`of[queue][namespace]`. `contested` are the covered queues with jobs of several namespaces."""
+    """`of[queue][tenant]`. `contested` are the covered queues with jobs of several namespaces or users."""
 
     def __init__(self, settings: Settings, ledger: UsageLedger) -> None:
         self._settings = settings
@@ -59,26 +82,31 @@ class Tenants(Ledger):
                 need = 0.0 if column is None else cells.requested[column][job.row]
                 if not job.tasks and job.pending_phase:
                     need = (job.min_resources or {}).get(key, 0.0)
-                new = self._counted[job] = _Counted(job.queue_name, held, need)
+                new = self._counted[job] = _Counted(job.queue_name, tenants_of(job, self._settings), held, need)
             if old != new:
-                self._count(job.namespace, new, 1, ssn.now)
-                self._count(job.namespace, old, -1, ssn.now)
+                for counted, sign in (new, 1), (old, -1):
+                    if counted is not None:
+                        for name in counted.tenants:
+                            self._count(name, counted, sign, ssn.now)
 
-    def _count(self, namespace: str, counted: _Counted | None, sign: int, now: float) -> None:
-        if counted is None:
-            return
+    def names(self, job: Job) -> tuple[str, ...]:
+        """Return `tenants_of` a job as of the start of the session."""
+        counted = self._counted.get(job)
+        return () if counted is None else counted.tenants
+
+    def _count(self, name: str, counted: _Counted, sign: int, now: float) -> None:
         queue, resources = counted.queue, self._settings.resources
         tenants = self.of.setdefault(queue, {})
-        tenant = tenants.get(namespace) or tenants.setdefault(namespace, Tenant(resources))
+        tenant = tenants.get(name) or tenants.setdefault(name, Tenant(resources))
         tenant.jobs += sign
         tenant.need += sign * counted.need
         for resource, amount in zip(resources, counted.held, strict=True):
             if amount:
                 tenant.held[resource] += sign * amount
-                self._ledger.hold((queue, namespace, resource), sign * amount, now)
+                self._ledger.hold((queue, name, resource), sign * amount, now)
         if not tenant.jobs:
-            del tenants[namespace]
-        if len(tenants) > 1 and self._settings.covers(queue):
+            del tenants[name]
+        if len(tenants) > len(counted.tenants) and self._settings.covers(queue):
             self.contested.add(queue)
         else:
             self.contested.discard(queue)
@@ -97,9 +125,10 @@ class Tenants(Ledger):
         self._moved.clear()
 
     def count(self, task: Task, sign: float) -> None:
-        job = task.job
-        tenant = self.of.get(job.queue_name, {}).get(job.namespace) if job is not None else None
-        if tenant is not None:
+        if task.job is None or (counted := self._counted.get(task.job)) is None:
+            return
+        for name in counted.tenants:
+            tenant = self.of[counted.queue][name]
             for resource in tenant.held:
                 amount = sign * task.request.get(resource)
                 tenant.held[resource] += amount

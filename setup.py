@@ -18,6 +18,7 @@ COMPILED = [
     "actions/**/*.py",
     "cache/*.py",
     "cache/affinity/*.py",
+    "cache/gpu_types/*.py",
     "cache/handlers/*.py",
     "cache/topology/*.py",
     "cache/writes/*.py",

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from tests.matrix.columns import column
 from tests.matrix.constraints import LocalVolumes
-from tests.matrix.needs import SelectedDevices
 from tests.matrix.rows import NODES, QUOTA_ROWS, ROWS, Row
 from tests.matrix.situations import SHARE_PLUGINS, assert_big_gang_runs, draft_big_gang, fill, small_jobs
 
@@ -57,12 +56,7 @@ def test_two_equal_queues_that_each_want_everything_get_half(row: Row, shares: s
     assert {queue: cluster.count_running(jobs) for queue, jobs in jobs_of.items()} == {"a": 2, "c": 2}
 
 
-def exceeds_no_share(row: Row, _action: str, shares: str) -> bool:
-    """`proportion` divides the whole device class, and the half of it that the selector excludes is idle."""
-    return isinstance(row.need, SelectedDevices) and shares == "proportion"
-
-
-@column("reclaim", rows=QUOTA_ROWS, without=exceeds_no_share, action=("reclaim", "gangreclaim"), shares=SHARE_PLUGINS)
+@column("reclaim", rows=QUOTA_ROWS, action=("reclaim", "gangreclaim"), shares=SHARE_PLUGINS)
 def test_a_queue_reclaims_its_half_from_one_that_has_everything(row: Row, action: str, shares: str) -> None:
     cluster = row.cluster(nodes=(), evicts=action, shares=shares)
     for queue in ("a", "b"):

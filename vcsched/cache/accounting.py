@@ -66,10 +66,23 @@ class Accounting:
         task.node = node
         task.hidden = hidden
         task.status = status
+        if node is not old_node and task.request.types is not None:
+            self._retype(task)
         if node is not None and not same_room:
             self._enter(task, node)
         for kind in task.held:
             kind.moved(task, old_node, was_hidden)
+
+    def _retype(self, task: Task) -> None:
+        """Charge a task that is between two nodes for the GPU type of the new one. DRA devices are chosen later."""
+        if task.devices is not None:
+            self.cluster_state.held.outdated[task] = None
+            return
+        request, job = self.cluster_state.gpu_types.on_node(task, task.request, task.node), task.job
+        for sign in (-1.0, 1.0) if request is not task.request else ():
+            if job is not None:
+                self._count(job, task, self._members[task.has_foreign_gate][task.status], sign)
+            task.request = request
 
     def set_request(self, task: Task, request: Request) -> None:
         """Give a task another request, because it takes other amounts of a held resource."""

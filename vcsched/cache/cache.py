@@ -24,6 +24,7 @@ from vcsched.cache.derived.gangs import DerivedGangs
 from vcsched.cache.devices.devices import Devices
 from vcsched.cache.eviction_terms import EvictionTerms
 from vcsched.cache.forms import Forms, ShapeKey, Shapes
+from vcsched.cache.gpu_types.charges import GpuTypes
 from vcsched.cache.groups import Groups
 from vcsched.cache.handlers import HANDLERS, loads, pods
 from vcsched.cache.held.registry import HELD_KINDS
@@ -123,6 +124,7 @@ class SchedulerCache:
         self.config_maps = ConfigMaps(self.outbox, self.cluster_state)
         sources = Sources(self.config_maps, steady)
         self.cluster_state.shared = SharedDevices(self.cluster_state, sources, self._read_node_again, self.judge)
+        self.cluster_state.gpu_types = GpuTypes(self)
         self.cluster_state.held = HeldResources(self, HELD_KINDS)
         self._handlers = dict(HANDLERS)
         for kind in self.cluster_state.held.kinds:
@@ -309,6 +311,7 @@ class SchedulerCache:
         cluster_state.freed_log.trim(LOGGED)
         cluster_state.counters.sweep()
         cluster_state.held.begin_session()
+        cluster_state.gpu_types.settle()
         cluster_state.review()
         cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
         stale = cluster_state.stale_contributions

@@ -31,6 +31,7 @@ from vcsched.model.waiting.passed_over import PassedOver
 if TYPE_CHECKING:
     from vcsched.cache.affinity.counters import PodCounters
     from vcsched.cache.devices.devices import Devices
+    from vcsched.cache.gpu_types.charges import GpuTypes
     from vcsched.cache.held.resources import HeldResources
     from vcsched.cache.sharing.ledger import SharedDevices
     from vcsched.cache.volumes.storage import Storage
@@ -73,6 +74,7 @@ class ClusterState:
     counters: PodCounters
     storage: Storage
     devices: Devices
+    gpu_types: GpuTypes
     shared: SharedDevices
     held: HeldResources
 
@@ -95,7 +97,7 @@ class ClusterState:
         self.budgets: dict[str, PodDisruptionBudget] = {}
         self.loads: dict[str, NodeLoad] = {}  # by node name, as the source of metrics last reported
         self.running_estimates: dict[str, str] = {}  # by uid of the vcjob that says so
-        self.lengths = Lengths(self.running_estimates)
+        self.lengths = Lengths(self.running_estimates, lambda task: self.gpu_types.last_charge(task))
         self.workloads: dict[type, dict[str, Any]] = {}  # Services and controllers, for default spreading
 
         # tasks and jobs whose node or queue has not been seen yet

@@ -56,7 +56,7 @@ class Deltas(dict[Request, FloatArray]):
 def counted_in(column: str, request: Request) -> Request:
     """Return the request that counts in a sum. A queue's demand is the most that its pods can take, because its share
     is cut to its demand."""
-    return request.most if column == "requested" and request.most is not None else request
+    return request.as_demand() if column == "requested" else request
 
 
 def add(block: FloatArray, row: int, delta: FloatArray, sign: float) -> None:

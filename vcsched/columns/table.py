@@ -55,9 +55,9 @@ class Sums:
     cells: Any
 
     def amounts_of(self, name: str, row: int) -> dict[str, float]:
-        """The non-zero amounts of one row, by resource name, in column order."""
+        """The non-zero amounts of one row, by resource name, in column order. GPU types are left out."""
         column = getattr(self, name)[:, row]
-        return {self.space.names[c]: float(v) for c, v in enumerate(column) if v}
+        return {self.space.names[c]: float(v) for c, v in enumerate(column) if v and ":" not in self.space.names[c]}
 
 
 class Table(Sums):

@@ -304,7 +304,8 @@ class Compatibility:
         False,
         True,
         "Queue shares are computed from capacity that pending pods can use and from pods that could start. With "
-        "`true`, idle cordoned and tainted nodes count too, and so do pods that fit no node.",
+        "`true`, idle cordoned and tainted nodes count too, and so do pods that fit no node. GPU types are then "
+        "neither shared nor limited separately.",
     )
     shares_are_limits: bool = _switch(
         "sharesAreLimits",

@@ -65,11 +65,20 @@ class EvictionProspects:
             return False
         count = max(1, job.min_available)
         tasks = list(islice(job.pending.values(), count)) if len(job.pending) >= count else []
-        demand = Demand(queue, tasks, {} if tasks else dict(minimum))
-        if self.may_reclaim(demand):
-            return not tasks or self._may_fit(job, queue, None)
-        self.hints.append(self._entitlements.hint(demand))
+        for amounts in [{}] if tasks else self._with_types(job, dict(minimum)):
+            demand = Demand(queue, tasks, amounts)
+            if self.may_reclaim(demand):
+                return not tasks or self._may_fit(job, queue, None)
+            self.hints.append(self._entitlements.hint(demand))
         return False
+
+    def _with_types(self, job: Job, minimum: dict[str, float]) -> list[dict[str, float]]:
+        """Return a job's minimum with its GPU types or, if these are unknown, with each that its pods may ask for."""
+        if job.min_types is not None:
+            return [minimum | job.min_types]
+        names, of_base = self._ssn.space.names, self._ssn.type_columns.of_base
+        asked = [(base, minimum[names[base]]) for base in of_base if names[base] in minimum]
+        return [minimum, *[minimum | {names[each]: amount} for base, amount in asked for each in of_base[base]]]
 
     def may_reclaim(self, demand: Demand) -> bool:
         """Return whether the shares allow a queue to reclaim for a demand."""
@@ -134,7 +143,12 @@ class EvictionProspects:
         if ssn.would_reclaim is None:
             return False
         before = ssn.queue_table.inqueue[:, queue.row] + self._admitted_amounts.get(queue, 0.0)
-        index = ssn.space.index
+        index, types, table = ssn.space.index, ssn.type_columns, ssn.queue_table
+        typed = [index[name] for name in minimum if index[name] in types.typed]
+        for base in {types.base_of(column) for column in typed}:  # admitted minima have no types, but their pods do
+            own = [column for column in typed if types.base_of(column) == base]
+            pending = table.requested[:, queue.row] - table.alloc[:, queue.row]
+            before[[base, *own]] = max(before[base] - pending[base], 0.0) + pending[own].min()
         asked = {name: amount + float(before[index[name]]) for name, amount in minimum.items() if amount > 0}
         charged = ssn.cluster_state.held.charged_for(asked)
         wanted = {index[name]: amount for name, amount in charged.items() if amount and index.get(name, PODS) != PODS}

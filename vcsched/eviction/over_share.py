@@ -93,7 +93,7 @@ class OverShare(VictimIndex):
         """Return whether the plugins predict that the task's queue would exceed its share with the task."""
         queue = ask.queue
         assert queue is not None
-        return bool(self._predictors) and all(each.owes(queue, ask.request) for each in self._predictors)
+        return bool(self._predictors) and all(each.owes(queue, ask.task.request) for each in self._predictors)
 
     def victims_on(self, node: Node) -> list[Victim]:
         victims: list[Victim] = []

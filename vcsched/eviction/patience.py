@@ -35,9 +35,9 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
     if queue is None or ssn.own_shares is None or any(each.last_end + patience_s <= ssn.now for each in borrowers):
         return None
     tasks = [op.task for op in statement.ops if op.kind != EVICT]
-    loss, taken = loss_of(ssn, victims), total_of([task.request for task in tasks])
-    own = ssn.own_shares()[:, queue.row].tolist()
-    main = main_resource(taken, own)
+    loss, taken = loss_of(ssn, victims), total_of([task.request.as_pending() for task in tasks])
+    own, types = ssn.own_shares()[:, queue.row].tolist(), ssn.type_columns
+    main = main_resource(taken, own, types)
     if not loss.work or loss.priority < job.priority or main is None:
         return None
     until = min([each.last_ends.get(ssn.space.names[main], -inf) for each in borrowers]) + patience_s
@@ -48,7 +48,7 @@ def deferral_of(ssn: Session, job: Job, statement: Statement, patience_s: float)
         return Deferral(ssn.now, until, messages.BEYOND_OWN_SHARE(work=work, queue=queue.name))
     cells = ssn.queue_table.cells
     further = min(own[main], cells.requested[main][queue.row]) - cells.charged[main][queue.row]
-    wait_s = MINUTE_S * loss.work * float(ssn.total[main]) / (taken[main] + max(0.0, further))
+    wait_s = MINUTE_S * loss.work * float(ssn.total[types.base_of(main)]) / (taken[main] + max(0.0, further))
     if wait_s < AT_ONCE_S or job.partially_bound:  # its other pods would idle, and then be released
         return None
     since = _waiting_since(ssn, queue, tasks[0])

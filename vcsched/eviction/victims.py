@@ -249,7 +249,7 @@ class PreemptionContext:
 def _sum(tasks: Sequence[Task]) -> dict[str, float]:
     total: dict[str, float] = {}
     for task in tasks:
-        for name, amount in task.request.by_name.items():
+        for name, amount in task.request.with_type_names().items():
             total[name] = total.get(name, 0.0) + amount
     return total
 

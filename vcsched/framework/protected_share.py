@@ -10,13 +10,14 @@ from __future__ import annotations
 
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import PODS
 from vcsched.framework.orders import placement_order
-from vcsched.framework.plugin import EVICT, Ledger, Op, Plugin
+from vcsched.framework.plugin import EVICT, UNSCHEDULABLE, Ask, Ledger, Nodes, Op, Plugin
 from vcsched.framework.queues.borrowing import reclaims, total_of
+from vcsched.framework.queues.type_filter import choices
 from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.resources import human
@@ -37,6 +38,8 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
+
+OVER_TYPE_SHARE: Final = "node(s) with {name}, of which protected pods may use only the queue's own share"
 
 
 class _Units(NamedTuple):
@@ -130,6 +133,10 @@ class ProtectedShare(Plugin):
             ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.counts, under=self.under)
             ssn.limited.add(self, self.limited)
             ssn.ledgers.add(self, self._accounts)
+            if ssn.type_columns.typed:
+                full = partial(self._full_types, ssn)
+                ssn.predicate.add(self, vector=partial(self._refuse_types, ssn), reads="job", version=full)
+                ssn.limited_by_node.append(lambda task: bool(full(ssn.search.ask(task))))
 
     # ------------------------------------------------------------------ which pods are protected
 
@@ -217,13 +224,33 @@ class ProtectedShare(Plugin):
             return False
         return self._accounts.charged_for(task) is not None or (job.min_available > 1 and job.missing_pods() > 0)
 
-    def _refusing(self, task: Task) -> int | None:
-        """Return the column of a resource that keeps a pod from starting. A gang that runs may replace lost pods."""
+    def _limiting(self, task: Task) -> _Account | None:
+        """Return the account that a pod must fit to start. A gang that runs may replace lost pods."""
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
-        account = self._accounts.of[self._units[job].queue]
-        return account.exceeded(account.held, _total([task]))
+        return self._accounts.of[self._units[job].queue]
+
+    def _refusing(self, task: Task) -> int | None:
+        """Return the column of a resource that keeps a pod from starting."""
+        account = self._limiting(task)
+        return None if account is None else account.exceeded(account.held, _total([task]))
+
+    def _full_types(self, ssn: Session, ask: Ask) -> tuple[str, ...]:
+        """Return the GPU types among a pod's choices on which it would be exposed. A trial assumes the end of pods, so
+        there only its own job counts."""
+        account, found = self._limiting(ask.task), []
+        if account is None or ask.job is None:
+            return ()
+        for column, amount in choices(ssn, ask.task).items():
+            held = ssn.job_table.charged[column, ask.job.row] if ssn.open_trials else account.held.get(column, 0.0)
+            if held + amount > account.share[column]:
+                found.append(self._names[column])
+        return tuple(found)
+
+    def _refuse_types(self, ssn: Session, ask: Ask, nodes: Nodes, verdict: Any) -> None:
+        for name in self._full_types(ssn, ask):
+            verdict.fail(nodes.alloc[name] > 0, OVER_TYPE_SHARE.format(name=name), UNSCHEDULABLE)
 
     def fits(self, queue: Queue, task: Task) -> bool:
         """Return whether a pod is unprotected, or fits its queue's own share beside the other protected pods."""
@@ -280,7 +307,7 @@ def _own_shares(ssn: Session, queues: list[Queue]) -> dict[Queue, list[float]]:
         return {}
     own = ssn.own_shares()
     is_owned = own[:, [queue.row for queue in ssn.queues.values() if queue.name != ROOT]].sum(axis=1).tolist()
-    shares = {}
+    shares, types = {}, ssn.type_columns
     for queue in queues:
         amounts: list[float] = own[:, queue.row].tolist()
         first = PODS if any(amounts[PODS + 1 :]) else 0
@@ -288,6 +315,9 @@ def _own_shares(ssn: Session, queues: list[Queue]) -> dict[Queue, list[float]]:
             amount + tolerance(ssn.space.names[column]) if amount or (is_owned[column] and column >= first) else inf
             for column, amount in enumerate(amounts)
         ]
+        for column, (base, _) in types.typed.items():
+            if not types.has_types(amounts, base):  # its share of the resource is of any type
+                shares[queue][column] = inf
     return shares
 
 

@@ -72,7 +72,7 @@ class _Reservations(Ledger):
     def _count(self, task: Task, sign: float) -> None:
         if task.job is not None and task.job.queue is not None:
             amounts = self.amounts.setdefault(task.job.queue, {})
-            for name, amount in self._requests[task.uid].by_name.items():
+            for name, amount in self._requests[task.uid].with_type_names().items():
                 amounts[name] = amounts.get(name, 0.0) + sign * amount
 
 
@@ -167,7 +167,7 @@ class QueueGates(Plugin):
         """Return a stand-in for the first task that requests what all of them do, and `more` of those resources."""
         total: dict[str, float] = {}
         for task in tasks:
-            add_into(total, task.request.by_name)
+            add_into(total, task.request.with_type_names())
         total = {name: amount + more.get(name, 0.0) for name, amount in total.items() if amount > 0}
         stand_in, index = copy(tasks[0]), self._ssn.space.index
         stand_in.request = Request(tuple([(index[name], n) for name, n in total.items()]), total, False, 0.0, 0.0)
@@ -183,7 +183,7 @@ class QueueGates(Plugin):
         for task in self._reservations.tasks.values():
             job = task.job
             if task.status == PENDING and job is not None and job.queue is not None and not job.fit_errors:
-                add_into(starting.setdefault(job.queue, {}), task.request.by_name)
+                add_into(starting.setdefault(job.queue, {}), task.request.with_type_names())
         for job in sorted(jobs, key=cmp_to_key(self._compare)):
             if job.queue is not None and not job.pending_phase:
                 with ssn.guard(job):
@@ -222,7 +222,7 @@ class QueueGates(Plugin):
                 if not task.is_placeholder:
                     removals.request(task)
                 self._reservations.add(task)
-                add_into(starting, task.request.by_name)
+                add_into(starting, task.request.with_type_names())
             size, start = 1, start + size
         if start and waits_at_gate(job):
             job.refusal = None

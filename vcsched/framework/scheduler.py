@@ -25,6 +25,7 @@ from vcsched.framework.protected_share import ProtectedShare
 from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
 from vcsched.framework.queues.statuses import QueueStatuses
+from vcsched.framework.queues.type_filter import type_rules
 from vcsched.framework.queues.usable import Usable
 from vcsched.framework.registry import Registry
 from vcsched.framework.reporting.node_health import HealthReporter
@@ -153,6 +154,7 @@ class Scheduler:
         self.cache.cluster_state.shared.counts_requests = configuration.compatibility.charges_requests
         self.cache.cluster_state.shared.ignores_plugins = configuration.compatibility.ignores_device_plugins
         self.cache.cluster_state.shared.configure(next((p.sharing for _, p in plugins if p.sharing is not None), None))
+        self.cache.cluster_state.gpu_types.configure(type_rules(configuration))
         self.cache.cluster_state.held.settle()
         self.cache.shapes.set_queue_keys(
             tuple(plugin.queue_key for _, plugin in plugins if type(plugin).queue_key is not Plugin.queue_key)

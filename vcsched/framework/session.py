@@ -40,6 +40,7 @@ from vcsched.model.hypernode import ROOT
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.cache.face import ClusterView
+    from vcsched.cache.gpu_types.columns import TypeColumns
     from vcsched.cache.tables import JobSums, NodeSums, QueueSums
     from vcsched.columns.table import BoolArray, FloatArray, IntArray
     from vcsched.conf.compat import Compatibility
@@ -378,6 +379,11 @@ class Session(SessionAliases):
             assumed[task.created] = assumed.get(task.created, 0) + 1
 
     # ------------------------------------------------------------------ for plugins
+
+    @property
+    def type_columns(self) -> TypeColumns:
+        """The resource columns of GPU types."""
+        return self.cluster_state.gpu_types.columns
 
     @property
     def total_used(self) -> FloatArray:

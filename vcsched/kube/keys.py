@@ -125,6 +125,9 @@ SAFE_TO_FORCE_DELETE = "vcsched.io/safe-to-force-delete"
 """Pod, owner or PodGroup annotation: `true` lets the scheduler end pods on an unreachable node; `false` forbids it."""
 KUEUE_SAFE_TO_FORCE_DELETE = "kueue.x-k8s.io/safe-to-forcefully-delete"
 """Pod annotation: Read as `vcsched.io/safe-to-force-delete`."""
+GPU_NODES = "vcsched.io/gpu-nodes"
+"""PodGroup annotation, set by the vcjob controller: the `nodeSelector`, `affinity` and `tolerations` of its GPU pods as
+JSON. It tells the scheduler the job's GPU types before the pods exist."""
 KEEP_BROKEN_GANG = "vcsched.io/keep-broken-gang"
 """Pod, owner or PodGroup annotation: `true` keeps the other pods of a gang that has lost some; `false` lets them be
 released also if they are Ready."""

@@ -88,6 +88,7 @@ class Job:
         "lowered_minimum",
         "min_available",
         "min_resources",
+        "min_types",
         "name",
         "named_queue",
         "namespace",
@@ -150,6 +151,7 @@ class Job:
         self.stages: Stages | None = None
         self.awaits_stage = False  # a stage has nodes, and resources are held for a later one
         self.is_superseded = False  # an old revision without running pods, whose `minResources` do not count
+        self.min_types: dict[str, float] | None = None  # GPU types of `min_resources` before admission; None: unknown
         self.min_resources: dict[str, float] | None = None  # spec.minResources in columns' units; None: unset
         self.role_minimum: dict[str, int] = {}
         self.policies: tuple[SubGroupPolicy, ...] = ()

@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_right
 from collections import OrderedDict, deque
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
@@ -23,7 +23,7 @@ from vcsched.model.status import RELEASING
 if TYPE_CHECKING:
     from vcsched.model.form import Form
     from vcsched.model.job import Job
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
 
 SEEN = 512  # run times recorded over all jobs
 ALIKE, ENOUGH = 20, 5  # run times recorded for one form, and how many make the longest count as known
@@ -38,14 +38,15 @@ _read = lru_cache(maxsize=1024)(parse_duration)
 
 
 class Lengths:
-    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by uid.
+    """Recent run times and the credit of namespaces. `estimates` has the `runningEstimate` of vcjobs, by uid, and
+    `last_charge` returns what a finished pod has freed.
 
     `credit_changes` grows whenever a namespace loses or regains its credit. `finished` has the jobs whose end the last
     call of `observe` saw.
     """
 
-    def __init__(self, estimates: Mapping[str, str]) -> None:
-        self._estimates = estimates
+    def __init__(self, estimates: Mapping[str, str], last_charge: Callable[[Task], Request]) -> None:
+        self._estimates, self._last_charge = estimates, last_charge
         self._seen: deque[float] = deque(maxlen=SEEN)
         self._sorted: list[float] = []
         self._alike: OrderedDict[Form, deque[float]] = OrderedDict()
@@ -68,8 +69,8 @@ class Lengths:
                 continue
             if job.queue is not None and task.pod.metadata.deletion_timestamp is None:
                 job.queue.last_end = now
-                for request in {each.request for each in job.tasks.values()}:
-                    job.queue.last_ends.update({name: now for name, amount in request.by_name.items() if amount > 0})
+                for request in {self._last_charge(each) for each in job.tasks.values()}:
+                    job.queue.last_ends.update({name: now for name, n in request.with_type_names().items() if n > 0})
                 self.finished.append(job)
             self.note_overrun(task, now)
             self._seen.append(now - started)

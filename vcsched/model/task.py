@@ -37,7 +37,8 @@ class Request:
 
     `items` holds (column, value) for every key of the request, also keys whose value is 0, with cpu and
     memory first; `best_effort` is true when nothing but pods is asked. If what a pending pod takes of devices depends
-    on its node, these are the least amounts, and `most` has the largest.
+    on its node, these are the least amounts, and `most` has the largest. GPU types are in `items`, but not in
+    `by_name`, where each GPU counts once.
     """
 
     items: tuple[tuple[int, float], ...]
@@ -46,10 +47,45 @@ class Request:
     nonzero_cpu: float  # milli, with the scorers' default for containers that ask nothing
     nonzero_memory: float  # bytes, same
     most: Request | None = None
+    types: RequestTypes | None = None
 
     def get(self, name: str) -> float:
         """The amount of a resource; 0 when it is not asked for."""
+        if self.types is not None and name in self.types.amounts:
+            return self.types.amounts[name]
         return self.by_name.get(name, 0.0)
+
+    def with_type_names(self) -> dict[str, float]:
+        """Return `by_name` with the GPU types, for a comparison with limits."""
+        return self.by_name if self.types is None else self.by_name | self.types.amounts
+
+    def without_types(self) -> Request:
+        """Return the request as it is in a cluster of one GPU type."""
+        return self if self.types is None else self.types.plain
+
+    def as_pending(self) -> Request:
+        """Return the request without the GPU type that only the pod's node has decided."""
+        return self if self.types is None else self.types.pending or self
+
+    def as_demand(self) -> Request:
+        """Return the most that the pod can take of each resource and GPU type."""
+        return self.most or self if self.types is None else self.types.demand
+
+
+class RequestTypes:
+    """The GPU types of a request. `scope` has the columns of the types that the pod can use, and `amounts` what it is
+    charged by name. The methods of `Request` return the other three."""
+
+    __slots__ = ("amounts", "demand", "pending", "plain", "scope")
+
+    def __init__(
+        self, plain: Request, scope: frozenset[int], amounts: dict[str, float], demand: Request, pending: Request | None
+    ) -> None:
+        self.plain = plain
+        self.scope = scope
+        self.amounts = amounts
+        self.demand = demand
+        self.pending = pending
 
 
 class Nomination(NamedTuple):

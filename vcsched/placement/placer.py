@@ -13,7 +13,8 @@ from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.model.status import PENDING
 from vcsched.placement.domain_refusals import explain_miss
 from vcsched.placement.domain_search import DomainSearch, pods_wanted
-from vcsched.placement.pod_run import ALLOCATE_OR_WAIT, Mode
+from vcsched.placement.one_type import may_mix_types, single_types
+from vcsched.placement.pod_run import ALLOCATE_NOW, ALLOCATE_OR_WAIT, Mode
 from vcsched.placement.reasons import Reasons
 
 if TYPE_CHECKING:
@@ -41,7 +42,30 @@ class GangPlacer:
 
     def place(self, job: Job, tasks: deque[Task], nodes: NodeSet = ALL_NODES) -> Placement:
         """Place a job's minimum, or one more pod, segment or sub-group of a job that has it. `tasks` are in task order;
-        afterwards they are those that are worth a further call."""
+        afterwards they are those that are worth a further call. A gang that gets several GPU types is tried on each
+        one alone."""
+        ssn = self._ssn
+        if not self._mode.allocates or not may_mix_types(ssn, job):
+            return self._place(job, tasks, nodes)
+        pending = list(tasks)
+        first = self._place(job, tasks, nodes)
+        if first.statement is None or not ssn.job_ready(job):
+            return first
+        uniform = single_types(ssn, job, [op.task for op in first.statement.ops], nodes)
+        if not uniform:
+            return first
+        first.statement.rollback()
+        for some in uniform:
+            other = GangPlacer(ssn, ALLOCATE_NOW)._place(job, deque(pending), some)
+            if other.statement is not None:
+                tasks.clear()
+                tasks.extend([task for task in pending if task.status == PENDING])
+                return Placement(other.statement, Reasons())
+        tasks.clear()
+        tasks.extend(pending)
+        return GangPlacer(ssn, self._mode)._place(job, tasks, nodes)
+
+    def _place(self, job: Job, tasks: deque[Task], nodes: NodeSet) -> Placement:
         topology, reasons = self._ssn.topology, Reasons()
         layout = topology.layout(job)
         statement = None if layout is None else self._place_layout(job, layout, tasks, nodes, reasons)

@@ -3,10 +3,10 @@
 import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
-from tests.week.faults.marks import faulty, known_fault, require
+from tests.week.faults.marks import known_fault, require
 
 
-@pytest.mark.parametrize("a100", [0, faulty(1, reason="shares divide the sum of all GPU types")])
+@pytest.mark.parametrize("a100", [0, 1])
 def test_a_team_reclaims_h100s_although_a100s_are_idle(cluster_of, a100):
     cluster = cluster_of("impatient", h100=4, a100=a100)
     for number in range(4):
@@ -18,7 +18,7 @@ def test_a_team_reclaims_h100s_although_a100s_are_idle(cluster_of, a100):
     assert cluster.starts(owner, HOUR), cluster.why(owner)
 
 
-@pytest.mark.parametrize("cpu_jobs", [0, faulty(4, reason="a queue must be within its share of every resource")])
+@pytest.mark.parametrize("cpu_jobs", [0, 4])
 def test_a_team_reclaims_gpus_although_it_fills_the_cpu_nodes(cluster_of, cpu_jobs):
     cluster = cluster_of("impatient", h100=2, cpu=2)
     for number in range(3):
@@ -90,7 +90,7 @@ def test_a_small_job_is_spared_if_the_other_victim_frees_enough(cluster_of):
     assert {job.name for job in cluster.evicted} == {"large"}
 
 
-@pytest.mark.parametrize("priority", ["normal", faulty("low", reason="a reservation moves onto nominated nodes")])
+@pytest.mark.parametrize("priority", ["normal", "low"])
 def test_the_nodes_that_reclaim_frees_go_to_the_preemptor(cluster_of, priority):
     cluster = cluster_of("sharing", h100=2, a100=2, period_s=30)
     cluster.add_team("c")

@@ -53,7 +53,8 @@ class Charges:
     def follow(self, claim: ResourceClaim) -> None:
         """Call `outdate` for a claim whose devices have changed, if that can change a charge."""
         if len(claim.users) > 1 or any(
-            user.devices is not None and user.devices.varies for user in claim.users.values()
+            (user.devices is not None and user.devices.varies) or user.request.types is not None
+            for user in claim.users.values()
         ):
             self.outdate(claim)
 

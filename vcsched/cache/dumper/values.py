@@ -16,6 +16,7 @@ from vcsched.kube import keys
 from vcsched.kube.keys import PODS
 from vcsched.kube.objects import ObjectMeta
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.amounts.resources import CPU, MEMORY, Amounts
 
@@ -28,7 +29,7 @@ READ = frozenset((
     keys.KUEUE_GROUP_SIZE, keys.LWS_SIZE, keys.PREEMPTABLE, keys.REVOCABLE_ZONE, keys.COOLDOWN_TIME,
     keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE, keys.SLA_WAITING_TIME, keys.SLA_WAITING_TIME_SHORT,
     keys.LAST_CHECKPOINT, keys.MIN_RUNTIME, keys.MAINTENANCE, keys.KEEP_BROKEN_GANG, keys.SAFE_TO_FORCE_DELETE,
-    keys.PROTECTION_LIMIT,
+    keys.PROTECTION_LIMIT, keys.GPU_NODES,
     keys.KUEUE_SAFE_TO_FORCE_DELETE,
     keys.RUNNING_ESTIMATE, keys.GUEST_OF, keys.JOB_ALLOCATED_HYPERNODE, keys.HIERARCHY, keys.HIERARCHY_WEIGHTS,
     keys.FAIRSHARE_WEIGHT, keys.NODE_GROUP_LIMITS, keys.OVERSUBSCRIPTION_CPU, keys.OVERSUBSCRIPTION_MEMORY,
@@ -102,7 +103,8 @@ class Resources:
 
     def row(self, column: FloatArray, row: int) -> dict[str, Any]:
         """The non-zero amounts of one row of a table's column."""
-        return self.of({name: float(column[c, row]) for c, name in enumerate(self._space.names) if column[c, row]})
+        names = enumerate(self._space.names)
+        return self.of({name: float(column[c, row]) for c, name in names if column[c, row] and not is_typed(name)})
 
     def listed(self, quantities: Mapping[str, Any] | None) -> dict[str, Any]:
         """A resource list of an API object; one that cannot be read counts as empty."""

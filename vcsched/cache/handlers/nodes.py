@@ -72,6 +72,8 @@ def show_capacity(cache: SchedulerCache, node: Node, capacity: Capacity | None =
     state = cache.cluster_state
     offered, (with_oversubscription, plain) = state.held.offered(node), capacity or capacity_of(node.obj)
     are_new = bool(offered) and state.space.offer(offered)
+    state.gpu_types.read_node(node, with_oversubscription | offered)
+    offered |= state.gpu_types.offered(node)
     cache.accounting.set_capacity(node, with_oversubscription | offered, plain | offered)
     for kind in state.held.kinds:
         kind.capacity_written(node)
@@ -101,6 +103,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
     cluster_state.domains.node_changed(node.name)
     for kind in cluster_state.held.kinds:
         kind.node_gone(node)
+    cluster_state.gpu_types.read_node(node, {})
     cluster_state.health.node_changed(node, is_gone=True)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None

@@ -283,7 +283,9 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
             cache.derived.joined(job, task)
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)
-    cache.accounting.add_task(task, status, _node(cache, task, status))
+    node = _node(cache, task, status)
+    task.request = cluster_state.gpu_types.request_of(task, task.request.without_types(), node)
+    cache.accounting.add_task(task, status, node)
     cluster_state.held.join(task)
     if status == RELEASING:
         cache.lingering.terminating(task, cache.clock(), cache.steady())

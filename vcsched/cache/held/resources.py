@@ -29,7 +29,7 @@ class HeldResources:
     A kind lists in `divided` what several jobs pay together, under keys of its own."""
 
     def __init__(self, cache: SchedulerCache, kinds: Iterable[type[HeldResource]]) -> None:
-        self._accounting, self._forms = cache.accounting, cache.forms
+        self._accounting, self._forms, self._gpu_types = cache.accounting, cache.forms, cache.cluster_state.gpu_types
         self.kinds = [kind(cache) for kind in kinds]
         self.in_use: list[HeldResource] = []
         self.outdated: dict[Task, None] = {}
@@ -90,11 +90,12 @@ class HeldResources:
         tasks, self.outdated = self.outdated, {}
         for task in tasks:
             request = self.request_of(task)
-            if request is not task.request:
+            typed = self._gpu_types.request_of(task, request, task.node)
+            if typed is not task.request:
                 counting = ledgers if CHARGED[task.status] else ()
                 for ledger in counting:
                     ledger.count(task, -1.0)
-                self._accounting.set_request(task, request)
+                self._accounting.set_request(task, typed)
                 for ledger in counting:
                     ledger.count(task, 1.0)
             # Filters read the form. A placed task keeps the one that it had while pending, like the others of its job.

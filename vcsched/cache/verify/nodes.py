@@ -45,7 +45,7 @@ def verify_nodes(cluster_state: ClusterState, *, inside_session: bool) -> None:
 def _recompute(cluster_state: ClusterState, node: Node, fresh: Recomputed) -> None:
     index, row = cluster_state.space.index, node.row
     for column, amounts in zip(("alloc", "view_alloc"), capacity_of(node.obj), strict=True):
-        offered = amounts | cluster_state.held.offered(node)
+        offered = amounts | cluster_state.held.offered(node) | cluster_state.gpu_types.offered(node)
         fresh.add(column, row, [(index[name], amount) for name, amount in offered.items()])
     fresh["cards"][row] = cluster_state.shared.states.number(cluster_state.shared.state_of(node))
     fresh["alive"][row] = True

@@ -56,8 +56,11 @@ def _verify_reading(cache: SchedulerCache, task: Task, who: str) -> None:
         same(who, field, as_asked.get(field) or getattr(task, field), getattr(fresh, field))
     same(who, "kinds of held resources", task.held, cache.cluster_state.held.of(task))
     if task not in cache.cluster_state.held.outdated:
-        same(who, "request", task.request, cache.cluster_state.held.request_of(task))
-        same(who, "request of its form", task.node is not None or task.form.request is task.request, True)
+        plain, gpu_types = task.request.without_types(), cache.cluster_state.gpu_types
+        if not gpu_types.is_outdated:
+            same(who, "GPU types", task.request, gpu_types.request_of(task, plain, task.node))
+        same(who, "request", plain, cache.cluster_state.held.request_of(task))
+        same(who, "request of its form", task.node is not None or task.form.request is plain, True)
     if task.match_version == cache.cluster_state.counters.version:
         same(who, "match", set(task.shape.match), set(cache.cluster_state.counters.match(task)))
     same(who, "node name", task.node_name, fresh.node_name or (task.node_name if task.assumed else ""))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable
 
 from vcsched.controllers import kinds, min_runtime, quota
@@ -10,10 +11,12 @@ from vcsched.controllers.job.plugins.base import Plugin
 from vcsched.controllers.job.spec import Job, Task
 from vcsched.controllers.objects import Obj, annotations_of, at, labels_of, owned_meta, picked, without_empty
 from vcsched.kube import keys
+from vcsched.model.amounts.gpu_types import is_gpu
 
 SYNCED_FIELDS = ("minMember", "minResources", "minTaskMember", "subGroupPolicy", "priorityClassName")
 """The fields of the PodGroup's spec that follow changes of the job."""
 
+_LONGEST_GPU_NODES = 8192  # characters; all annotations of an object share one limit
 _COPIED_LABELS = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
 _COPIED_ANNOTATIONS = (*_COPIED_LABELS, keys.REVOCABLE_ZONE, keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE)
 
@@ -25,7 +28,7 @@ def group_name(job: Job) -> str:
 def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
     annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
-    annotations |= min_runtime.inherited(job.obj)
+    annotations |= min_runtime.inherited(job.obj) | _gpu_nodes(job)
     for task in job.spec.tasks:  # fairshare orders the job before it has pods
         annotations = picked(labels_of(task.template) | annotations_of(task.template), [keys.USER]) | annotations
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
@@ -95,6 +98,16 @@ def _mount_volumes(job: Job, spec: Obj) -> None:
         spec.setdefault("volumes", []).append({"name": name, "persistentVolumeClaim": {"claimName": claim}})
         for container in spec["containers"]:
             container.setdefault("volumeMounts", []).append({"name": name, "mountPath": volume.mount_path})
+
+
+def _gpu_nodes(job: Job) -> dict[str, str]:
+    """Return the annotation that says where a job's GPU pods may run, if they all state the same."""
+    stated = []
+    for spec in [task.pod_spec for task in job.spec.tasks if any(map(is_gpu, quota.pod_usage(task.pod_spec)))]:
+        affinity = picked(spec.get("affinity") or {}, ["nodeAffinity"])
+        stated.append(without_empty({**picked(spec, ["nodeSelector", "tolerations"]), "affinity": affinity}))
+    is_known = any(stated) and all(each == stated[0] for each in stated)
+    return {keys.GPU_NODES: text} if is_known and len(text := json.dumps(stated[0])) <= _LONGEST_GPU_NODES else {}
 
 
 def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:

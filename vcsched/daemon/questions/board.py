@@ -19,6 +19,7 @@ from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, 
 from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, submitted_at, unreadable
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.outages import closure_of
 from vcsched.model.queue import ROOT
@@ -177,7 +178,7 @@ def resources_shown(cluster_state: ClusterState) -> list[str]:
     shared devices such as `rdma/hca`, of which a node offers hundreds.
     """
     total = dict(zip(cluster_state.space.names, cluster_state.total("alloc").tolist(), strict=False))
-    devices = {name: amount for name, amount in total.items() if amount and "/" in name}
+    devices = {name: amount for name, amount in total.items() if amount and "/" in name and not is_typed(name)}
     main = max(devices, key=lambda name: (name.endswith("/gpu"), devices[name]), default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
 

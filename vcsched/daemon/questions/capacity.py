@@ -6,9 +6,10 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.gpu_types.offers import type_of_node
 from vcsched.daemon.questions.board import resources_shown
 from vcsched.daemon.questions.schema import Capacity, NodeGroup
-from vcsched.kube.keys import GPU_PRODUCT, ZONE
+from vcsched.kube.keys import ZONE
 from vcsched.kube.selector_text import parse_selector
 from vcsched.model.amounts import resources
 from vcsched.model.outages import NOT_READY, closure_of
@@ -28,7 +29,7 @@ def capacity(cache: SchedulerCache, _: Scheduler, args: Mapping[str, Any]) -> Ca
     marked: dict[str, list[str]] = {}
     for node in state.nodes_by_name.values():
         if rule.matches(node.labels):
-            groups[node.labels.get(GPU_PRODUCT, ""), node.labels.get(by, "")].append(node)
+            groups[type_of_node(state.devices.inventory, node), node.labels.get(by, "")].append(node)
             if closure_of(node) == NOT_READY:
                 marked.setdefault(NOT_READY, []).append(node.name)
             for mark, detail in node.health.marks().items():

@@ -6,12 +6,14 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
+from vcsched.cache.gpu_types.offers import type_of_node
 from vcsched.daemon.questions.board import UNITS, resources_shown
 from vcsched.daemon.questions.domains import name_of, network_of
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.questions.node import health_of
-from vcsched.kube.keys import DEVICE_CLASS_PREFIX, GPU_PRODUCT, IMPLICIT_DEVICE_PREFIX, ZONE
+from vcsched.kube.keys import DEVICE_CLASS_PREFIX, IMPLICIT_DEVICE_PREFIX, ZONE
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.outages import closure_of
 
 if TYPE_CHECKING:
@@ -52,7 +54,7 @@ def nodes(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any]) 
         "name": [node.name for node in found],
         "domain": [domains[node] for node in found],
         "zone": [node.labels.get(ZONE, "") for node in found],
-        "kind": [node.labels.get(GPU_PRODUCT, "") for node in found],
+        "kind": [type_of_node(state.devices.inventory, node) for node in found],
         "has": [round(float(value) / unit, 2) for value in table.alloc[column, rows]],
         "free": [round(float(value) / unit, 2) for value in free[column, rows]],
         "held": [round(float(value) / unit, 2) for value in (free - cache.withheld.available(free))[column, rows]],
@@ -97,7 +99,7 @@ def _offered(state: ClusterState) -> list[str]:
     """Return the main resource, CPU, memory, and all other extended resources and device classes that nodes have."""
     totals = zip(state.space.names, state.total("alloc").tolist(), strict=False)
     others = [name for name, total in totals if total and "/" in name and not name.startswith(IMPLICIT_DEVICE_PREFIX)]
-    counted = [name for name in others if f".{DEVICE_CLASS_PREFIX}" not in name]
+    counted = [name for name in others if f".{DEVICE_CLASS_PREFIX}" not in name and not is_typed(name)]
     return list(dict.fromkeys((*resources_shown(state), *sorted(counted))))
 
 

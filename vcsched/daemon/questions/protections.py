@@ -47,7 +47,8 @@ def _outranked(scheduler: Scheduler, demand: JobDemand, *, is_at_limit: bool) ->
     if actions & {"preempt", "gangpreempt"}:
         jobs += [other for other in job.queue.jobs.values() if other.priority < job.priority]
     if actions & {"reclaim", "gangreclaim"} and borrowers is not None and not is_at_limit:
-        owing = [queue for name in names for queue in borrowers.owing(job.queue, name, demand.needs.amounts[name])]
+        wanted = {demand.needs.share_name(name): demand.needs.amounts[name] for name in names}
+        owing = [queue for name, amount in wanted.items() for queue in borrowers.owing(job.queue, name, amount)]
         jobs += [other for queue in dict.fromkeys(owing) for other in queue.jobs.values()]
     for other in jobs:
         for task in other.tasks.values():

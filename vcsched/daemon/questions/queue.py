@@ -13,6 +13,7 @@ from vcsched.daemon.questions.states import PENDING, count_live
 from vcsched.daemon.questions.waiting import listed, waiting_of
 from vcsched.framework.queues.statuses import charged_devices
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_set_of_types
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -53,7 +54,7 @@ def usage(
     for name, amount in charged_devices(cache.cluster_state, queue).items():
         held[name] = held.get(name, 0.0) + amount
     limit, due = resources.amounts(queue.obj.spec.capability or {}), deserved(scheduler, queue)
-    names = resources.in_order({"cpu", "memory", *held, *limit, *due} - {"pods"})
+    names = resources.in_order({"cpu", "memory", *held, *due} - {"pods"} | {*limit})
     rows = [
         Usage(
             name,
@@ -61,6 +62,7 @@ def usage(
             *(resources.human(name, given[name]) if name in given else "" for given in (limit, due)),
         )
         for name in names
+        if not is_set_of_types(name)
     ]
     return QueueUsage(queue.weight, rows, history(scheduler, queue, hidden, namespace))
 

@@ -16,6 +16,7 @@ from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -49,7 +50,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
             )
             for queue, depth in _tree(cluster_state.queues)
         ],
-        offered=[each for each, amount in total.items() if amount],
+        offered=[each for each, amount in total.items() if amount and not is_set_of_types(each)],
         ignored=ignored_fields(scheduler),
         unavailable=written(idle) if (idle := unavailable(cluster_state, name)) else "",
     )

@@ -12,6 +12,7 @@ from vcsched.framework.reporting.limits import (
     closed,
 )
 from vcsched.kube.keys import TOPOLOGY_REQUIRED
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.resources import human
 
 if TYPE_CHECKING:
@@ -36,9 +37,9 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
     if any((each.request, each.pod.spec.node_selector) != kind for each in job.pending.values()):
         return ""
     state, pods = scheduler.cache.cluster_state, max(job.min_available, 1)
-    for name, amount in task.request.by_name.items() if has_capabilities else ():
+    for name, amount in task.request.with_type_names().items() if has_capabilities else ():
         limit = state.queue_table.cells.capability[state.space.index[name]][job.queue.row]
-        if 0 < limit < (needed := amount * pods):
+        if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
             return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
     return _lack_of_nodes(state, task, pods)
 

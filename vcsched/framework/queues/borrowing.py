@@ -15,6 +15,7 @@ from vcsched.model.amounts.algebra import tolerance
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
+    from vcsched.cache.gpu_types.columns import TypeColumns
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
@@ -27,7 +28,7 @@ def borrows(ssn: Session, job: Job) -> bool:
     if ssn.exceeds_share is None or job.queue is None:
         return False
     if job.pending_phase:
-        index, minimum = ssn.space.index, job.min_resources or {}
+        index, minimum = ssn.space.index, (job.min_resources or {}) | (job.min_types or {})
         wanted = {index[name]: n for name, n in minimum.items() if n > 0 and index.get(name, PODS) != PODS}
     else:
         wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
@@ -40,7 +41,7 @@ def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bo
     if ssn.own_shares is None:
         return True
     own = ssn.own_shares()[:, queue.row].tolist()
-    main = main_resource(wanted, own)
+    main = main_resource(wanted, own, ssn.type_columns)
     if main is None:
         return False
     held = ssn.queue_table.cells.charged[main][queue.row] + (0.0 if are_held else wanted[main])
@@ -60,9 +61,14 @@ def end_turn(ssn: Session, borrower: Queue) -> None:
         queue = ssn.queues.get(queue.obj.spec.parent)
 
 
-def main_resource(wanted: dict[int, float], share: Sequence[float]) -> int | None:
+def main_resource(wanted: dict[int, float], share: Sequence[float], types: TypeColumns | None = None) -> int | None:
     """Return the column of a job's main resource among those of which its queue has a share: a device if possible, and
-    then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count."""
+    then the one of which it wants the largest part. A GPU job's CPUs come with the node, so they do not count. With
+    `types`, there is none for a job that needs a GPU type of which its queue, unlike of others, has no share."""
+    if types is not None and types.typed:
+        wanted = types.narrowed(wanted, share)
+        if any(share[column] <= 0 for column in wanted if column in types.typed):
+            return None
     ranks = [(column > PODS, amount / share[column], column) for column, amount in wanted.items() if share[column] > 0]
     return max(ranks)[2] if ranks else None
 

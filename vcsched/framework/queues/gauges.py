@@ -13,6 +13,7 @@ import numpy as np
 
 from vcsched.columns.space import CPU, MEMORY
 from vcsched.columns.table import FloatArray
+from vcsched.model.amounts.gpu_types import is_set_of_types
 from vcsched.model.amounts.resources import scale
 
 if TYPE_CHECKING:
@@ -90,6 +91,6 @@ def _parts(resources: list[str], amounts: FloatArray) -> tuple[float, float, Amo
     scalars = {
         name: amount * scale(name)
         for name, amount in zip(resources[MEMORY + 1 :], listed[MEMORY + 1 :], strict=True)
-        if amount and amount != np.inf
+        if amount and amount != np.inf and not is_set_of_types(name)
     }
     return listed[CPU], listed[MEMORY], scalars

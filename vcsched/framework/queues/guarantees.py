@@ -140,8 +140,8 @@ class Guarantees:
         ssn, needs, found = self._ssn, needs_of(job), []
         for column in self.columns:
             name, held = ssn.space.names[column], ssn.queue_table.cells.charged[column][queue.row]
-            if needs.amounts.get(name, 0.0) > (left := self._left(queue, column, _rank(job))):
-                found.append(Excess(name, held, held + left, needs.amounts[name]))
+            if needs.limited().get(name, 0.0) > (left := self._left(queue, column, _rank(job))):
+                found.append(Excess(name, held, held + left, needs.limited()[name]))
         if not found:
             return None
         excess = dearest(found)

@@ -33,7 +33,7 @@ class Requests:
             if job.queue is None or job.queue.row >= gone.shape[1]:
                 continue
             for task in job.tasks.values():
-                for column, amount in task.request.items if task.status == SUCCEEDED else ():
+                for column, amount in task.request.as_demand().items if task.status == SUCCEEDED else ():
                     if column < len(gone):
                         gone[column, job.queue.row] += amount
         self._earlier, self._lately = self._earlier - gone, self._lately - gone

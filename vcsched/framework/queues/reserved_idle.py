@@ -47,7 +47,7 @@ class _Column:
         self._entries = [
             _Entry(job, [ssn.nodes[node].row for node in job.reserved.nodes if node in ssn.nodes], needed)
             for job in ssn.cluster_state.placeable.values()
-            if job.reserved is not None and (needed := needs_of(job).amounts.get(name, 0.0))
+            if job.reserved is not None and (needed := needs_of(job).limited().get(name, 0.0))
         ]
         self._at_row = {row: entry for entry in self._entries for row in entry.rows}
         self._position = -1

@@ -19,6 +19,7 @@ from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import MEMORY
 from vcsched.columns.tree_sums import TreeSums
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity_text import Unit, render
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.devices import amounts as device_amounts
@@ -90,7 +91,8 @@ class QueueStatuses:
         statuses = {queue.row: _Status(queue) for queue in ssn.queues.values()}
         self._at = [statuses.get(row) for row in range(table.n)]
         self._resting.clear()
-        self._columns = [(ssn.space.index[name], name, unit) for name, unit in resources.units(ssn.space.names)]
+        names = [name for name in ssn.space.names if not is_typed(name)]
+        self._columns = [(ssn.space.index[name], name, unit) for name, unit in resources.units(names)]
         ways = {queue.row: _way(ssn.queues, queue) for queue in ssn.queues.values()}
         self._sums = TreeSums(ways, table.alloc[:, : table.n])
         return list(statuses)
@@ -152,7 +154,9 @@ def _same(shown: Any, names: list[str], held: list[float]) -> bool:
         known = resources.amounts(shown or {})
     except ValueError:
         return False
-    return {k: v for k, v in known.items() if v} == {k: v for k, v in zip(names, held, strict=True) if v}
+    return {k: v for k, v in known.items() if v} == {
+        k: v for k, v in zip(names, held, strict=True) if v and not is_typed(k)
+    }
 
 
 def rows_of_queues(ssn: Session, changed: Collection[Queue] | None) -> list[int]:

@@ -3,15 +3,17 @@ deserve (spec 05 §7)."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.rule_points import Limit, TakesBack
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells
+    from vcsched.framework.queues.rivals import Rivals
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
 
@@ -22,6 +24,9 @@ class Surplus:
     `terms` has the charged and deserved amounts by queue row and the tolerance, for each resource. `lasting` is the
     amount up to which a queue may reclaim. `most` has the limits on what it may hold, now and once restarting pods are
     back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
+
+    With `rivals`, a job that requests devices is judged by those alone. `contested` are the columns of which queues
+    request more than there is.
     """
 
     def __init__(
@@ -33,7 +38,10 @@ class Surplus:
         is_open: Callable[[Queue], bool],
         *,
         asked_for: bool,
+        rivals: Rivals | None = None,
+        contested: Collection[int] = (),
     ) -> None:
+        self._rivals, self._contested = rivals, contested
         self._charged = charged
         self._terms = terms
         self._lasting = lasting
@@ -45,15 +53,11 @@ class Surplus:
         """Return whether the queue is open and would stay within `lasting` with all these tasks."""
         if not self.is_open(queue):
             return False
-        wanted: dict[int, float] = {}
-        for task in tasks:
-            for column, amount in task.request.items:
-                wanted[column] = wanted.get(column, 0.0) + amount
+        wanted = total_of([task.request.as_pending() for task in tasks])
+        if self._rivals is not None:
+            wanted = self._rivals.columns.main(wanted)
         row, charged, deserved = queue.row, self._charged, self._lasting
-        return not any(
-            amount > 0 and column != PODS and charged[column][row] + amount > deserved[column][row]
-            for column, amount in wanted.items()
-        )
+        return not any(charged[column][row] + amount > deserved[column][row] for column, amount in wanted.items())
 
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
@@ -67,7 +71,7 @@ class Surplus:
             held = left.get(row)
             if held is None:
                 held = left[row] = [charged[row] for charged in self._charged]
-            if not self._relieves(task.request, held, row):
+            if not self._gives_way(reclaimer, task.request, held, row):
                 continue
             for column, amount in task.request.items:
                 held[column] -= amount
@@ -75,7 +79,7 @@ class Surplus:
         return victims, PERMIT
 
     def could_spare(self, queue: Queue, request: Request, *, more: float = 0.0) -> bool:
-        """Return whether a pod with this request could be reclaimed from the queue if it held `more` further ones."""
+        """Return whether some job could reclaim such a pod from the queue if that held `more` further ones."""
         held = [charged[queue.row] for charged in self._charged]
         for column, amount in request.items if more else ():
             held[column] += more * amount
@@ -98,25 +102,50 @@ class Surplus:
 
     def claims(self, home: Queue, victim: Request) -> bool:
         """Return whether a queue could reclaim for such a pod after losing one: it is open, and within `lasting` in the
-        resources that the pod requests."""
+        resources by which the pod is judged."""
         if not self.is_open(home):
             return False
-        for column, amount in victim.items:
-            if amount > 0 and column != PODS and self._charged[column][home.row] > self._lasting[column][home.row]:
-                return False
-        return True
+        judged = total_of([victim.as_pending()]) if self._rivals is None else self._rivals.main(victim)
+        return all(self._charged[column][home.row] <= self._lasting[column][home.row] for column in judged)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Whether a queue could lose such a pod if it held one more."""
-        return self.could_spare(queue, request, more=1.0)
+        if self._rivals is None:
+            return self.could_spare(queue, request, more=1.0)
+        main, row = self._rivals.main(request), queue.row
+        return any(self._is_over(column, row, self._charged[column][row] + amount) for column, amount in main.items())
 
     def lacks(self, home: Queue, victim: Request) -> bool:
         """Whether a queue would hold less than it deserves of something without such a pod."""
-        for column, amount in victim.items:
+        for column, amount in victim.as_pending().items:
             left = self._charged[column][home.row] - amount
             if amount > 0 and column != PODS and self._lasting[column][home.row] - left >= self._terms[column][2]:
                 return True
         return False
+
+    def _gives_way(self, reclaimer: Task, victim: Request, held: list[float], row: int) -> bool:
+        """Return whether the queue in this row loses a pod while it has `held`. Between pods that want the same devices
+        these decide. Other resources count only if there are devices for all, and the reclaimer is owed that resource.
+        """
+        rivals = self._rivals
+        common = [] if rivals is None else rivals.common(reclaimer.request, victim)
+        if rivals is None or not common:
+            return self._relieves(victim.without_types(), held, row)
+
+        def is_over(column: int) -> bool:
+            return self._is_over(column, row, held[column])
+
+        if any(rivals.gives_way(victim, column, is_over) for column in common):
+            return True
+        home = reclaimer.job.queue if reclaimer.job is not None else None
+        if home is None or any(column in self._contested for column in common):
+            return False
+        others = total_of([victim.without_types()]).keys() - {rivals.columns.base_of(column) for column in common}
+        return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
+
+    def _is_over(self, column: int, row: int, held: float) -> bool:
+        _, deserved, least = self._terms[column]
+        return held - deserved[row] >= least
 
     def _relieves(self, request: Request, held: list[float], row: int) -> bool:
         """Return whether `held` exceeds what the queue in this row deserves of a requested resource, or without
@@ -125,8 +154,4 @@ class Surplus:
             columns = [column for column, amount in request.items if amount > 0 and column != PODS]
         else:
             columns = list(range(len(held)))
-        for column in columns:
-            _, deserved, least = self._terms[column]
-            if held[column] - deserved[row] >= least:
-                return True
-        return False
+        return any(self._is_over(column, row, held[column]) for column in columns)

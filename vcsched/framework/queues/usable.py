@@ -22,6 +22,7 @@ from vcsched.framework.queues.reach import NodePools, filters_of
 from vcsched.model import podflags, readiness
 from vcsched.model.form import Form
 from vcsched.model.queue import ROOT
+from vcsched.model.task import Request
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
@@ -35,12 +36,15 @@ _DAEMONS_S: Final = 60.0  # how long the requests of DaemonSet pods are cached
 _NO_GROUPS: Final = (np.zeros(0), np.zeros(0, dtype=np.bool_))
 _TOP: Final = ("", ROOT)  # the parents of queues whose guarantees are not part of another one
 
+_Counts = dict[tuple[Form, Request], int]
+
 
 class Demand(NamedTuple):
     """Pending pods of one form in the queue of table row `row`, and whether they could ever start."""
 
     row: int
     form: Form
+    request: Request  # that of the form, with GPU types
     can_be_met: bool
     runs_into: float = -math.inf  # as in `Exposure`; only for demand that can be met
 
@@ -137,7 +141,7 @@ class Usable:
         expected = np.zeros((state.space.width, state.queue_table.n))
         for job in state.pending_jobs().values():
             if not job.tasks and job.min_resources and job.queue is not None and not self._is_held_back(job):
-                for name, amount in job.min_resources.items():
+                for name, amount in (job.min_resources | (job.min_types or {})).items():
                     expected[state.space.index[name], job.queue.row] += amount
         return expected
 
@@ -154,7 +158,9 @@ class Usable:
     def is_unmet(self, queue: Queue, task: Task) -> bool:
         """Return whether a pending task cannot start, however much becomes free."""
         demands = self._of_job.get(task.job_key)
-        return demands is not None and Demand(queue.row, task.form, False) in demands
+        return demands is not None and any(
+            each.form is task.form and each.row == queue.row and not each.can_be_met for each in demands
+        )
 
     def beside_daemons(self, now_s: float) -> FloatArray:
         """Return `left_by_daemons` by resource and node row. It reads all pods, and is cached for a minute or until
@@ -173,7 +179,7 @@ class Usable:
         ends = self._runs_into(job)
         fitting = sum(
             min(pods, int(pools.slots(form, None, capacity, ends.get(form, -math.inf)).sum()))
-            for form, pods in free.items()
+            for (form, _), pods in free.items()
         )
         return readiness.ready(job.counts) + fitting >= job.min_available and not self._is_held_back(job)
 
@@ -202,19 +208,19 @@ class Usable:
             return {}
         free, held = _by_form(job)
         fitting, groups, ends = 0, self._groups.get(queue.row), self._runs_into(job)
-        for form, pods in free.items():
+        for (form, _), pods in free.items():
             fitting += min(pods, pools.reach(form, groups, ends.get(form, -math.inf)).slots)
         to_come = job.min_available - readiness.valid(job.counts)
         if to_come < 0 or job.key in self._cluster_state.passed_over:
             to_come = 0
         can_start = readiness.ready(job.counts) + fitting + to_come >= job.min_available and not self._is_held_back(job)
-        found = {Demand(queue.row, form, False): pods for form, pods in held.items()}
-        for form, pods in free.items():
+        found = {Demand(queue.row, form, request, False): pods for (form, request), pods in held.items()}
+        for (form, request), pods in free.items():
             runs_into = ends.get(form, -math.inf)
             reach = pools.reach(form, groups, runs_into)
             can_be_met = can_start and reach.slots > 0
             if not can_be_met or reach.pools or reach.is_confined:
-                demand = Demand(queue.row, form, can_be_met, runs_into if can_be_met else -math.inf)
+                demand = Demand(queue.row, form, request, can_be_met, runs_into if can_be_met else -math.inf)
                 found[demand] = found.get(demand, 0) + pods
         return found
 
@@ -260,7 +266,7 @@ class Usable:
             met = 0 if not demand.can_be_met else min(pods, reach.slots) if reach.is_confined else pods
             if met < pods:
                 self._unmet_rows.add(demand.row)
-            for column, amount in (demand.form.request.most or demand.form.request).items:
+            for column, amount in demand.request.as_demand().items:
                 if met < pods:
                     self._unmet[column, demand.row] += (pods - met) * amount
                 if met and reach.pools:
@@ -296,13 +302,14 @@ class Usable:
         np.divide(left, claimed, out=self.guarantee_scale, where=claimed > left)
 
 
-def _by_form(job: Job) -> tuple[dict[Form, int], dict[Form, int]]:
+def _by_form(job: Job) -> tuple[_Counts, _Counts]:
     """Count a job's pending pods by form: those that may be placed, and those that gates hold back."""
-    free: dict[Form, int] = {}
-    held: dict[Form, int] = {}
+    free: _Counts = {}
+    held: _Counts = {}
     for task in job.pending.values():
         counts = held if task.gated and task.has_foreign_gate else free
-        counts[task.form] = counts.get(task.form, 0) + 1
+        key = task.form, task.request
+        counts[key] = counts.get(key, 0) + 1
     return free, held
 
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 def over_capability(cache: SchedulerCache, job: Job, needs: Needs, capability: Capability) -> Why | None:
     """Return why a job exceeds a capability beside the bound pods, or None. Holds of other jobs do not count."""
     state, found = cache.cluster_state, []
-    for name, asked in needs.amounts.items():
+    for name, asked in needs.limited().items():
         if asked > 0 and (column := state.space.index.get(name)) is not None:
             charged, most = state.queue_table.cells.charged[column], capability.most[column]
             taken = sum([charged[row] for row in capability.members.values()], 0.0)
@@ -59,7 +59,7 @@ def would_get_a_raise(cache: SchedulerCache, demand: JobDemand, capability: Capa
             for name, amount in (hold.job.min_resources or {}).items():
                 promised[name] = promised.get(name, 0.0) + amount
     return all(
-        asked + promised[name] <= cache.usage.free(name) for name, asked in demand.needs.amounts.items() if asked
+        asked + promised[name] <= cache.usage.free(name) for name, asked in demand.needs.limited().items() if asked
     )
 
 

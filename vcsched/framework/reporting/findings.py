@@ -55,8 +55,8 @@ class Findings:
         answers of node filters, which are its own."""
         if job.fit_errors or not job.is_all_pending():
             return None
-        minimum = tuple(job.min_resources.items()) if job.pending_phase and job.min_resources else ()
+        minimum = (*(job.min_resources or {}).items(), *(job.min_types or {})) if job.pending_phase else ()
         tasks, health = needed_tasks(job), self._supply.state.health
-        forms = tuple([task.form for task in tasks])
+        forms = tuple([(task.form, task.request) for task in tasks])
         lengths = tuple([(health.runs_into(task), health.needed_s(task)) for task in tasks]) if health.starts else ()
         return job.namespace, self._supply.usable.groups_of(job), job.min_available, minimum, forms, lengths

@@ -88,7 +88,8 @@ def _capacity(supply: Supply, kind: PodKind) -> float:
 
 
 def _placed_like(job: Job, kind: PodKind) -> int:
-    placed = [task for task in job.tasks.values() if task.status in HOLDING and task.request is kind.task.request]
+    request = kind.task.request
+    placed = [task for task in job.tasks.values() if task.status in HOLDING and task.request.as_pending() is request]
     return sum([1 for task in placed if task.node is not None and kind.nodes.mask[task.node.row]])
 
 

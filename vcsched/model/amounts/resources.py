@@ -20,6 +20,7 @@ from vcsched.kube.keys import DEVICE_CLASS_PREFIX, EPHEMERAL_STORAGE, HUGEPAGES_
 from vcsched.kube.keys import MEMORY as MEMORY
 from vcsched.kube.objects import Quantity
 from vcsched.model.amounts import quantity_text
+from vcsched.model.amounts.gpu_types import is_gpu, is_typed, split_name
 from vcsched.model.amounts.quantity import MAX_INT, UNLIMITED, QuantityError, milli, whole
 from vcsched.model.amounts.quantity_text import Unit
 from vcsched.model.names import is_qualified_name
@@ -56,6 +57,9 @@ def column(name: str) -> Kind | None:
         return _NATIVE[name]
     if name.startswith("count/"):
         return None
+    if is_typed(name):
+        resource, types = split_name(name)
+        return column(resource) if is_gpu(resource) and len(types) == 1 and types[0] else None
     if name.startswith(HUGEPAGES_PREFIX):
         return Kind.BYTES
     if "kubernetes.io/" in name or name.startswith("attachable-volumes-") or _is_extended(name):
@@ -96,7 +100,7 @@ def _dearest_first(names: tuple[str, ...]) -> list[str]:
 
 def dearness(name: str) -> tuple[bool, bool, tuple[int, str]]:
     """Sort key that is highest for GPUs, and then for other devices."""
-    return name.endswith("/gpu"), "/" in name, rank(name)
+    return split_name(name)[0].endswith("/gpu"), "/" in name, rank(name)
 
 
 def amounts(quantities: Mapping[str, Quantity]) -> Amounts:

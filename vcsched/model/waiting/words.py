@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from math import ceil
 from typing import TYPE_CHECKING, Final
 
+from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.amounts.resources import CPU
 from vcsched.model.job_names import called, kind_and_name
 
@@ -38,7 +39,8 @@ def wait_text(seconds: float) -> str:
 
 def unit(resource: str) -> str:
     """Return the name of a resource for use in a sentence, such as "GPU"."""
-    return "GPU" if resource.endswith("/gpu") else "CPU" if resource == CPU else resource
+    plain, types = split_name(resource)
+    return " ".join([*types, "GPU"]) if plain.endswith("/gpu") else "CPU" if resource == CPU else resource
 
 
 def units(resource: str) -> str:

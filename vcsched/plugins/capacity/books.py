@@ -79,6 +79,7 @@ class Books:
             self._standing = tree.below
         self.most, self.deserved, self.guarantee, self.named, self.nothing = limit_cells
         self.least: list[float] = tolerance.tolist()
+        self._types = ssn.type_columns
         self._any_resource = ssn.compat.reclaims_by_any_resource
 
     # ------------------------------------------------------------------ shares
@@ -134,7 +135,8 @@ class Books:
     def deserves_main(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
         """Whether a queue stays within its deserved amount of the main resource with these amounts, which it may hold
         already."""
-        main = main_resource(wanted, [deserved[row] for deserved in self.deserved])
+        share = [deserved[row] for deserved in self.deserved]
+        main = main_resource(wanted, share, self._types)
         return main is not None and self.deserves_some(row, {main: 0.0 if are_held else wanted[main]})
 
     def may_reclaim(self, row: int, wanted: dict[int, float], *, are_held: bool = False) -> bool:
@@ -154,7 +156,7 @@ class Books:
     def lacks(self, queue: Queue, request: Request) -> bool:
         """Whether a queue would hold less than it deserves of something without such a pod."""
         row = queue.row
-        for column, amount in request.items:
+        for column, amount in request.as_pending().items:
             left = self.held[column][row] - amount
             if amount > 0 and column != PODS and self.deserved[column][row] - left >= self.least[column]:
                 return True

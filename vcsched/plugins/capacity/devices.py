@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from vcsched.framework.queues.divided import excess_by_divided_charges
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.devices import amounts
@@ -45,6 +46,7 @@ class DeviceQuota:
         """Return the limits in which only a capability above 0 limits devices, in its queue and those below it."""
         self._quotas = {}
         columns = [(column, name) for column, name in enumerate(ssn.space.names) if amounts.class_of(name)]
+        columns = [(column, name) for column, name in columns if not is_typed(name)]
         if not columns:
             return limits
         if self._is_on:

@@ -17,6 +17,7 @@ import numpy as np
 
 from vcsched.columns.space import MEMORY, PODS
 from vcsched.columns.table import BoolArray, FloatArray, IntArray
+from vcsched.framework.queues.type_filter import unlimited_types
 from vcsched.model.queue import ROOT
 from vcsched.plugins.capacity.tree import Tree
 
@@ -61,18 +62,19 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
     # deserved amounts are not cut to 0 for resources of which the cluster has nothing left
     absent = (left == 0)[:, None] & (guarantee == 0)
     absent[: MEMORY + 1] = False
-    capped = np.where(absent, table.deserved[:, :n], np.minimum(table.deserved[:, :n], most))
+    stated, named = _stated(ssn, queues, guarantee)
+    capped = np.where(absent, stated, np.minimum(stated, most))
+    most[unlimited_types(ssn)] = np.inf
     deserved = np.maximum(capped, guarantee)
-    return _limits(most, deserved, guarantee, capability, _named(ssn.space, queues, n), tolerance)
+    return _limits(most, deserved, guarantee, capability, named, tolerance)
 
 
 def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
     """Limits of a tree, from the root down. Faulty queues keep the values of their spec, which are not used."""
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
-    deserved = np.maximum(table.deserved[:, :n], guarantee)
+    deserved, named = _stated(ssn, queues, guarantee)
     capability = _without_empty(table.capability[:, :n])
-    named = _named(ssn.space, queues, n)
     most = capability.copy()
     if ROOT in tree.paths:
         root = tree.paths[ROOT][0]
@@ -81,7 +83,10 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
         guarantee[:, root] = guarantee[:, top].sum(axis=1)
         deserved[:, root] = deserved[:, top].sum(axis=1)
         named[:, root] = named[:, top].any(axis=1)
+        typed = list(ssn.type_columns.typed)  # a type is limited only if the root names it
+        of_types, capability[typed, root] = capability[typed, root], np.inf
         _open_root(ssn.total, capability, most, root, tolerance)
+        most[typed, root] = capability[typed, root] = of_types
     for rows, parents in tree.levels:
         promised = np.array([np.bincount(parents, weights=part, minlength=n) for part in guarantee[:, rows]])
         own = capability[:, rows]
@@ -112,6 +117,21 @@ def _without_empty(capability: FloatArray) -> FloatArray:
     always = capability[: MEMORY + 1]
     always[always <= 0] = np.inf
     return capability
+
+
+def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tuple[FloatArray, BoolArray]:
+    """Return what queues deserve by their specs, and of which resources. A queue that names a GPU type has an amount of
+    every type: those that it does not name divide the rest of its amount of the resource, by their sizes."""
+    n, types = ssn.queue_table.n, ssn.type_columns
+    deserved, named = np.maximum(ssn.queue_table.deserved[:, :n], guarantee), _named(ssn.space, queues, n)
+    for base, members in types.of_base.items():
+        columns = list(members)
+        has_types = named[columns].any(axis=0)
+        rest = np.maximum(deserved[base] - deserved[columns].sum(axis=0), 0.0) * has_types
+        sizes = ssn.total[columns, None] * ~named[columns]
+        deserved[columns] += rest * sizes / np.maximum(sizes.sum(axis=0), 1.0)
+        named[[base, *[column for column in types.typed if types.base_of(column) == base]]] |= has_types
+    return types.with_sums(deserved), named
 
 
 def _named(space: Space, queues: Iterable[Queue], n: int) -> BoolArray:

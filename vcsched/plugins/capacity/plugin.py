@@ -21,6 +21,7 @@ from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others
+from vcsched.framework.queues.type_filter import TypeFilter
 from vcsched.framework.reporting.limits import (
     closed,
     dearest,
@@ -85,7 +86,7 @@ class Capacity(Plugin):
         self._told: frozenset[str] = frozenset()
         self._guarantees = Guarantees()
         self._gauges = QueueGauges()
-        self._charge_filter = ChargeFilter()
+        self._charge_filter, self._type_filter = ChargeFilter(), TypeFilter()
         self._hints = RetryHints()
 
     def open(self, ssn: Session) -> None:
@@ -133,6 +134,7 @@ class Capacity(Plugin):
             ssn.shares = ssn.own_shares
             ssn.is_at_share = self.is_at_share
         self._charge_filter.register(self, ssn)
+        self._type_filter.register(self, ssn, self._limits.most, self.is_allocatable)
         spares = Spares(reclaim.could_spare, self._limits, partial(self._under_limit, reclaim), self.wants)
         # with levels of ancestors it depends on what the two queues share
         traits = VictimPolicyTraits.of_shares(
@@ -263,7 +265,7 @@ class Capacity(Plugin):
         if task.job is None:
             return ""
         needs = needs_of(task.job)
-        row, found = self._whys.first_excess(queue, needs.amounts)
+        row, found = self._whys.first_excess(queue, needs.limited())
         why = self._whys.no_more(queue, row, found, needs) if found else None
         why = why or self._devices.excess(self._ssn, self._books, queue, task)
         return why or self._guarantees.why(queue, task.job) or ""
@@ -280,7 +282,7 @@ class Capacity(Plugin):
         """Whether the queue may reclaim room for all these tasks. They must fit its limit, and in their main
         resource also what the queue deserves, or what one of the ancestors up to `ancestorReclaimLevel` deserves. A
         resource that they take only in one of their alternatives counts too."""
-        wanted = total_of([task.request for task in tasks])
+        wanted = total_of([task.request.as_pending() for task in tasks])
         if self._is_entitled(queue, wanted):
             return True
         most = total_of([task.request.most for task in tasks if task.request.most is not None])
@@ -317,7 +319,7 @@ class Capacity(Plugin):
         if not self._is_open(home) or home.name not in self._books.ways:
             return False
         books, row = self._books, home.row
-        wanted = total_of([victim])
+        wanted = total_of([victim.as_pending()])
         if any(books.held[column][row] > books.most[column][row] for column in wanted):
             return False
         return books.may_reclaim(row, wanted, are_held=True)

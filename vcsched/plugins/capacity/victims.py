@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from vcsched.columns.space import PODS
 from vcsched.eviction.victims import as_things_stand
 from vcsched.framework.plugin import PERMIT, REJECT
+from vcsched.framework.queues.rivals import Rivals
 from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT
 
@@ -32,7 +33,7 @@ class Reclaim:
 
     def __init__(self, ssn: Session, books: Books, level: int) -> None:
         self._ssn = ssn
-        self._books = books
+        self._books, self._rivals = books, Rivals(ssn)
         self._level = level if books.tree.levels else 0
         root = books.tree.paths.get(ROOT)
         self._root = root[0] if root else -1
@@ -65,7 +66,7 @@ class Reclaim:
             if self._is_undeserved(task.request, queue.row):
                 if self._spares_relatives(reclaimer, home, queue):
                     continue
-            elif not self._exceeds(task.request, queue.row, rest):
+            elif not self._gives_way(reclaimer.request, task.request, queue.row, rest):
                 continue
             above = self._ancestors(rests, task, queue, home)
             if above is None:
@@ -117,7 +118,7 @@ class Reclaim:
             rest[column] += amount
         if not self._keeps_guarantee(request, row, rest):
             return False
-        return self._is_undeserved(request, row) or self._exceeds(request, row, rest)
+        return self._is_undeserved(request, row) or self._gives_way(request, request, row, rest)
 
     def under_limit(self, queue: Queue, task: Task) -> Limit | None:
         """That of the first queue on the way up that may not hold the task besides; the others may lack more."""
@@ -147,6 +148,8 @@ class Reclaim:
         books = self._books
         for column, guarantee in enumerate(books.guarantee):
             due = guarantee[row]
+            if due > 0 and column in self._rivals.columns.typed and column not in dict(request.items):
+                continue  # the guarantee of one GPU type protects no other
             if due > 0 and due - (rest[column] - dict(request.items).get(column, 0.0)) >= books.least[column]:
                 return False
         return True
@@ -158,6 +161,14 @@ class Reclaim:
             if amount >= least[column] and deserved[column][row] >= least[column]:
                 return False
         return True
+
+    def _gives_way(self, reclaimer: Request, victim: Request, row: int, rest: Rest) -> bool:
+        """Whether the queue holds too much for this reclaimer. If it names GPU types, only the reclaimer's count."""
+        rivals, books = self._rivals, self._books
+        common = rivals.common(reclaimer, victim) if victim.types is not None else []
+        if not any(books.named[each][row] for column in common for each in rivals.columns.members(column)):
+            return self._exceeds(victim, row, rest)
+        return any(rivals.gives_way(victim, column, lambda c: rest[c] > books.deserved[c][row]) for column in common)
 
     def _exceeds(self, request: Request, row: int, rest: Rest) -> bool:
         """Whether the queue holds more than it deserves of some resource that the task requests."""

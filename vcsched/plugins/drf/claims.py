@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.columns.space import PODS
 from vcsched.columns.table import cells
 from vcsched.framework.plugin import Ledger, Op
+from vcsched.framework.queues.rivals import Rivals
 from vcsched.framework.queues.surplus import Surplus
 from vcsched.framework.rule_points import Spares, VictimPolicyTraits
 from vcsched.model.amounts.algebra import tolerance
@@ -36,7 +37,14 @@ class Claims(Ledger):
         self._terms: list[tuple[memoryview[float], memoryview[float], float]] = list(zip(held, due, least, strict=True))
         stateless_is_closed = ssn.compat.stateless_queue_closed
         self._surplus = Surplus(
-            held, self._terms, due, (), lambda queue: queue.is_open(stateless_is_closed), asked_for=True
+            held,
+            self._terms,
+            due,
+            (),
+            lambda queue: queue.is_open(stateless_is_closed),
+            asked_for=True,
+            rivals=Rivals(ssn),
+            contested=parts.contested,
         )
         self._by_priority: dict[int, list[tuple[int, list[int]]]] = {}  # row of a queue -> rows of its jobs
         self._highest: dict[int, list[float]] = {}  # row of a queue -> by column who could lose something of it

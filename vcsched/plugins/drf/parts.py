@@ -38,6 +38,7 @@ class Parts:
     def __init__(self) -> None:
         self.due: FloatArray = np.zeros((0, 0))
         self._beyond: set[int] = set()  # columns of which a queue holds more than its part
+        self.contested: list[int] = []  # columns of which queues request more than there is
         self._hierarchy: Hierarchy | None = None
         self._made_of: tuple[FloatArray, ...] = ()
         self._requests = Requests()
@@ -58,6 +59,7 @@ class Parts:
         self._made_of = total, _, held = *made_of[:2], made_of[2].copy()
         least = np.array([tolerance(name) for name in ssn.space.names])[:, None]
         due = self._divide(ssn, hierarchy, total, asked, held, least)
+        self.contested = np.flatnonzero(asked.sum(axis=1) > total).tolist()
         beyond = set(np.flatnonzero((held - due >= least).any(axis=1)).tolist()) - {PODS}
         if beyond != self._beyond or not np.array_equal(due, self.due):
             self.due, self._beyond = due, beyond

@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.amounts.gpu_types import is_typed
 
 if TYPE_CHECKING:
     from vcsched.columns.space import Space
@@ -23,6 +24,7 @@ class Shares:
     def __init__(self, space: Space, total: FloatArray, charged: Cells) -> None:
         """`total` is float64[C], the cluster; `charged` the jobs' column of what they are charged."""
         has = [(c, have) for c, have in enumerate(total.tolist()) if have >= tolerance(space.names[c])]
+        has = [(c, have) for c, have in has if not is_typed(space.names[c])]
         self.columns = [c for c, _ in has]
         self._totals = [have for _, have in has]
         self._terms = [(charged[c], have) for c, have in has]

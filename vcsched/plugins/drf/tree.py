@@ -18,6 +18,7 @@ import numpy as np
 from vcsched.framework.plugin import EVICT, Ledger, Op
 from vcsched.framework.queues.others import usable_total
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.plugins.drf.hierarchy import Hierarchy
 from vcsched.plugins.drf.lacking import Lacking
 
@@ -77,7 +78,7 @@ class ShareTree(Ledger):
         self._is_current = False
 
     def _measure(self, ssn: Session) -> None:
-        self._least = [tolerance(name) for name in ssn.space.names]
+        self._least = [np.inf if is_typed(name) else tolerance(name) for name in ssn.space.names]
         amounts: list[float] = self._total.tolist()
         self._columns = [column for column, least in enumerate(self._least) if amounts[column] >= least]
         self._totals = [amounts[column] for column in self._columns]

@@ -21,7 +21,9 @@ from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.guarantees import Guarantees
 from vcsched.framework.queues.others import left_by_others, usable_total
 from vcsched.framework.queues.requests import Requests
+from vcsched.framework.queues.rivals import Rivals
 from vcsched.framework.queues.surplus import Surplus
+from vcsched.framework.queues.type_filter import TypeFilter, unlimited_types
 from vcsched.framework.reporting.limits import (
     closed,
     dearest,
@@ -83,12 +85,13 @@ class Proportion(Plugin):
         self._with_all_pods: FloatArray | None = None  # see `shares`; ends with the session
         self._guarantees = Guarantees()
         self._gauges = QueueGauges()
-        self._charge_filter = ChargeFilter()
+        self._charge_filter, self._type_filter = ChargeFilter(), TypeFilter()
+        self._contested: list[int] = []  # the columns of which queues request more than there is
         self._overused: dict[str, bool] = {}  # by queue, as last found
 
     def open(self, ssn: Session) -> None:
         self._ssn, self._with_all_pods = ssn, None
-        self._usable = ssn.usable
+        self._usable, self._types = ssn.usable, ssn.type_columns
         self._divided = ssn.cluster.divided_charges
         self._stateless_is_closed = ssn.compat.stateless_queue_closed
         self._tolerance = np.array([tolerance(name) for name in ssn.space.names])
@@ -105,6 +108,7 @@ class Proportion(Plugin):
         looks_ahead = ssn.eviction_policy.keeps_nominations and ssn.configuration.may_evict
         lasting = self._look_ahead(ssn) if looks_ahead else self._due
         self._terms = list(zip(self._charged, self._allowance, least, strict=True))
+        self._plain_terms = [term for column, term in enumerate(self._terms) if column not in self._types.typed]
         self._admitted: dict[tuple[int, int], float] = {}  # (row, column) -> admitted in this session
         ssn.queue_order.add(self, self.first, key=lambda queue: (-queue.priority, self.share(queue)))
         self._register_limits(ssn)
@@ -112,10 +116,20 @@ class Proportion(Plugin):
         ssn.simulate_allocatable.add(self, self.fits_lastingly)
         ssn.within_limit = partial(self._covers, self._limit)
         self._charge_filter.register(self, ssn)
+        self._type_filter.register(self, ssn, self.limit, self.is_allocatable)
         terms = list(zip(self._charged, self._deserved, least, strict=True))
         most = self._bounds[0], self._lasting_bound
+        protects = ssn.eviction_policy.protects
+        rivals = Rivals(ssn) if protects and not ssn.compat.shares_are_limits else None
         surplus = Surplus(
-            self._charged, terms, self._lasting[0], most, self._is_open, asked_for=ssn.eviction_policy.protects
+            self._charged,
+            terms,
+            self._lasting[0],
+            most,
+            self._is_open,
+            asked_for=protects,
+            rivals=rivals,
+            contested=self._contested,
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
         ssn.would_reclaim = self.would_reclaim
@@ -174,12 +188,14 @@ class Proportion(Plugin):
         self._total, self._asked = ssn.total, table.requested[:, :n].copy()
         kept_free = np.where(alive & (not ssn.compat.shares_are_limits), ssn.usable.guarantees(), 0.0)
         self._guarantees.set_amounts(kept_free)
-        self._inputs, self._ahead = tuple(array.copy() for array in (*inputs, kept_free)), None
+        self._inputs, self._ahead = tuple(array.copy() for array in (*inputs, self._types.with_sums(kept_free))), None
         self._with_demand, self._own = {}, None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
         if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
             self.limit = admission_limits(ssn.total, others[0], others[1], others[4], others[5])
+        self.limit[unlimited_types(ssn)] = np.inf
+        self._contested = np.flatnonzero(others[3].sum(axis=1) > shared).tolist()
         in_use = np.where(others[1], weights, 0.0)
         self._by_weight = _cells(np.outer(total, in_use / (in_use.sum() or 1.0)))
         self._due = self.allowance
@@ -246,6 +262,8 @@ class Proportion(Plugin):
         """Return whether a queue could reclaim these amounts for pods that do not exist yet."""
         due, has_surplus = self._with_full_demand(queue)
         row, deserved = queue.row, due[:, queue.row].tolist()
+        if not self._ssn.compat.shares_are_limits:
+            wanted = self._types.main(wanted)
         is_covered = all(self._charged[column][row] + amount <= deserved[column] for column, amount in wanted.items())
         return is_covered and any(has_surplus[column] for column in wanted)
 
@@ -256,7 +274,7 @@ class Proportion(Plugin):
         nothing. A queue of weight 0 only borrows, and comes last."""
         row = queue.row
         share = 0.0 if queue.weight > 0 or self._ssn.compat.shares_are_limits else math.inf
-        for charged, allowance, least in self._terms:
+        for charged, allowance, least in self._plain_terms:
             due = allowance[row]
             if due >= least:
                 part = charged[row] / due
@@ -280,10 +298,10 @@ class Proportion(Plugin):
         return overused
 
     def exceeds_share(self, queue: Queue, wanted: dict[int, float]) -> bool:
-        """Return whether the queue would hold more than its allowance of one of these resources. That is cut to
+        """Return whether the queue would hold more than its allowance of one of the main resources. That is cut to
         the requests of its pods, which a job may get only after admission, so its part by weight counts too."""
         row = queue.row
-        for column, amount in wanted.items():
+        for column, amount in self._types.main(wanted).items():
             charged, allowance, least = self._terms[column]
             held = charged[row] + amount - least
             if held >= allowance[row] and held >= self._by_weight[column][row]:
@@ -292,11 +310,15 @@ class Proportion(Plugin):
 
     def is_at_share(self, queue: Queue) -> bool:
         """Return whether the queue would exceed its share with the average of its pending pods. This spares a look at
-        each job of a long backlog."""
+        each job of a long backlog. It must hold for every GPU type, because a job without pods may want any."""
         row, requested = queue.row, self._ssn.queue_table.cells.requested
         pods = max(1.0, requested[PODS][row] - self._charged[PODS][row])
         average = {c: (requested[c][row] - held[row]) / pods for c, held in enumerate(self._charged) if c != PODS}
-        return not self._usable.has_unmet(queue) and self.exceeds_share(queue, average)
+        by_type = [{column: average.pop(column)} for column in self._types.typed]
+        average = {column: amount for column, amount in average.items() if amount > 0} or average
+        return not self._usable.has_unmet(queue) and all(
+            self.exceeds_share(queue, each) for each in (average, *by_type)
+        )
 
     def wants(self, queue: Queue) -> bool:
         """Return False if the queue may reclaim for no pod at all."""
@@ -382,10 +404,10 @@ class Proportion(Plugin):
         if task.job is None:
             return ""
         needs, held = needs_of(task.job), partial(self._held, queue.row)
-        if found := excesses(needs.amounts, held, partial(self._most, queue.row)):
+        if found := excesses(needs.limited(), held, partial(self._most, queue.row)):
             return self._why_no_more(queue, found, needs) or ""
         found = excesses(
-            needs.amounts, held, lambda name: held(name) + self._left(False, queue.row, self._column[name])
+            needs.limited(), held, lambda name: held(name) + self._left(False, queue.row, self._column[name])
         )
         if why := self._guarantees.why(queue, task.job):
             return why

@@ -1,0 +1,280 @@
+"""A share is a share of the GPU types that the waiting job can use."""
+
+import json
+
+import pytest
+
+from tests.scheduling.mixed import GPU, H100, T4, TREE, Mixed
+from vcsched.kube import keys
+from vcsched.simulator.devices import DRIVER
+
+PLUGINS = pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE])
+HALF = {H100: 8, T4: 8}
+
+
+@pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE, "drf, enableHierarchy: true"])
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+def test_a_team_that_has_borrowed_all_of_one_type_reclaims_its_part_of_another(plugin, evicts):
+    world = Mixed(plugin, evicts, h100=2, t4=4).teams(deserved=HALF)
+    world.submit("a", "h100", jobs=2)
+    world.submit("b-small", "t4", jobs=4)
+    world.restart()
+
+    world.submit("b", "h100", jobs=2)
+
+    assert (world.pods_by_type("b"), len(world.victims())) == ({"h100": 1, "t4": 4}, 1)
+
+
+@pytest.mark.parametrize("cause", ["label", "taint", "size", "capability"])
+def test_whatever_keeps_a_job_off_the_idle_type_takes_it_out_of_its_share(cause):
+    world = Mixed(h100=2).teams("a").teams("b", capability={T4: 0} if cause == "capability" else None)
+    for number in range(2):
+        world.add_node("t4", number, taints=["old:NoSchedule"] * (cause == "taint"), memory="8Gi")
+    world.submit("a", "h100", jobs=2)
+
+    world.submit("b", **{"label": {"node_selector": {"pool": "h100"}}, "size": {"memory": "16Gi"}}.get(cause, {}))
+
+    assert world.pods_by_type("b") == {"h100": 1}
+
+
+def test_jobs_that_accept_two_of_three_types_share_those_two():
+    world = Mixed(h100=1, a100=3, t4=8).teams()
+    world.submit("a", "h100 a100", jobs=4)
+
+    world.submit("b", "h100 a100", jobs=4)
+
+    assert world.pods_by_type("b").total() == len(world.victims()) == 2
+
+
+def test_teams_that_accept_any_type_do_not_swap_types():
+    world = Mixed(h100=2).teams()
+    world.submit("a", jobs=2)
+    for number in range(2):
+        world.add_node("t4", number)
+
+    world.submit("b", jobs=4)
+    world.submit("a-more", jobs=2)
+
+    assert (world.pods_by_type("a"), world.victims()) == ({"h100": 2}, [])
+
+
+def test_a_job_that_accepts_any_type_gives_way_on_the_contested_one():
+    world = Mixed(h100=2).teams()
+    world.submit("a", jobs=2)
+    world.add_node("t4", 0)
+
+    world.submit("b", "h100")
+
+    assert (world.pods_by_type("a"), world.pods_by_type("b")) == ({"h100": 1, "t4": 1}, {"h100": 1})
+
+
+def test_without_reclaim_the_next_free_node_goes_to_the_team_that_lacks_its_type():
+    world = Mixed(evicts="", h100=1, t4=4).teams()
+    world.submit("a", "h100", gpus=4, jobs=4)
+    world.submit("b-small", "t4", jobs=4)
+    world.submit("b-large", "h100", gpus=4, jobs=2)
+    assert "others have borrowed: 4 by queue a" in world.why("b-large0")
+
+    world.add_node("h100", 1)
+    world.wait()
+
+    assert world.pods_by_type("b-large") == {"h100": 2}
+
+
+@pytest.mark.parametrize(("pool", "phase"), [("h100", "Inqueue"), ("t4", "Pending"), (["unreadable"], "Inqueue")])
+@PLUGINS
+def test_a_job_without_pods_is_admitted_to_a_full_cluster_if_it_may_reclaim_its_type(plugin, pool, phase):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF)
+    world.submit("a", "h100", jobs=2)
+    world.submit("b", "t4", jobs=2)
+    stated = {keys.GPU_NODES: json.dumps({"nodeSelector": {"pool": pool}})}
+
+    world.submit("b-later", pods=0, min_member=1, min_resources={GPU: 8}, group_annotations=stated)
+
+    assert (world.job("b-later").phase or "Pending") == phase
+
+
+def test_a_label_that_comes_late_moves_the_running_pods_to_its_type():
+    world = Mixed(t4=2).teams()
+    nodes = [world.node(f"h100-{n}", resources={GPU: 8}, labels={"pool": "h100"}) for n in range(2)]
+    world.submit("a", jobs=2, node_selector={"pool": "h100"})
+    for node in nodes:
+        node["metadata"]["labels"][keys.GPU_PRODUCT] = "h100"
+        world.show(node)
+
+    world.submit("b", "h100")
+
+    assert world.pods_by_type("b") == {"h100": 1}
+
+
+def test_a_cluster_of_one_type_has_no_further_resource():
+    world = Mixed(h100=2).teams()
+
+    world.submit("a", "h100")
+
+    assert world.cache.cluster_state.space.names == ["cpu", "memory", "pods", GPU]
+
+
+def test_a_team_over_its_share_of_cpus_keeps_the_gpus_within_its_share():
+    world = Mixed(h100=3).teams("abc")
+    world.node("cpu-0", cpu=1000, labels={"pool": "cpu"})
+    world.submit("a", jobs=2, priority_class="high")
+    world.submit("b-gpu")
+    for name in "b-cpu", "a-cpu":
+        world.submit(name, gpus=0, cpu=1000, node_selector={"pool": "cpu"})
+
+    world.submit("c")
+
+    assert (world.placed("b-gpu"), world.placed("c"), len(world.victims())) == (1, 1, 1)
+
+
+@PLUGINS
+def test_an_array_reclaims_its_part_of_a_type_although_another_is_idle(plugin):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF)
+    world.submit("a", "h100", gpus=1, jobs=16)
+
+    world.submit("b", "h100", gpus=1, pods=16, min_member=1)
+
+    assert world.placed("b") == len(world.victims()) == 8
+
+
+@PLUGINS
+def test_a_team_that_fills_the_cpu_nodes_reclaims_a_gpu(plugin):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved={**HALF, "cpu": 600})
+    world.node("cpu-0", cpu=1000)
+    world.submit("a", "h100", jobs=2)
+    for name in "b-cpu", "a-cpu":
+        world.submit(name, gpus=0, cpu=1000)
+
+    world.submit("b", "h100")
+
+    assert (world.placed("b"), world.placed("b-cpu"), len(world.victims())) == (1, 1, 1)
+
+
+@PLUGINS
+@pytest.mark.parametrize(("ends_on", "starts"), [("t4-0", True), ("h100-0", False)])
+def test_only_an_end_on_the_wanted_type_makes_reclaim_patient(plugin, ends_on, starts):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF)
+    world.submit("a-long", "h100", gpus=7, jobs=2)
+    world.submit("a-short", gpus=1, on=[ends_on])
+    world.get("Pod", "a-short-0")["status"]["startTime"] = world.get("Pod", "a-long0-0")["status"]["startTime"]
+    world.now += 36_000
+    world.finish("a-short-0")
+
+    world.submit("b", "h100")
+
+    assert world.placed("b") == starts
+
+
+@PLUGINS
+@pytest.mark.parametrize(("types", "gets"), [("h100", {"h100": 1}), ("", {"h100": 1, "t4": 1})])
+def test_protected_jobs_stay_within_the_share_of_each_type(plugin, types, gets):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF, annotations={keys.PROTECTION_LIMIT: "1h"})
+    world.running("b-cpu", on=["t4-0", "t4-1"], cpu=32, queue="b")  # so that the scores prefer H100s
+    world.submit("a", types, jobs=3, annotations={keys.PREEMPTABLE: "false"})
+
+    world.submit("b", "h100")
+
+    assert (world.pods_by_type("a"), world.placed("b"), world.victims()) == (gets, 1, [])
+
+
+# ---------------------------------------------------------------- amounts in a Queue
+
+
+@PLUGINS
+def test_a_capability_limits_one_type(plugin):
+    world = Mixed(plugin, h100=3, t4=1).teams(capability={H100: 8})
+
+    world.submit("a", "h100", jobs=2)
+    world.submit("a-any", jobs=2)
+
+    assert world.pods_by_type("a") == {"h100": 1, "t4": 1}
+    assert f"queue a may use {H100} 8 (8 taken)" in world.why("a1")
+    assert f"{H100}, of which the queue may take no more" in world.why("a-any1")
+
+
+@PLUGINS
+@pytest.mark.parametrize("types", ["h100", ""])
+def test_a_job_at_the_capability_of_a_type_starts_when_another_ends_or_is_preempted(plugin, types):
+    world = Mixed(plugin, h100=3).teams(capability={H100: 8})
+    world.add_node("t4", 0)
+    world.submit("b", "t4")
+    world.submit("a", types, jobs=2, min_resources=None)
+
+    world.delete(world.get("Pod", "a0-0"))
+    world.wait()
+    assert world.placed("a1") == 1
+
+    world.submit("a-urgent", types, priority_class="high")
+    assert (world.placed("a-urgent"), world.placed("a1")) == (1, 0)
+
+
+def test_the_capability_of_a_parent_limits_a_type_for_all_its_children():
+    world = Mixed(TREE, h100=3, t4=1).teams("p", capability={H100: 8}).teams(parent="p")
+
+    world.submit("a", "h100")
+    world.submit("b", jobs=2)
+
+    assert world.pods_by_type("b") == {"t4": 1}
+
+
+@PLUGINS
+def test_a_guarantee_keeps_its_type_free_and_the_rest_is_shared(plugin):
+    world = Mixed(plugin, h100=2, t4=2).teams(deserved={GPU: 8}).teams("c", guarantee={H100: 16})
+    world.submit("a", jobs=4)
+    world.submit("b")
+    world.submit("b-fast", "h100")
+    assert world.pods_by_type("a") == world.pods_by_type("b") == {"t4": 1}
+    assert "h100 GPU" in world.why("b-fast")
+
+    world.submit("c", "h100", pods=2)
+
+    assert (world.placed("c"), len(world.victims())) == (2, 1)
+
+
+@pytest.mark.parametrize(("deserved", "gets"), [({T4: 16}, 0), ({GPU: 16, H100: 0}, 0), ({GPU: 16, T4: 8}, 1)])
+def test_a_queue_deserves_of_unnamed_types_only_the_rest_of_its_amount(deserved, gets):
+    world = Mixed("capacity", h100=2, t4=2).teams("a").teams("b", deserved=deserved)
+    world.submit("a", "h100", jobs=2)
+
+    world.submit("b", "h100", jobs=2)
+
+    assert world.pods_by_type("b").total() == gets
+
+
+@PLUGINS
+def test_the_product_name_of_a_device_is_its_type(plugin):
+    world = Mixed(plugin).teams(capability={f"deviceclass/{DRIVER}:NVIDIA-H100": 1})
+    world.device_class(DRIVER)
+    world.claim_template("gpu")
+    for name in "H100", "T4":
+        world.node(name.lower())
+        world.devices(name.lower(), 2, attributes={"productName": f"NVIDIA {name}"})
+
+    for number in range(4):
+        world.add_job(f"a{number}", gpus=0, devices={"gpu": "gpu"})
+    world.session(2)
+
+    assert world.pods_by_type("a") == {"h100": 1, "t4": 2}
+
+
+# ---------------------------------------------------------------- gangs
+
+
+@pytest.mark.parametrize(("pods", "types"), [(3, {"t4": 3}), (5, {"h100": 2, "t4": 3})])
+def test_a_gang_gets_one_type_where_one_fits_and_else_several(pods, types):
+    world = Mixed(h100=2, t4=3).teams()
+    world.running("b", on=["t4-0", "t4-1", "t4-2"], cpu=32, queue="b")  # so that the scores prefer H100s
+
+    world.submit("a", pods=pods)
+
+    assert world.pods_by_type("a") == types
+
+
+def test_a_replacement_gets_the_type_of_its_gang():
+    world = Mixed(h100=2, t4=2).teams()
+    world.running("b", on="t4-1", cpu=32, queue="b")
+
+    world.submit("a", pods=2, on=["t4-0"])
+
+    assert world.pods_by_type("a") == {"t4": 2}

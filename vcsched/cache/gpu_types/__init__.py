@@ -1,0 +1,1 @@
+"""GPU types: a resource column for each type, so that queues share and limit the types separately."""

@@ -1,0 +1,80 @@
+"""The resource columns of GPU types, and which column decides about a job's share."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from vcsched.model.amounts.gpu_types import is_gpu, split_name, typed_name
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.columns.space import Space
+    from vcsched.columns.table import FloatArray
+
+
+class TypeColumn(NamedTuple):
+    """A column that counts a part of the column `base`: the single types whose columns are `members`."""
+
+    base: int
+    members: frozenset[int]
+
+
+class TypeColumns:
+    """`typed` has the column of each type, and of each set of types to which pods are confined. `of_base` has the
+    single types of each resource. Both are empty in a cluster of one type whose queues name none."""
+
+    def __init__(self, space: Space, names: Sequence[str] = ()) -> None:
+        self._space = space
+        self.typed: dict[int, TypeColumn] = {}
+        self.of_base: dict[int, frozenset[int]] = {}
+        for name in names:
+            resource, types = split_name(name)
+            base = space.index[resource]
+            members = frozenset([space.index[typed_name(resource, [each])] for each in types])
+            self.typed[space.index[name]] = TypeColumn(base, members)
+            self.of_base[base] = members.union(self.of_base.get(base, ()))
+
+    def base_of(self, column: int) -> int:
+        """Return the resource of a type's column, and any other column itself."""
+        return self.typed[column].base if column in self.typed else column
+
+    def members(self, column: int) -> frozenset[int]:
+        """Return the single types that a column counts."""
+        return self.typed[column].members if column in self.typed else self.of_base.get(column, frozenset())
+
+    def narrowed(self, wanted: dict[int, float], share: Sequence[float] | None = None) -> dict[int, float]:
+        """Return amounts in which each GPU counts once, in the column with the fewest types. If a queue's `share` is
+        given and has no type of a resource, it counts in that resource."""
+        if not self.typed:
+            return wanted
+        found: dict[int, float] = {}
+        for column in sorted(wanted, key=lambda each: (each not in self.typed, len(self.members(each)))):
+            members = self.members(column)
+            if share is not None and column in self.typed and not self.has_types(share, self.base_of(column)):
+                continue
+            if wanted[column] > sum([n for c, n in found.items() if c in self.typed and self.members(c) <= members]):
+                found[column] = wanted[column]
+        return found
+
+    def has_types(self, share: Sequence[float], base: int) -> bool:
+        """Return whether a queue's amounts include some type of a resource."""
+        return any(share[column] > 0 for column in self.members(base))
+
+    def main(self, wanted: dict[int, float]) -> dict[int, float]:
+        """Return the amounts by which a job's share is judged: its GPUs, or else its other devices, or else all. The
+        CPUs of a GPU job come with the node."""
+        names = self._space.names
+        devices = {column: amount for column, amount in wanted.items() if "/" in names[column]}
+        if len(devices) < 2:
+            return devices or wanted
+        return self.narrowed({column: n for column, n in devices.items() if is_gpu(names[column])}) or devices
+
+    def with_sums(self, amounts: FloatArray) -> FloatArray:
+        """Return amounts (float64[C, rows]) in which each column is at least the sum of its types."""
+        summed = amounts.copy()
+        for column in (*self.typed, *self.of_base):
+            summed[column] = np.maximum(amounts[column], amounts[list(self.members(column))].sum(axis=0))
+        return summed

@@ -1,0 +1,42 @@
+"""In which columns a queue must exceed its share to lose a pod to a job that wants the same devices."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from vcsched.framework.queues.borrowing import total_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from vcsched.framework.session import Session
+    from vcsched.model.task import Request
+
+
+class Rivals:
+    """Compares requests in one session, and caches their main resources until it ends."""
+
+    def __init__(self, ssn: Session) -> None:
+        self.columns, self._names = ssn.type_columns, ssn.space.names
+        self._main: dict[Request, dict[int, float]] = {}
+
+    def main(self, request: Request) -> dict[int, float]:
+        """Return the amounts by which a pod is judged while it waits."""
+        found = self._main.get(request)
+        if found is None:
+            found = self._main[request] = self.columns.main(total_of([request.as_pending()]))
+        return found
+
+    def common(self, reclaimer: Request, victim: Request) -> list[int]:
+        """Return the reclaimer's main devices that the victim holds. With another type it holds their resource, which
+        matters under a limit that the queues share."""
+        names = self._names
+        found = [c if victim.get(names[c]) else self.columns.base_of(c) for c in self.main(reclaimer)]
+        return [column for column in found if "/" in names[column] and victim.get(names[column])]
+
+    def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
+        """Return whether a pod goes for a job that is judged in this column. A pod with fewer types to choose from must
+        also exceed the share of those, or it would take its place back."""
+        columns, base = self.columns, self.columns.base_of(column)
+        own = [each for each in self.main(victim) if columns.base_of(each) == base]
+        return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)

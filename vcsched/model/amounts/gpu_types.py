@@ -1,0 +1,59 @@
+"""The names of GPU types as resources: `nvidia.com/gpu:h100` is the part of `nvidia.com/gpu` that is of that type.
+
+Kubernetes allows no colon in a resource name, so no pod or node can have such a resource itself.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from typing import Final
+
+from vcsched.kube.objects.devices import DeviceAttribute
+
+UNKNOWN: Final = "unknown"
+"""The type of GPUs that neither their node nor their device describes."""
+
+_ATTRIBUTES: Final = ("productName", "model")
+_NOT_IN_LABEL: Final = re.compile(r"[^A-Za-z0-9_.-]+")
+
+
+@lru_cache(maxsize=4096)
+def is_gpu(name: str) -> bool:
+    """Return whether a resource counts GPUs or parts of them."""
+    return "/" in name and ("gpu" in name or "/mig" in name)
+
+
+def is_typed(name: str) -> bool:
+    """Return whether a resource is a part of another one, so that a sum or list of both would count GPUs twice."""
+    return ":" in name
+
+
+def is_set_of_types(name: str) -> bool:
+    """Return whether a resource is the sum of several types. Only the scheduler uses those."""
+    return "|" in name
+
+
+def typed_name(resource: str, types: Iterable[str]) -> str:
+    """Return the name for the GPUs of one type, or of several: `nvidia.com/gpu:a100|h100`."""
+    return f"{resource}:{'|'.join(sorted(types))}"
+
+
+def split_name(name: str) -> tuple[str, list[str]]:
+    """Return the resource and the types of a name. A plain resource has no types."""
+    resource, colon, types = name.partition(":")
+    return resource, types.split("|") if colon else []
+
+
+def type_of_device(attributes: Mapping[str, DeviceAttribute]) -> str:
+    """Return the type of a DRA device, spelled as a label value would be; "" if it states none."""
+    for name in _ATTRIBUTES:
+        if (found := attributes.get(name)) is not None and found.string:
+            return _as_label(found.string)
+    return ""
+
+
+@lru_cache(maxsize=256)
+def _as_label(text: str) -> str:
+    return _NOT_IN_LABEL.sub("-", text).strip("-")

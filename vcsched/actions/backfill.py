@@ -66,6 +66,9 @@ class Backfill:
         """Allocate one task on its best node, and commit its job's statement if the job is then ready."""
         job = task.job
         assert job is not None
+        if ssn.within_pod_limit is not None and job.queue is not None and not ssn.within_pod_limit(job.queue, task):
+            ssn.refusals.by_share(job, task)
+            return
         refused = ssn.pre_predicate(task)
         if refused is not None:
             ssn.refusals.of_task(task, ssn.refusals.before_nodes(refused))

@@ -324,6 +324,12 @@ class Compatibility:
         "such as GPUs. With `true`, any one resource is enough, so queues with CPUs to spare take GPUs from each other "
         "in turn.",
     )
+    ignores_pod_limits: bool = _switch(
+        "ignoresPodLimits",
+        False,
+        True,
+        "`pods` in the capability of a queue limits how many of its pods run. With `true`, it has no effect.",
+    )
     quota_as_written: bool = _switch(
         "quotaAsWritten",
         False,

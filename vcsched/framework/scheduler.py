@@ -24,6 +24,7 @@ from vcsched.framework.plugin import Plugin
 from vcsched.framework.protected_share import ProtectedShare
 from vcsched.framework.queue_gates import QueueGates
 from vcsched.framework.queues.admitted import AdmittedJobs
+from vcsched.framework.queues.pod_limit import PodLimit
 from vcsched.framework.queues.statuses import QueueStatuses
 from vcsched.framework.queues.type_filter import type_rules
 from vcsched.framework.queues.usable import Usable
@@ -91,6 +92,7 @@ class Scheduler:
         self.wake: float | None = None
         self._queue_gates = QueueGates(Arguments())
         self._protected_share = ProtectedShare(Arguments())
+        self._pod_limit = PodLimit(Arguments())
         self._health_reporter = HealthReporter(cache)
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
@@ -196,6 +198,8 @@ class Scheduler:
             plugins.append(
                 (Opening(ProtectedShare.name, len(self.configuration.tiers), _always), self._protected_share)
             )
+        if self._pod_limit.is_needed(self.diagnoser.capabilities):
+            plugins.append((Opening(PodLimit.name, len(self.configuration.tiers), _always), self._pod_limit))
         ssn = Session(
             self.cache,
             self.configuration,

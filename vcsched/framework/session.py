@@ -143,6 +143,7 @@ class Session(SessionAliases):
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
+        self.within_pod_limit: Callable[[Queue, Task], bool] | None = None  # set while some queue limits its pods
         self.limited_by_node: list[Callable[[Task], bool]] = []  # whether its queue is at a limit on some nodes
         self.is_one_per_node: Callable[[Task], bool] | None = None  # whether a node takes only one such pod
         self.within_limit: Callable[[Queue, Task], bool] | None = None  # whether a queue could ever hold one more task

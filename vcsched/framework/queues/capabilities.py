@@ -32,6 +32,7 @@ class Capabilities:
         self._state = cluster_state
         self.are_enforced = any(entry.name in ("proportion", "capacity") for entry in configuration.entries())
         self._is_tree = configuration.is_hierarchical("capacity")
+        self._limits_pods = not configuration.compatibility.ignores_pod_limits
         self._version: tuple[int, int] = (-1, 0)
         self._by_queue: dict[str, list[Capability]] = {}
 
@@ -61,7 +62,9 @@ class Capabilities:
     def _most(self, queue: Queue) -> list[float]:
         most = self._state.queue_table.capability[:, queue.row].copy()
         always = most[: MEMORY + 1]
-        always[always <= 0] = most[PODS] = np.inf  # 0 CPUs or bytes means no limit
+        always[always <= 0] = np.inf  # 0 CPUs or bytes means no limit
+        if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
+            most[PODS] = np.inf
         amounts: list[float] = most.tolist()
         return amounts
 

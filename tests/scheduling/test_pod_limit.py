@@ -1,0 +1,61 @@
+"""`pods` in a capability limits how many pods of a queue run."""
+
+import pytest
+
+from tests.scheduling.mixed import TREE, Mixed
+
+PLUGINS = pytest.mark.parametrize("plugin", ["proportion", "capacity"])
+REQUESTS = pytest.mark.parametrize("requests", [{"gpus": 1}, {"gpus": 0, "cpu": None}], ids=["gpu", "none"])
+
+
+@PLUGINS
+@REQUESTS
+def test_the_next_pod_starts_when_one_ends(plugin, requests):
+    world = Mixed(plugin, h100=1).teams(capability={"pods": 2})
+    world.submit("a", pods=5, min_member=1, **requests)
+    assert world.placed("a") == 2
+    assert "queue a may use pods 2 (2 taken)" in world.why("a")
+
+    world.delete(world.get("Pod", "a-0"))
+    world.wait()
+
+    assert world.pods_by_type("a").total() == 2
+
+
+@REQUESTS
+def test_a_gang_above_the_limit_starts_no_pod(requests):
+    world = Mixed(h100=1).teams(capability={"pods": 2})
+
+    world.submit("a", pods=3, **requests)
+
+    assert world.placed("a") == 0
+    assert "needs 3" in world.why("a")
+
+
+@PLUGINS
+def test_an_important_gang_preempts_within_the_limit(plugin):
+    world = Mixed(plugin, h100=1).teams(capability={"pods": 3})
+    world.submit("a", jobs=3, gpus=1)
+
+    world.submit("a-urgent", pods=2, gpus=1, priority_class="high")
+
+    assert (world.placed("a-urgent"), len(world.victims())) == (2, 2)
+
+
+def test_a_queue_at_its_limit_reclaims_nothing():
+    world = Mixed(h100=4).teams("a").teams("b", capability={"pods": 1})
+    world.submit("a", jobs=4)
+
+    world.submit("b", jobs=2)
+
+    assert len(world.victims()) == 1
+
+
+def test_the_limit_of_a_parent_counts_the_pods_of_all_its_children():
+    world = Mixed(TREE, h100=1).teams("p", capability={"pods": 3}).teams(parent="p")
+    world.submit("a", pods=2, gpus=1)
+
+    world.submit("b", jobs=2, gpus=1)
+
+    assert world.placed("b0") == 1
+    assert "queue p (above b) may use pods 3 (3 taken)" in world.why("b1")

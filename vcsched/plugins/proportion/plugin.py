@@ -234,8 +234,8 @@ class Proportion(Plugin):
 
     def own_shares(self) -> FloatArray:
         """Return what queues would deserve if each that is in use requested everything."""
-        if self._own is None or self._own_version != self._ssn.cluster_state.global_version:
-            self._own_version = self._ssn.cluster_state.global_version
+        if self._own is None or self._own_version != self._ssn.cluster.global_version:
+            self._own_version = self._ssn.cluster.global_version
             shared, _, alive, active, weights, requested, *limits = self._inputs
             in_use = active.copy()
             in_use[[queue.row for queue in self._ssn.queues.values() if _is_in_use(queue)]] = True

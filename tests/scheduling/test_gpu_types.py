@@ -129,6 +129,29 @@ def test_a_team_over_its_share_of_cpus_keeps_the_gpus_within_its_share():
 
 
 @PLUGINS
+def test_an_idle_type_does_not_switch_off_reclaim_between_queues_that_name_no_type(plugin):
+    world = Mixed(plugin, h100=2, a100=1).teams(deserved={GPU: 12})
+    world.submit("a", "h100", jobs=2)
+
+    world.submit("b", "h100", jobs=2)
+
+    assert world.pods_by_type("a") == world.pods_by_type("b") == {"h100": 1}
+
+
+@PLUGINS
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+def test_a_team_that_borrows_one_type_keeps_its_part_of_another(plugin, evicts):
+    world = Mixed(plugin, evicts, h100=3, t4=3).teams("abc", deserved=HALF)
+    world.submit("a", "h100", jobs=2)
+    world.submit("b-small", "t4", jobs=3)
+    world.submit("b-fast", "h100")
+
+    world.submit("c", "h100")
+
+    assert (world.placed("b-fast"), world.placed("c"), len(world.victims())) == (1, 1, 1)
+
+
+@PLUGINS
 def test_an_array_reclaims_its_part_of_a_type_although_another_is_idle(plugin):
     world = Mixed(plugin, h100=2, t4=2).teams(deserved=HALF)
     world.submit("a", "h100", gpus=1, jobs=16)
@@ -278,3 +301,17 @@ def test_a_replacement_gets_the_type_of_its_gang():
     world.submit("a", pods=2, on=["t4-0"])
 
     assert world.pods_by_type("a") == {"t4": 2}
+
+
+@PLUGINS
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+@pytest.mark.parametrize(("nodes", "types"), [(2, 1), (1, 2)])
+def test_a_gang_that_reclaims_gets_one_type_where_one_fits(plugin, evicts, nodes, types):
+    world = Mixed(plugin, evicts).teams(deserved={GPU: 16})
+    for number in range(4):  # the two youngest jobs have different types
+        world.add_node(f"type{number % (4 // nodes)}", number)
+        world.submit(f"a{number}")
+
+    world.submit("b", pods=2)
+
+    assert (world.placed("b"), len(world.pods_by_type("b")), len(world.victims())) == (2, types, 2)

@@ -32,6 +32,7 @@ from vcsched.eviction.failures import FailedAttempts
 from vcsched.eviction.further_pods import FurtherPods, has_parts
 from vcsched.eviction.preemptors import distinct_tasks
 from vcsched.eviction.victims import by_preference, rows_to_try
+from vcsched.eviction.whole_gangs.one_type import prefer_one_type
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
 from vcsched.framework.search_budget import steps_taken
@@ -164,6 +165,7 @@ class VictimSearch:
                 self._partner_rows |= gangs.rows_of_partners(ssn, victims) if job.min_available > 1 else set()
             elif ssn.cluster_state.uses_caches:
                 failed.add(like)
+        prefer_one_type(self.rules, job, statement)
         if self._is_deferred(job, statement, signature) or self._conclude(statement, job):
             return
         is_intricate = not ssn.compat.first_choice_stands and job.min_available > 1 and order_matters(ssn, tasks)
@@ -177,6 +179,7 @@ class VictimSearch:
         tasks = self.rules.evicting(job, [task for task in tasks if not task.best_effort])
         searched = self._searched.pop(job, set())
         statement = planner.plan(job, tasks, searched)
+        prefer_one_type(self.rules, job, statement)
         if self._is_deferred(job, statement, signature) or self._conclude(statement, job, is_reprieved=True):
             return
         if planner.is_interrupted:

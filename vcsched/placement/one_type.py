@@ -12,6 +12,7 @@ from vcsched.model.status import RELEASING
 from vcsched.search.slots import slots_in
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.task import Task
@@ -22,9 +23,10 @@ def may_mix_types(ssn: Session, job: Job) -> bool:
     return bool(ssn.type_columns.typed) and job.min_available > 1 and job.missing_pods() > 0
 
 
-def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet) -> list[NodeSet]:
+def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet, available: FloatArray) -> list[NodeSet]:
     """Return the node sets on which the pods just `placed` might have one type with the rest of their gang, the type
-    that most of them chose first. It is empty if they have one already."""
+    that most of them chose first. It is empty if they have one already. `available` is what they may take besides, by
+    resource and node row."""
     columns, table = ssn.type_columns, ssn.node_table
     members = [task for task in job.tasks.values() if task.node is not None and task.status != RELEASING]
     for base, types in columns.of_base.items():
@@ -39,7 +41,7 @@ def single_types(ssn: Session, job: Job, placed: list[Task], nodes: NodeSet) -> 
         smallest = min([task.request.get(ssn.space.names[base]) for task in moving], default=1.0)
         found = []
         for column in sorted(possible, key=lambda each: (-used[each], each)):
-            free = slots_in(table.future[:, : table.n], [(column, smallest)]).sum()
+            free = slots_in(available[:, : table.n], [(column, smallest)]).sum()
             if free + ssn.job_table.charged[column, job.row] / smallest >= len(moving):
                 is_alike = table.alloc[column, : table.n] == table.alloc[base, : table.n]  # also without GPUs
                 found.append(NodeSet(nodes.among(np.flatnonzero(is_alike & table.alive[: table.n])).tolist()))

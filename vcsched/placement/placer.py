@@ -51,7 +51,7 @@ class GangPlacer:
         first = self._place(job, tasks, nodes)
         if first.statement is None or not ssn.job_ready(job):
             return first
-        uniform = single_types(ssn, job, [op.task for op in first.statement.ops], nodes)
+        uniform = single_types(ssn, job, [op.task for op in first.statement.ops], nodes, ssn.node_table.future)
         if not uniform:
             return first
         first.statement.rollback()

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from vcsched.columns.journal import PIPELINE, Op
-from vcsched.columns.node_set import ALL_NODES
+from vcsched.columns.node_set import ALL_NODES, NodeSet
 from vcsched.eviction.whole_gangs.in_domain import InDomain
 from vcsched.eviction.whole_gangs.offers import offers_of
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded
@@ -104,16 +104,16 @@ class GangPlanner:
         self._budget = SESSION_BUDGET
         self.is_interrupted = False
 
-    def plan(self, job: Job, tasks: list[Task], searched: set[str]) -> Statement:
+    def plan(self, job: Job, tasks: list[Task], searched: set[str], nodes: NodeSet = ALL_NODES) -> Statement:
         """Evict for the job's minimum out of these pending tasks, and pipeline it. The statement is empty if no plan
         is found. The widest domains whose names are in `searched` are left out, and those that fail are added."""
         ssn, statement = self._ssn, self._ssn.statement()
-        self._job, self._searched, self._start = job, searched, steps_taken(ssn)
+        self._job, self._searched, self._start, self._nodes = job, searched, steps_taken(ssn), nodes
         self._has_begun = self.is_interrupted = False
         self._search = GangPlacer(ssn, AFTER_EVICTIONS).parts
         self._enumeration = Enumeration(budget := min(JOB_BUDGET, self._budget))
         layout, minimum = ssn.topology.layout(job) or ssn.topology.plain(job), pods_wanted(ssn, job)
-        self._search.begin(job, tasks, ALL_NODES, Reasons())
+        self._search.begin(job, tasks, nodes, Reasons())
         best = self._best(layout.gang, tasks, minimum, None, None) if len(tasks) >= minimum else None
         self._budget -= budget - self._enumeration.budget
         if best is not None:
@@ -187,6 +187,8 @@ class GangPlanner:
         if part.has_inner_constraints():
             return self._part_by_part(part, tasks, minimum, domain, constraint)
         ssn, nodes = self._ssn, ALL_NODES if domain is None else domain.nodes
+        if self._nodes.rows is not None:
+            nodes = NodeSet(nodes.among(self._nodes.rows).tolist())
         ctx = self._rules.context(prospects.shapes[0].ask)
         place = partial(self._search.place_part, part, tasks, minimum, domain, constraint)
         search = InDomain(self._rules, ctx, prospects.shapes, minimum, nodes, place, self._is_long)
@@ -229,6 +231,8 @@ class GangPlanner:
         """Return whether the job's queue may not hold its minimum. Pods outside the domain are then victims too."""
         ssn, statement = self._ssn, self._ssn.trial()
         anywhere = next(iter(ssn.nodes.values()))
+        if (types := tasks[0].request.types) is not None and types.scope:  # the node decides which type is charged
+            anywhere = ssn.cluster_state.node_at[int(ssn.node_table.alloc[min(types.scope)].argmax())] or anywhere
         try:
             for task in tasks[:minimum]:
                 if self._rules.limit_victims(ssn.search.ask(task)) is not None:

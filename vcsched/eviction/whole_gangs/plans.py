@@ -58,7 +58,7 @@ def stranded(ssn: Session, victims: list[Task]) -> int:
     one_of = {task.form: task for task in victims}
     free, missing = table.future, 0
     for task in sorted(one_of.values(), key=_size, reverse=True):
-        slots = slots_in(free[:, : table.n], task.request.items)
+        slots = slots_in(free[:, : table.n], task.request.as_pending().items)
         rows = ssn.search.openable(ssn.search.ask(task)) if slots.any() else np.zeros(0, dtype=np.int64)
         rows = rows[slots[rows] > 0]
         rows = rows[np.argsort(slots[rows], kind="stable")]
@@ -66,10 +66,11 @@ def stranded(ssn: Session, victims: list[Task]) -> int:
         missing += counts[task.form] - int(placed.sum())
         if len(rows):
             free = free.copy() if free is table.future else free
-            for column, amount in task.request.items:
+            for column, amount in task.request.as_pending().items:
                 free[column, rows] -= amount * placed
     return missing
 
 
 def _size(task: Task) -> list[tuple[int, float]]:
-    return sorted([(column, amount) for column, amount in task.request.items if amount > 0], reverse=True)
+    request = task.request.without_types()
+    return sorted([(column, amount) for column, amount in request.items if amount > 0], reverse=True)

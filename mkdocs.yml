@@ -16,6 +16,7 @@ nav:
       - Gangs: docs/concepts/gangs.md
       - Workloads as gangs: docs/concepts/workloads.md
       - Queues: docs/concepts/queues.md
+      - GPU types: docs/concepts/gpu-types.md
       - Fair share over time: docs/concepts/fairshare.md
       - Admission and reservation: docs/concepts/waiting.md
       - Preemption and reclaim: docs/concepts/preemption.md

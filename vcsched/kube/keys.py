@@ -199,7 +199,7 @@ NUMA_CPUS = "volcano.sh/numa-cpus"
 """Pod annotation, written by vcsched: The CPUs that were chosen for the pod."""
 
 GPU_PRODUCT = "nvidia.com/gpu.product"
-"""Node label: The GPU model that `vcsched nodes` shows."""
+"""Node label: The GPU type, which queues share and limit separately."""
 
 # ---------------------------------------------------------------- controllers (spec 08 §1 to §5, 09)
 

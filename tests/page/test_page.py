@@ -24,7 +24,7 @@ from tests.history.served import served
 from tests.programs import program
 from tests.workloads import operators
 from vcsched.daemon.questions import node_map
-from vcsched.kube.keys import GROUP_MIN_MEMBER
+from vcsched.kube.keys import GPU_PRODUCT, GROUP_MIN_MEMBER
 from vcsched.simulator.cluster import ApiServer, Settings
 from vcsched.simulator.workers.kubelet import Pace
 from vcsched.simulator.world import World
@@ -48,7 +48,7 @@ def world() -> World:
     made = World()
     made.queue("research", deserved={GPU: 8}, capability={GPU: 12})
     for zone in "ab":
-        labels = {"topology.kubernetes.io/zone": f"zone-{zone}"}
+        labels = {"topology.kubernetes.io/zone": f"zone-{zone}", GPU_PRODUCT: f"{zone}100"}
         made.nodes(3, prefix=zone, cpu=16, resources={GPU: 4}, labels=labels)
         made.hypernode(f"rack-{zone}", 1, nodes=[f"{zone}-{number}" for number in range(3)], tier_name="rack")
     made.node("cpu-0", cpu=16)
@@ -320,3 +320,12 @@ def test_everybody_can_use_it(page: Page, address: str, view: str) -> None:
 def test_the_library_is_the_released_one(name: str, digest: str) -> None:
     file = Path(__file__).parents[2] / "vcsched/daemon/http/page/files/lib" / name
     assert hashlib.sha256(file.read_bytes()).hexdigest() == digest
+
+
+def test_queues_are_shown_for_each_gpu_type(page: Page, address: str) -> None:
+    look(page, address, "queues")
+    in_use = page.get_by_role("row").filter(has_text="default").locator(".number").first
+
+    for gpu_type, used in ("b100", "0"), ("a100", "8"):
+        page.get_by_role("button", name=gpu_type).click()
+        expect(in_use).to_have_text(used)

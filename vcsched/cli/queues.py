@@ -21,22 +21,31 @@ def queues(resource: str, daemon: str, token: str, output: str) -> None:
 
     A queue borrows what it uses beyond its share. Others may borrow the unused part of its share.
     With the plugin fairshare, AVERAGE is its recent average usage. A queue that is not open has its state at the end.
+    On a cluster with several GPU types, a table for each type follows.
     """
     show(ask(daemon, token, "/queues", {"resource": resource}), output, lines)
 
 
 def lines(answer: dict[str, Any], _: bool = False) -> Iterator[str]:
-    """The answer as a table of 80 columns, wider where names are long."""
+    """Yield a table for the resource, and one for each of its GPU types."""
+    yield from _table(answer, ("jobs", "waits"))
+    for of_type in answer.get("types", ()):
+        yield ""
+        yield from _table(of_type, ())
+
+
+def _table(answer: dict[str, Any], counts: tuple[str, ...]) -> Iterator[str]:
+    """Yield a table of 80 columns, wider where names are long. `counts` are the columns that count jobs."""
     rows = answer["queues"]
     width = max([len("QUEUE"), *(2 * row["depth"] + len(row["name"]) for row in rows)])
     closed = f", {idle} of them idle on unavailable nodes" if (idle := answer.get("unavailable")) else ""
     yield f"{answer['resource']}: {answer['total']} in the cluster{closed}"
     columns = (*_COLUMNS, "average") if any("average" in row for row in rows) else _COLUMNS
     titles = "".join(f"{name.upper():>11}" for name in columns)
-    yield f"{'QUEUE':<{width}} {'JOBS':>5} {'WAITS':>5}{titles}"
+    yield f"{'QUEUE':<{width}}{''.join(f' {key.upper():>5}' for key in counts):12}{titles}"
     for row in rows:
         name = "  " * row["depth"] + row["name"]
         amounts = "".join(f"{row.get(column, '-'):>11}" for column in columns)
         said = next((f"  {word} {row[key]}" for key, word in _REMARKS.items() if key in row), "")
         said += f"  {row['state']}" if "state" in row else ""
-        yield f"{name:<{width}} {row['jobs']:>5} {row['waits']:>5}{amounts}{said}"
+        yield f"{name:<{width}}{''.join(f' {row[key]:>5}' for key in counts):12}{amounts}{said}"

@@ -39,6 +39,7 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
     """Every queue with its shares, and how many jobs wait for what."""
     cluster_state = cache.cluster_state
     shown = resources_shown(cluster_state)
+    shown[1:1] = types_of(cluster_state, shown[0])
     queues = sorted(
         (queue for queue in cluster_state.queues.values() if queue.name != ROOT), key=lambda queue: queue.name
     )
@@ -181,6 +182,13 @@ def resources_shown(cluster_state: ClusterState) -> list[str]:
     devices = {name: amount for name, amount in total.items() if amount and "/" in name and not is_typed(name)}
     main = max(devices, key=lambda name: (name.endswith("/gpu"), devices[name]), default="")
     return [name for name in (main, resources.CPU, resources.MEMORY) if name]
+
+
+def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
+    """Return the names of a resource's GPU types that nodes have; none in a cluster of one type that no queue names."""
+    space, total = cluster_state.space, cluster_state.total("alloc")
+    columns = cluster_state.gpu_types.columns.of_base.get(space.index[resource], ())
+    return sorted(space.names[column] for column in columns if total[column])
 
 
 def unavailable(cluster_state: ClusterState, resource: str) -> float:

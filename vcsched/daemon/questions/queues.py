@@ -8,15 +8,15 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any
 
-from vcsched.daemon.questions.board import resources_shown, unavailable
+from vcsched.daemon.questions.board import resources_shown, types_of, unavailable
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.queue import deserved_of
-from vcsched.daemon.questions.schema import Queues, Share
+from vcsched.daemon.questions.schema import Queues, Share, TypeShares
 from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.gpu_types import is_set_of_types
+from vcsched.model.amounts.gpu_types import is_set_of_types, is_typed
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -32,28 +32,37 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
     name = args.get("resource") or resources_shown(cache.cluster_state)[0]
     if not total.get(name):
         return None
-    column, cluster_state = cache.cluster_state.space.index[name], cache.cluster_state
     waiting = all_waiting(cache)
     waits, live = Counter([job.queue_name for job in waiting]), jobs_by_queue(cache, waiting)
-    written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
+    whole, *types = [_shares(scheduler, each, waits, live) for each in (name, *types_of(cache.cluster_state, name))]
     return Queues(
         resource=name,
-        total=resources.human(name, total[name]),
-        queues=[
-            Share(
-                queue.name,
-                depth,
-                waits[queue.name],
-                live[queue.name],
-                state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
-                **_amounts(scheduler, queue, name, column, written),
-            )
-            for queue, depth in _tree(cluster_state.queues)
-        ],
+        total=whole.total,
+        queues=whole.queues,
         offered=[each for each, amount in total.items() if amount and not is_set_of_types(each)],
         ignored=ignored_fields(scheduler),
-        unavailable=written(idle) if (idle := unavailable(cluster_state, name)) else "",
+        unavailable=whole.unavailable,
+        types=types,
     )
+
+
+def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Mapping[str, int]) -> TypeShares:
+    """Return the rows of one resource or GPU type. `waits` and `live` count jobs by queue."""
+    state = scheduler.cache.cluster_state
+    column, idle = state.space.index[name], unavailable(state, name)
+    written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
+    rows = [
+        Share(
+            queue.name,
+            depth,
+            waits[queue.name],
+            live[queue.name],
+            state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
+            **_amounts(scheduler, queue, name, column, written),
+        )
+        for queue, depth in _tree(state.queues)
+    ]
+    return TypeShares(name, written(float(state.total("alloc")[column])), rows, written(idle) if idle else "")
 
 
 def _tree(known: Mapping[str, Queue]) -> Iterator[tuple[Queue, int]]:
@@ -87,5 +96,7 @@ def _amounts(
     }
     told = {key: written(given) for key, given in amounts.items() if given and given < math.inf}
     told = {key: text for key, text in told.items() if text != "0"}  # a rounding error
+    if amounts["limit"] == 0 and is_typed(name):
+        told["limit"] = "0"
     average = next((each.average for each in history(scheduler, queue) if each.resource == name), "")
     return {"used": written(held), **told, "average": average}

@@ -298,9 +298,19 @@ class Share(Answer, omit_defaults=True):
     state: str = ""
 
 
+class TypeShares(Answer):
+    """The shares of one GPU type. `jobs` and `waits` count all jobs of a queue, whatever their type."""
+
+    resource: str
+    total: str
+    queues: list[Share]
+    unavailable: str = ""
+
+
 class Queues(Versioned):
     """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
-    no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods."""
+    no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods.
+    `types`: the same for each GPU type of the resource."""
 
     resource: str
     total: str
@@ -308,6 +318,7 @@ class Queues(Versioned):
     offered: list[str] = []
     ignored: dict[str, str] = {}
     unavailable: str = ""
+    types: list[TypeShares] = []
 
 
 # ------------------------------------------------------------------ what if, and when

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 
 from vcsched.daemon.questions.names import shown
 from vcsched.daemon.trials.life import upserts
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.reporting.needs import needed_tasks
 from vcsched.kube.keys import COMPLETION_INDEX, HOSTNAME, MAINTENANCE, TAINT_UNSCHEDULABLE
 from vcsched.kube.link import Deleted
@@ -175,7 +176,12 @@ def _uncordoned(cluster_state: ClusterState) -> Iterator[Idea]:
 def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task]) -> Iterator[Idea]:
     """Raise what its queue, and each one above it, may hold or deserves by what is missing."""
     assert job.queue is not None
-    wanted = _sum(needed)
+    demand = [task.request.as_demand() for task in needed]  # with each GPU type that the pods accept
+    wanted = _sum(needed) | {
+        cluster_state.space.names[column]: amount
+        for column, amount in total_of(demand).items()
+        if column in cluster_state.gpu_types.columns.typed
+    }
     for field in ("capability", "deserved"):
         raised: list[Object] = []
         said = []

@@ -29,7 +29,9 @@ export function amount(value, resource) {
   return name === name.toUpperCase() ? count(value, name) : `${number(value)} ${name}`;
 }
 
-export const title = (resource) => (resource === "memory" ? "Memory, GiB" : amount(0, resource).slice(2));
+// A GPU type, such as "nvidia.com/gpu:h100", goes by its own name.
+export const title = (resource) =>
+  resource.split(":")[1] ?? (resource === "memory" ? "Memory, GiB" : amount(0, resource).slice(2));
 
 // How a stage of a reason is told where there is no room for the sentence.
 const STAGES = {

@@ -1,0 +1,36 @@
+"""Answers about a cluster with several GPU types."""
+
+import msgspec
+import pytest
+
+from tests.daemon.trials.test_helps import helps
+from tests.daemon.trials.test_when import ask
+from tests.scheduling.mixed import H100, T4, Mixed
+from vcsched.cli.queues import lines
+from vcsched.daemon.questions.queues import queues
+
+pytestmark = pytest.mark.parametrize("plugin", ["proportion", "capacity"])
+
+
+def test_queues_shows_who_borrows_each_type(plugin):
+    world = Mixed(plugin, evicts="", h100=2, t4=1).teams(deserved={H100: 8}, capability={T4: 0})
+    world.submit("a", jobs=2)
+    world.submit("b")
+
+    answer = msgspec.to_builtins(queues(world.cache, world.scheduler, {}))
+
+    _, h100, t4 = [" ".join(table.split()) for table in "\n".join(lines(answer)).split("\n\n")]
+    assert h100.startswith(f"{H100}: 16 in the cluster")
+    assert "a 16 8 - - borrowed 8 b 0 8 - - unused 8" in h100
+    assert "a 0 - - 0" in t4
+
+
+@pytest.mark.parametrize(("limit", "amount", "types"), [(H100, 8, "h100"), (H100, 8, ""), ("pods", 1, "")])
+def test_a_job_at_a_limit_is_told_what_to_raise_and_when_it_starts(plugin, limit, amount, types):
+    world = Mixed(plugin, h100=2, t4=1).teams(capability={limit: amount})
+    world.submit("b", "t4", spec={"activeDeadlineSeconds": 50_000})
+
+    world.submit("a", types, jobs=2, spec={"activeDeadlineSeconds": 5000})
+
+    assert f"raise the capability of queue a by {limit} {amount}" in helps(world, "a1")
+    assert ask(world, "a1")["seconds"] == pytest.approx(5000, rel=0.1)

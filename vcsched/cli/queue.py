@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Any
 
@@ -9,6 +10,7 @@ import click
 
 from vcsched.cli.asking import OUTPUT, WrongUseError, ask, asks, show
 from vcsched.cli.cluster import Cluster, connected
+from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import CLUSTER, checked_name, together
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import COMMAND, send_command
@@ -16,6 +18,7 @@ from vcsched.kube.keys import DEVICE_CLASS_PREFIX, PROTECTION_LIMIT
 from vcsched.kube.objects import KINDS, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.model.amounts.gpu_types import UNKNOWN, is_gpu, is_typed, split_name
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.gotext import parse_duration
 
@@ -34,6 +37,10 @@ def _amounts(ctx: click.Context, _: click.Parameter, text: str) -> dict[str, str
     words = [each.strip() for each in text.split(",") if each]
     removed = [each for each in words if ctx.command.name == "set" and each.endswith("-") and "=" not in each]
     found = {name.strip(): amount for name, _, amount in (each.partition("=") for each in words if each not in removed)}
+    for name in filter(is_typed, found):
+        resource, _colon, gpu_type = name.partition(":")
+        if not is_gpu(resource) or not re.fullmatch(r"[A-Za-z0-9_.-]+", gpu_type):
+            raise click.BadParameter(f"{name!r} is not a GPU resource with one type, such as nvidia.com/gpu:Tesla-T4")
     try:
         if all(name and exact(amount) >= 0 for name, amount in found.items()):
             return {**found, **{each[:-1]: None for each in removed}}
@@ -92,7 +99,10 @@ _FIELDS = together(
 @queue.command(epilog="Example: vcsched queue create research --weight 2 --capability nvidia.com/gpu=64")
 @_FIELDS
 def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) -> None:
-    """Create a queue. A setting that the scheduler would ignore is refused."""
+    """Create a queue. A setting that the scheduler would ignore is refused.
+
+    A RESOURCE may have a GPU type that `vcsched nodes` shows, as in nvidia.com/gpu:Tesla-T4=8.
+    """
     spec = {"weight": 1, "reclaimable": True} | _spec(**fields)
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
@@ -128,16 +138,29 @@ def _without_effect(fields: Obj, daemon: str, token: str) -> str:
     settings += [("weight", "")] if fields.get("weight", 1) != 1 else []
     try:
         answer = ask(daemon, token, "/queues", {}) if settings else {}
+        groups = ask(daemon, token, "/nodes", {})["groups"] if any(is_typed(name) for _, name in settings) else []
     except click.ClickException as error:
         click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
         return ""
     for field, name in settings:
-        # The scheduler may count a device class only once a pod claims it.
-        if name and DEVICE_CLASS_PREFIX not in name and name not in answer.get("offered", [name]):
-            return f"--{field}: no node offers {name}; the resources are {', '.join(answer['offered'])}"
+        if name and (flaw := _not_offered(name, answer.get("offered", [name]), groups)):
+            return f"--{field}: {flaw}"
         is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
         if not is_required and (cause := answer.get("ignored", {}).get(field)):
             return f"--{field} would be ignored: {cause}"
+    return ""
+
+
+def _not_offered(name: str, offered: list[str], groups: list[Obj]) -> str:
+    """Return that no node offers a resource or its type, or "". `groups` are those of `vcsched nodes`."""
+    resource, wanted = split_name(name)
+    # The scheduler may count a device class only once a pod claims it, and types only once there are several.
+    if DEVICE_CLASS_PREFIX not in resource and resource not in offered:
+        return f"no node offers {resource}; the resources are {', '.join(offered)}"
+    types = {each for other, named in map(split_name, offered) if other == resource for each in named}
+    types = types or {each for group in groups for each in group["gpuType"].split(",") if each}
+    if wanted and wanted[0] not in (*types, UNKNOWN):
+        return f"no node offers {resource} of the type {wanted[0]}; {type_advice(wanted[0], types)}"
     return ""
 
 

@@ -1,0 +1,61 @@
+"""`queue create` and `queue set` with GPU types, on clusters of one type and of two."""
+
+import pytest
+from click.testing import CliRunner
+
+from tests.e2e.controllers.process import wait
+from tests.e2e.installation import as_installed
+from vcsched.cli.main import main
+from vcsched.kube.keys import GPU_PRODUCT, NVIDIA_GPU
+from vcsched.simulator.cluster import ApiServer
+from vcsched.simulator.world import World
+
+pytestmark = pytest.mark.slow
+
+H100 = "NVIDIA-H100"
+
+
+@pytest.fixture(scope="module", params=[H100, "Tesla-T4"])
+def run(request, tmp_path_factory):
+    world = World()
+    world.nodes(2, cpu=8, resources={NVIDIA_GPU: 4}, labels={GPU_PRODUCT: [H100, request.param]})
+    with ApiServer(world.objects()) as server:
+        kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("types") / "kubeconfig")
+        with as_installed(kubeconfig) as daemon:
+
+            def invoke(line):
+                return CliRunner().invoke(main, f"--kubeconfig={kubeconfig} {line} --daemon={daemon.healthz}")
+
+            wait(lambda: H100 in invoke("nodes").stdout)
+            yield invoke
+
+
+@pytest.mark.parametrize(
+    ("name", "said"),
+    [
+        ("nvidia.com/gpu:h100", f"no node offers nvidia.com/gpu of the type h100; did you mean {H100}?"),
+        ("nvidia.com/gpu:L4", f"the types are {H100}"),
+        (f"amd.com/gpu:{H100}", "no node offers amd.com/gpu;"),
+        *[(name, "is not a GPU resource with one type") for name in ("gpu:a", "nvidia.com/gpu:", "nvidia.com/gpu:a|b")],
+    ],
+)
+def test_a_mistyped_type_is_refused(run, name, said):
+    done = run(f"queue create q --capability {name}=4")
+
+    assert (done.exit_code, said in done.stderr) == (2, True), done.output
+
+
+def test_a_job_waits_at_the_capability_of_its_type_until_that_is_removed(run):
+    assert run(f"queue create team --capability {NVIDIA_GPU}:{H100}=2").output == "queue/team created\n"
+    wait(lambda: "team" in run("queues").stdout)
+    for name in "ab":
+        assert run(f"submit --name {name} --image i -q team --gpus 2 --gpu-type {H100}").exit_code == 0
+    wait(lambda: f"may use {NVIDIA_GPU}:{H100} 2" in run("jobs -o wide").stdout)
+
+    assert run(f"queue set team --capability {NVIDIA_GPU}:{H100}-").exit_code == 0
+
+    wait(lambda: run("jobs").stdout.count("Running"), 2)
+
+
+def test_a_type_that_is_yet_to_come_can_be_forced(run):
+    assert run(f"queue create later --capability {NVIDIA_GPU}:B200=2 --force").exit_code == 0

@@ -31,6 +31,7 @@ def records():
     train = batch.jobs["train"] = batch.jobs.pop(next(iter(batch.jobs)))
     for run in batch.runs.values():
         run.job = "train" if run.job == train.uid else run.job
+        run.gpu_type = "NVIDIA-H100" if run.gpus == 4 else None
     train.uid = "train"
     for number in range(100):
         add_job(
@@ -141,6 +142,18 @@ def test_wrong_use_is_one_line(run, line):
     done = run(line)
 
     assert (done.exit_code, done.stdout, done.stderr.count("\n")) == (2, "", 1)
+
+
+def test_usage_is_split_and_filtered_by_gpu_type(run):
+    assert columns(run("usage --by gpu-type -n vision"), 0, 2)[1:3] == ["NVIDIA-H100 24.00", "unknown 1.00"]
+    assert columns(run("usage --gpu-type NVIDIA-H100"), 0, 1, 2)[1:3] == ["vision 1 24.00", "speech 1 8.00"]
+    assert "did you mean NVIDIA-H100?" in run("usage --gpu-type h100").stderr
+
+
+def test_a_history_that_ignores_the_gpu_type_gives_no_sums(serve):  # noqa: F811
+    url = serve(lambda _: (200, b'{"rows": []}'))
+
+    assert "knows no GPU types" in CliRunner().invoke(main, f"usage --gpu-type H100 --daemon={url}").stderr
 
 
 def test_the_history_is_replayed_on_the_cluster_s_nodes(run, tmp_path, monkeypatch):

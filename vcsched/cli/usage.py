@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from vcsched.cli.asking import SCHEDULER, ask, show
+from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import ALL_NAMESPACES, SELECTOR
 from vcsched.cli.past.questions import warn_of_gaps
 from vcsched.cli.past.times import length, moment, period_options
@@ -23,25 +24,37 @@ _HARDWARE = {"hardwareLostGpuHours": "HW-LOST-GPU-H", "hardwareLostCpuHours": "H
 
 
 @click.command(epilog="Example: vcsched usage --by label:project --since 2026-03-01 --until 2026-04-01 -o csv")
-@click.option("--by", default="queue", show_default=True, help="Group by queue, namespace, user or label:KEY.")
+@click.option(
+    "--by", default="queue", show_default=True, help="Group by queue, namespace, user, gpu-type or label:KEY."
+)
 @period_options("30d")
 @click.option("-n", "--namespace", default="", help="Only this namespace; by default all that you may see.")
 @ALL_NAMESPACES
 @SELECTOR
 @click.option("-q", "--queue", default="", help="Only the jobs of this queue.")
 @click.option("--user", default="", help="Only the jobs of this user.")
+@click.option("--gpu-type", default="", help="Only the pods that had GPUs of this type, as `vcsched nodes` shows it.")
 @SCHEDULER
 @click.option(
     "-o", "--output", type=click.Choice(["table", "csv", "json", "yaml"]), default="table", help="Output format."
 )
-def usage(all_namespaces: bool, daemon: str, token: str, output: str, **query: str) -> None:
+def usage(all_namespaces: bool, gpu_type: str, daemon: str, token: str, output: str, **query: str) -> None:
     """Sum GPU-hours, CPU-hours, waits and work lost over a period.
 
     Hours count what pods requested while they were on a node, running ones included. Lost hours are the part that
     evictions and hardware failures discarded; HW-LOST appears if there were any of the latter.
     A wait lasts from a job's submission to its first start.
     """
-    answer = ask(daemon, token, "/history/usage", query | ({"namespace": ""} if all_namespaces else {}))
+    query |= {"namespace": ""} if all_namespaces else {}
+    answer = ask(daemon, token, "/history/usage", query | {"gpuType": gpu_type})
+    if gpu_type and not answer.get("gpuType"):
+        raise click.ClickException("the job history is of a release that knows no GPU types; upgrade it")
+    if gpu_type and not answer["rows"]:
+        used = ask(daemon, token, "/history/usage", query | {"by": "gpu-type"})["rows"]
+        if types := [row["key"] for row in used if row["key"]]:
+            click.echo(
+                printable(f"Warning: none of the jobs used {gpu_type}; {type_advice(gpu_type, types)}"), err=True
+            )
     if output == "csv":
         click.echo(_csv(answer), nl=False)
     else:
@@ -51,6 +64,7 @@ def usage(all_namespaces: bool, daemon: str, token: str, output: str, **query: s
 
 def _lines(answer: dict[str, Any], _: bool) -> list[str]:
     rows, span = answer["rows"], f"from {moment(answer['since'])} to {moment(answer['until'])}"
+    span = f"on {answer['gpuType']} {span}" if answer.get("gpuType") else span
     if not rows:
         return [f"No jobs found {span}."]
     hardware = [name for name in _HARDWARE if any(row.get(name) for row in rows)]

@@ -132,7 +132,7 @@ class Bucket(Part, kw_only=True):
 
 
 class UsageRow(Part, kw_only=True):
-    """The sums of one group; `key` is "" for jobs without a user or the label.
+    """The sums of one group; `key` is "" for jobs without a user or the label, and for pods without GPUs.
 
     Hours are clipped to the period, and lost hours are the part of them that evictions discarded. `jobs` counts as
     `JobPage` does. The waits, from submission to first start, are those of the `started` jobs that first started in
@@ -158,11 +158,13 @@ class UsageRow(Part, kw_only=True):
 class Usage(Answer, kw_only=True):
     """`/history/usage`: sums by group, most GPU-hours first, running jobs included.
 
-    Parameters: the period, the filters, `by` (queue, the default; namespace; user; or label:KEY) and `step`. With
-    `step`, every row has a bucket for each `step` seconds from `since`, at most 400.
+    Parameters: the period, the filters, `by` (queue, the default; namespace; user; gpu-type; or label:KEY), `gpuType`
+    and `step`. With `step`, every row has a bucket for each `step` seconds from `since`, at most 400. With `gpuType`,
+    only the pods count that had GPUs of that type. A job counts for each type on which it ran in the period.
     """
 
     by: str
+    gpu_type: str = ""
     since: float
     until: float
     rows: list[UsageRow]

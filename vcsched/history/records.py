@@ -36,6 +36,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     started: float
     ended: float = OPEN
     gpus: float = 0.0
+    gpu_type: str | None = None  # None if nothing stated it, or a release without types wrote the row
     cpus: float = 0.0
     reason: str = ""
     exit_code: int | None = None

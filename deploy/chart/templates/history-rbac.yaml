@@ -1,6 +1,6 @@
 {{- /* The history lists and watches these of the scheduler's kinds, and reviews the scheduler's token. */}}
 {{- if include "vcsched.hasHistory" . }}
-{{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims)$" }}
+{{- $watched := "^/(pods|nodes|namespaces)$|^(apps|batch|batch.volcano.sh)/|volcano.sh/(podgroups|queues)$|/(priorityclasses|resourceclaims|resourceslices)$" }}
 {{- $watched = print $watched "|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" }}
 {{- if regexMatch "--gangs-from[= ]\\S*groups" (include "vcsched.schedulerFlags" .) }}
 {{- $watched = print $watched "|^scheduling.(x-)?k8s.io/" }}

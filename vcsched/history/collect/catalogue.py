@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Any, TypeVar
 
 from vcsched.cache.derived.membership import Workloads
+from vcsched.history.collect.device_types import DeviceTypes
 from vcsched.history.collect.objects import Vcjob
-from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, StatefulSet, Workload, key_of
+from vcsched.kube.objects import KINDS, Node, Object, Queue, ReplicaSet, ResourceSlice, StatefulSet, Workload, key_of
 from vcsched.kube.objects.node import NodeCondition
 from vcsched.kube.objects.workload import Summary
 from vcsched.kube.workloads import kinds
@@ -25,11 +26,15 @@ class Catalogue:
         self.by_uid: dict[str, Object] = {}
         self.restricted_queues: set[str] = set()  # uids; while there are any, the scheduler records queues on pods
         self.down_nodes: dict[str, NodeCondition] = {}  # by name, the condition Ready where it is not true
+        self.device_types = DeviceTypes()
         self._vcjobs: dict[str, Summary] = {}
         self._by_key: dict[tuple[type, str], Any] = {}
 
     def add(self, obj: Object) -> None:
         """Take in an object that was added or changed."""
+        if isinstance(obj, ResourceSlice):
+            self.device_types.add(obj)
+            return
         self.by_uid[obj.metadata.uid] = obj
         self.restricted_queues.discard(obj.metadata.uid)
         if isinstance(obj, Queue) and is_restricted(obj):
@@ -51,6 +56,7 @@ class Catalogue:
 
     def remove(self, uid: str) -> None:
         """Forget an object, but not a successor of the same name."""
+        self.device_types.remove(uid)
         self._vcjobs.pop(uid, None)
         self.restricted_queues.discard(uid)
         if (workload := self.workloads.by_uid.get(uid)) is not None:

@@ -1,14 +1,17 @@
-"""How many GPUs a pod holds. A part of a card counts as a fraction."""
+"""How many GPUs a pod holds, and of which type. A part of a card counts as a fraction."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 
 from vcsched.history.collect.catalogue import Catalogue
+from vcsched.history.collect.device_types import GPU_DRIVERS
 from vcsched.kube import keys
 from vcsched.kube.objects import Node, Pod, ResourceClaim
+from vcsched.kube.objects.devices import DeviceResult
+from vcsched.model.amounts.gpu_types import UNKNOWN
 from vcsched.model.rules.sharing.cards import Request, SharingError
 from vcsched.model.rules.sharing.config import NvidiaConfig
 from vcsched.model.rules.sharing.gpu_share import GpuShare
@@ -26,7 +29,21 @@ def gpus_of(known: Catalogue, pod: Pod, request: Mapping[str, float]) -> float:
     if (node := known.get(Node, pod.spec.node_name)) is not None:
         with suppress(SharingError):
             gpus += _shared(pod, node, request)
-    return gpus + _claimed(known, pod)
+    return gpus + sum(_mig_share(each.device) or 1 for each in _claimed(known, pod))
+
+
+def gpu_type_of(known: Catalogue, pod: Pod) -> str | None:
+    """Return the type of a placed pod's GPUs as the scheduler names it, or several with commas; None if none is stated.
+
+    The node's label says it, or else its devices. Only where those differ do the pod's own devices decide.
+    """
+    devices = known.device_types.of_node(pod.spec.node_name)
+    types = set(devices.values())
+    if len(types) > 1:
+        types = {devices.get((each.driver, each.pool, each.device), UNKNOWN) for each in _claimed(known, pod)} or types
+    elif label := (known.get(Node, pod.spec.node_name) or Node()).metadata.labels.get(keys.GPU_PRODUCT):
+        return label
+    return ",".join(sorted(types)) or None
 
 
 def _mig_share(name: str) -> float:
@@ -43,13 +60,11 @@ def _shared(pod: Pod, node: Node, request: Mapping[str, float]) -> float:
     return 0.0
 
 
-def _claimed(known: Catalogue, pod: Pod) -> float:
-    """A claim that pods share counts for the first of them."""
+def _claimed(known: Catalogue, pod: Pod) -> Iterator[DeviceResult]:
+    """Yield the GPUs in a pod's claims. A claim that pods share counts for the first of them."""
     names = {each.resource_claim_name for each in pod.status.resource_claim_statuses}
-    gpus = 0.0
     for name in names | {each.resource_claim_name for each in pod.spec.resource_claims}:
         status = (known.get(ResourceClaim, f"{pod.metadata.namespace}/{name}") or ResourceClaim()).status
         if status.allocation is not None and [each.uid for each in status.reserved_for[:1]] == [pod.metadata.uid]:
             used = [each for each in status.allocation.devices.results if not each.admin_access]
-            gpus += sum(_mig_share(each.device) or 1 for each in used if each.driver.startswith("gpu."))
-    return gpus
+            yield from (each for each in used if each.driver.startswith(GPU_DRIVERS))

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from vcsched.history.answers import COMPLETED, FAILED
 from vcsched.history.collect.catalogue import Catalogue
-from vcsched.history.collect.gpus import gpus_of
+from vcsched.history.collect.gpus import gpu_type_of, gpus_of
 from vcsched.history.collect.objects import DetailedPod, Terminated, seconds
 from vcsched.history.records import DELETED, EVICTED, OPEN, Failure, JobRecord, RunRecord
 from vcsched.kube import keys
@@ -132,6 +132,7 @@ class TrackedPod:
             self.gpus = max(self.gpus, gpus_of(known, pod, self.request))
             if self.run is not None:
                 self.run.gpus, self.run.cpus = self.gpus, self.request.get(keys.CPU, 0.0) / 1000
+                self.run.gpu_type = gpu_type_of(known, pod) if self.gpus else None
                 self._is_measured = pod.status.phase != "Pending"
 
     def _note_eviction(

@@ -24,7 +24,7 @@ log = logging.getLogger(__name__)
 
 _PLAIN: tuple[type[objects.Object], ...] = (
     objects.PodGroup, objects.Queue, objects.Node, objects.Namespace, objects.PriorityClass, objects.ResourceClaim,
-    objects.ReplicaSet, objects.StatefulSet,
+    objects.ResourceSlice, objects.ReplicaSet, objects.StatefulSet,
 )  # fmt: skip
 
 

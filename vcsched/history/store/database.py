@@ -6,11 +6,13 @@ import sqlite3
 
 from alembic import command
 from alembic.config import Config
+from alembic.operations import Operations
 from alembic.runtime.migration import MigrationContext
-from sqlalchemy import Engine, create_engine, event, make_url
+from sqlalchemy import Column, Engine, create_engine, event, inspect, make_url
 from sqlalchemy.exc import ArgumentError, DBAPIError, SQLAlchemyError
 
 from vcsched.formats import HISTORY, too_new
+from vcsched.history.store.tables import OPTIONAL
 
 _WRONG_URL = (
     "the database URL cannot be used; write sqlite:///PATH or postgresql://USER:PASSWORD@HOST/DATABASE,"
@@ -51,12 +53,16 @@ def _set_up_sqlite(connection: sqlite3.Connection, _: object) -> None:
 def migrate(engine: Engine) -> None:
     """Create or upgrade the schema in one transaction. Raises `UnusableDatabaseError` for a newer one."""
     with engine.begin() as connection:
-        found = MigrationContext.configure(connection).get_current_revision()
+        context = MigrationContext.configure(connection)
+        found = context.get_current_revision()
         if found is not None and (flaw := too_new(int(found) if found.isdecimal() else found, HISTORY)):
             raise UnusableDatabaseError(f"the database cannot be used: {flaw}")
         config = Config(attributes={"connection": connection})
         config.set_main_option("script_location", f"{__package__}:migrations")
         command.upgrade(config, str(HISTORY))
+        for column in OPTIONAL:
+            if all(each["name"] != column.name for each in inspect(connection).get_columns(column.table.name)):
+                Operations(context).add_column(column.table.name, Column(column.name, column.type))
 
 
 def described(error: SQLAlchemyError) -> str:

@@ -1,4 +1,8 @@
-"""The present schema; `records` explains the columns. A change needs a file in `migrations/versions`."""
+"""The present schema; `records` explains the columns.
+
+A column that earlier releases can ignore and leave NULL is listed in `OPTIONAL`, so that a rollback keeps the history.
+Any other change needs a new format, and a file in `migrations/versions`.
+"""
 
 from sqlalchemy import JSON, BigInteger, Boolean, Column, Double, Index, MetaData, Table, Text
 
@@ -27,6 +31,7 @@ runs = Table(
     *(Column(name, Double) for name in ("started", "ended", "gpus", "cpus", "evicted", "lost_since")),
     Column("exit_code", BigInteger),
     Column("is_tracked", Boolean, index=True),
+    Column("gpu_type", Text),
     Index("runs_by_end", "ended"),
     Index("runs_by_namespace", "namespace", "ended"),
 )
@@ -41,3 +46,5 @@ objects = Table("objects", SCHEMA, Column("key", Text, primary_key=True), Column
 namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
 coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))
 """One row: the period that was recorded and is retained."""
+
+OPTIONAL = (runs.c.gpu_type,)

@@ -10,11 +10,19 @@ from sqlalchemy import ColumnElement, Executable, Subquery, case, func, select
 from vcsched.history.answers import COMPLETED, Bucket, Usage, UsageRow
 from vcsched.history.store.peers import HARDWARE, PEERS_AFTER_S, PEERS_BEFORE_S
 from vcsched.history.store.query import Query, QueryError, label
-from vcsched.history.store.tables import jobs, runs
+from vcsched.history.store.tables import jobs, objects, runs
+from vcsched.kube.keys import GPU_PRODUCT
+from vcsched.model.amounts.gpu_types import UNKNOWN
 
 MOST_BUCKETS = 400
 MOST_VALUES = 200_000
 """Rows times buckets of one answer."""
+
+_PRODUCT = objects.c.body["metadata", "labels", GPU_PRODUCT].as_string()
+# Grouped, so that the JSON is parsed once for each node and not for each run.
+_NODES = select(objects.c.key, func.max(_PRODUCT).label("gpu_type")).group_by(objects.c.key).subquery()
+_GPU_TYPE = case((runs.c.gpus > 0, func.coalesce(runs.c.gpu_type, _NODES.c.gpu_type, UNKNOWN)), else_="")
+"""The type of a run's GPUs. One that was recorded without it has the label that its node has now."""
 
 
 class _Rows(dict[str, UsageRow]):
@@ -43,7 +51,7 @@ def usage(query: Query) -> Usage:
         raise QueryError(f"step is {step:g}, which makes {count:,} buckets; at most {MOST_BUCKETS} are allowed")
     rows = _Rows([since + number * step for number in range(count)])
     spans = _spans(query, key, since, until)
-    for statement in (_waits(query, key), _hours(spans)):
+    for statement in (_waits(query, key, spans if _has_types(query) else None), _hours(spans)):
         for sums in query.db.execute(statement).mappings():
             for name, value in sums.items():
                 setattr(rows[sums["key"]], name, value)
@@ -58,21 +66,33 @@ def usage(query: Query) -> Usage:
             bucket.gpu_hours += _share(parts[:3], number, first, last, step)
             bucket.cpu_hours += _share(parts[3:], number, first, last, step)
     ordered = sorted(rows.values(), key=lambda row: (-row.gpu_hours, -row.cpu_hours, row.key))
-    return Usage(by=by, since=since, until=until, rows=ordered, **query.coverage(query.since, until))
+    gpu_type = query.text("gpuType")
+    return Usage(by=by, gpu_type=gpu_type, since=since, until=until, rows=ordered, **query.coverage(query.since, until))
+
+
+def _has_types(query: Query) -> bool:
+    return query.text("by") == "gpu-type" or bool(query.text("gpuType"))
 
 
 def _key(by: str) -> ColumnElement[str]:
     if by.startswith("label:"):
         return func.coalesce(label(by.removeprefix("label:")), "")
+    if by == "gpu-type":
+        return _GPU_TYPE
     if by not in ("queue", "namespace", "user"):
-        raise QueryError(f"by is {by[:80]!r}; it must be queue, namespace, user or label:KEY")
+        raise QueryError(f"by is {by[:80]!r}; it must be queue, namespace, user, gpu-type or label:KEY")
     return jobs.c[by]
 
 
-def _waits(query: Query, key: ColumnElement[str]) -> Executable:
+def _waits(query: Query, key: ColumnElement[str], spans: Subquery | None) -> Executable:
+    """Select the numbers of jobs and their waits. With `spans`, a job counts once in each group that it ran in."""
     has_started = (jobs.c.started >= query.since) & (jobs.c.started < query.until)
     wait = case((has_started, jobs.c.started - jobs.c.submitted)).label("wait")
-    found = select(key, wait).where(query.in_period(), *query.filters()).subquery().c
+    if spans is None:
+        found = select(key, wait).where(query.in_period(), *query.filters()).subquery().c
+    else:
+        ran = select(spans.c.key, spans.c.job).distinct().subquery()
+        found = select(ran.c.key, wait).join_from(ran, jobs, ran.c.job == jobs.c.uid).subquery().c
     return select(
         found.key,
         func.count().label("jobs"),
@@ -90,6 +110,10 @@ def _spans(query: Query, key: ColumnElement[str], since: float, until: float) ->
     ]
     statement = select(key, runs.c.uid, runs.c.job, runs.c.gpus, runs.c.cpus, runs.c.evicted, *clipped)
     statement = statement.join_from(runs, jobs, runs.c.job == jobs.c.uid)
+    if _has_types(query):
+        statement = statement.outerjoin(_NODES, _NODES.c.key == "Node/" + runs.c.node)
+    if gpu_type := query.text("gpuType"):
+        statement = statement.where(func.lower(_GPU_TYPE) == gpu_type.lower())
     return statement.where(runs.c.ended >= since, runs.c.started < until, *query.filters(runs)).subquery()
 
 

@@ -109,6 +109,8 @@ def replay(
         for queue, *cells in delay_rows(figures):
             said = ", ".join(f"{title} {cell}" for title, cell in zip(DELAY_TITLES, cells, strict=True))
             click.echo(printable(f"  queue {queue}: {said}"))
+        for gpu_type, each in figures.get("byGpuType", {}).items():
+            click.echo(printable(f"  type {gpu_type}: {each['untilLastArrival']:.1%} in use"))
     report: dict[str, Any] = {"formatVersion": REPORT, "source": (source or workload).name}
     report |= {"version": built().version, "seed": seed, "notes": list(workload.notes), "runs": runs}
     try:

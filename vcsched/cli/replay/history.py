@@ -10,9 +10,11 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from vcsched.cli.replay.pieces import Pieces, level, steps
+from vcsched.cli.replay.workload import node_types
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import Node, Pod, key_of
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.requests import pod_request
 
 if TYPE_CHECKING:
@@ -52,6 +54,10 @@ class History:
         self._bound_s: dict[str, float] = {}  # by the uid of each running pod
         self._evicted_s: dict[int, set[float]] = defaultdict(set)  # by job: when it lost pods
         self._lost: dict[int, float] = defaultdict(float)  # by job, in resource-seconds
+        types = node_types(workload, self.resource) if is_gpu(self.resource) else {}
+        self._types = types if len(set(types.values())) > 1 else {}  # by node
+        self._type_moves: dict[str, list[tuple[float, float]]] = defaultdict(list)  # as `_moves`, by GPU type
+        self._type_hours: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))  # by type and queue
 
     def take(self, moved: Moved) -> None:
         """Pods of a job began or ended to hold room."""
@@ -59,10 +65,14 @@ class History:
         self._moves[self._queue[moved.job]].append((moved.at_s, sum(sizes)))
         for pod, size in zip(moved.pods, sizes, strict=True):
             self._pieces.take(moved.at_s, pod.spec.node_name, size)
+            if gpu_type := self._types.get(pod.spec.node_name) if size else None:
+                self._type_moves[gpu_type].append((moved.at_s, size))
             if moved.sign > 0:
                 self._bound_s[pod.metadata.uid] = moved.at_s
                 continue
             ran_s = moved.at_s - self._bound_s.pop(pod.metadata.uid)
+            if gpu_type:
+                self._type_hours[gpu_type][self._queue[moved.job]] += abs(size) * ran_s / HOUR_S
             if moved.is_eviction:
                 self._evicted_s[moved.job].add(moved.at_s)
                 self._lost[moved.job] += abs(size) * ran_s
@@ -126,6 +136,7 @@ class History:
             "bySize": self._by_size(course),
             "byQueue": self._by_queue(course),
             "delayByQueue": self._delay_by_queue(course),
+            **({"byGpuType": self._by_type(by_node, until_s)} if self._types else {}),
             "series": {
                 "hours": _rounded(times / HOUR_S),
                 "waiting": [int(count) for count in waiting(times)],
@@ -152,6 +163,20 @@ class History:
 
     def _of_node(self, node: Node) -> float:
         return resources.amounts(node.status.allocatable).get(self.resource, 0.0) / _unit(self.resource)
+
+    def _by_type(self, by_node: dict[str, list[tuple[float, float]]], until_s: float) -> dict[str, dict[str, Any]]:
+        """Return for each GPU type the part that was in use until `until_s`, and all hours that each queue held it."""
+        found = {}
+        for gpu_type in sorted(set(self._types.values())):
+            nodes = [name for name, each in self._types.items() if each == gpu_type]
+            offers = np.array(sorted(move for name in nodes for move in by_node[name]))
+            uses = np.array(self._type_moves[gpu_type]).reshape(-1, 2)
+            starts, spans = steps(until_s, offers[:, 0], uses[:, 0])
+            found[gpu_type] = {
+                "untilLastArrival": _part(level(uses, starts) * spans, level(offers, starts) * spans, slice(None)),
+                "hoursByQueue": {name: round(hours, 1) for name, hours in sorted(self._type_hours[gpu_type].items())},
+            }
+        return found
 
     def _by_size(self, course: Course) -> dict[str, dict[str, float]]:
         """Waits of jobs that ask 1, 2, 3 to 4, 5 to 8 … of the main resource, and how many of them never started."""

@@ -85,9 +85,19 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
                 [(queue, *_cells(row)) for queue, row in figures["byQueue"].items()],
             ),
             _table(("queue", *DELAY_TITLES), delay_rows(figures)) if "delayByQueue" in figures else "",
+            _types(figures["byGpuType"]) if "byGpuType" in figures else "",
             "</section>",
         )
     )
+
+
+def _types(by_type: Mapping[str, Any]) -> str:
+    """Return a table with a row for each GPU type, and below it one for each queue that used it."""
+    rows = []
+    for name, each in by_type.items():
+        rows.append((name, f"{each['untilLastArrival']:.1%}", "", f"{sum(each['hoursByQueue'].values()):,.1f}"))
+        rows += [("", "", queue, f"{hours:,.1f}") for queue, hours in each["hoursByQueue"].items()]
+    return "<h3>GPU types</h3>" + _table(("type", "in use", "queue", "hours"), rows)
 
 
 def delay_rows(figures: Mapping[str, Any]) -> list[tuple[str, ...]]:

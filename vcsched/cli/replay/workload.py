@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-from vcsched.kube.keys import GROUP_NAME, SCHEDULING_API
+from vcsched.kube.keys import GPU_PRODUCT, GROUP_NAME, SCHEDULING_API
+from vcsched.kube.link import Inbound, Upsert
 from vcsched.kube.objects import Container, Node, Object, ObjectMeta, OwnerReference, Pod, PodGroup, PodSpec, Queue
+from vcsched.kube.objects.affinity import (
+    Affinity,
+    NodeAffinity,
+    NodeSelector,
+    NodeSelectorRequirement,
+    NodeSelectorTerm,
+)
 from vcsched.kube.objects.base import Quantities
 from vcsched.kube.objects.node import NodeStatus
 from vcsched.kube.objects.pod import PodStatus, Resources
 from vcsched.kube.objects.scheduling import PodGroupSpec, QueueSpec
 from vcsched.kube.objects.scheduling import QueueStatus as QueueState
-
-if TYPE_CHECKING:
-    from vcsched.kube.link import Inbound
+from vcsched.model.amounts.gpu_types import UNKNOWN
 
 START = datetime(2026, 1, 1, tzinfo=UTC).timestamp()
 """When the clock begins where a source has no date."""
@@ -81,17 +87,27 @@ class Maker:
     def __init__(self, start: float = START, scheduler: str = "volcano") -> None:
         self._start = start
         self._scheduler = scheduler
-        self._specs: dict[tuple[tuple[str, str | int], ...], PodSpec] = {}
+        self._specs: dict[Hashable, PodSpec] = {}
 
     def job(
-        self, name: str, at_s: float, runs_s: float, amounts: Mapping[str, str | int], *, pods: int, queue: str
+        self,
+        name: str,
+        at_s: float,
+        runs_s: float,
+        amounts: Mapping[str, str | int],
+        *,
+        pods: int,
+        queue: str,
+        gpu_types: tuple[str, ...] = (),
     ) -> Arrival:
-        """A gang of equal pods that asks this for each of them."""
+        """A gang of equal pods that asks this for each of them, on nodes of `gpu_types` if it names any."""
         asked = tuple(sorted(amounts.items()))
-        spec = self._specs.get(asked)
+        spec = self._specs.get((asked, gpu_types))
         if spec is None:
             containers = (Container(name="main", resources=Resources(requests=dict(asked))),)
-            spec = self._specs[asked] = PodSpec(scheduler_name=self._scheduler, containers=containers, priority=0)
+            spec = self._specs[asked, gpu_types] = PodSpec(
+                scheduler_name=self._scheduler, containers=containers, priority=0, affinity=_affinity(gpu_types)
+            )
         made = datetime.fromtimestamp(int(self._start + at_s), UTC)
         owner = (OwnerReference(api_version=SCHEDULING_API, kind="PodGroup", name=name, uid=name, controller=True),)
         group = PodGroup(
@@ -120,6 +136,24 @@ class Maker:
                 for number in range(pods)
             ),
         )
+
+
+def _affinity(gpu_types: tuple[str, ...]) -> Affinity | None:
+    if not gpu_types:
+        return None
+    wanted = NodeSelectorRequirement(key=GPU_PRODUCT, operator="In", values=gpu_types)
+    required = NodeSelector(node_selector_terms=(NodeSelectorTerm(match_expressions=(wanted,)),))
+    return Affinity(node_affinity=NodeAffinity(required=required))
+
+
+def node_types(workload: Workload, resource: str) -> dict[str, str]:
+    """Return the latest GPU type of each node that ever offers a resource, by its name."""
+    came = [change.news.obj for change in workload.changes if isinstance(change.news, Upsert)]
+    return {
+        obj.metadata.name: obj.metadata.labels.get(GPU_PRODUCT) or UNKNOWN
+        for obj in (*workload.cluster, *came)
+        if isinstance(obj, Node) and obj.status.allocatable.get(resource, 0) not in (0, "0")
+    }
 
 
 def in_order(arrivals: Iterable[Arrival]) -> list[Arrival]:

@@ -11,15 +11,17 @@ import msgspec
 import yaml
 from msgspec.structs import fields, replace
 
+from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.table import queue_name
 from vcsched.cli.replay.sources.text import text_of
-from vcsched.cli.replay.workload import Workload, queue
+from vcsched.cli.replay.workload import Workload, node_types, queue
 from vcsched.kube import yaml_text
 from vcsched.kube.keys import SCHEDULING_API
 from vcsched.kube.objects import Queue, decode
 from vcsched.kube.objects.scheduling import QueueSpec, QueueStatus
 from vcsched.model.amounts import resources
+from vcsched.model.amounts.gpu_types import UNKNOWN, is_typed, split_name
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import OPEN, ROOT
 
@@ -54,8 +56,20 @@ def with_queues(workload: Workload, path: Path) -> Workload:
             raise SourceError(f"{path}: Queue {name}: spec.parent is {obj.spec.parent}; add that Queue to the file")
     if missing := sorted({job.group.spec.queue for job in workload.arrivals if job.group} - given.keys()):
         notes.append(f"{path.name}: it lacks these queues, which get weight 1 and no limits: {', '.join(missing)}")
+    notes += [f"{path.name}: {text}" for text in _absent_types(workload, given.values())]
     cluster = [given.pop(obj.metadata.name, obj) if type(obj) is Queue else obj for obj in workload.cluster]
     return workload._replace(cluster=[*cluster, *given.values()], notes=(*workload.notes, *notes))
+
+
+def _absent_types(workload: Workload, queues: Iterable[Queue]) -> Iterator[str]:
+    """Yield a note for each GPU type that queues name and no node has."""
+    specs = [obj.spec for obj in queues]
+    names = {name for spec in specs for name in (*spec.capability, *spec.deserved, *spec.guarantee.resource)}
+    for name in sorted(filter(is_typed, names)):
+        resource, (wanted,) = split_name(name)
+        types = set(node_types(workload, resource).values())
+        if wanted not in (*types, UNKNOWN):
+            yield f"its queues name {name}, which no node offers; {type_advice(wanted, types - {UNKNOWN})}"
 
 
 def _manifests(documents: Iterable[Any]) -> Iterator[dict[str, Any]]:

@@ -11,7 +11,8 @@ from vcsched.cli.replay.workload import MOST_PODS
 from vcsched.kube.keys import NVIDIA_GPU
 
 ROLES = {
-    "resources": Role("alloctres reqtres", is_text=True),
+    "resources": Role("alloctres", is_text=True),
+    "request": Role("reqtres", is_text=True),
     "job's nodes": Role("nnodes allocnodes"),
     "job's cpus": Role("alloccpus ncpus"),
     "job's memory": Role("reqmem", is_text=True),
@@ -35,7 +36,7 @@ def check_columns(sheet: Sheet) -> None:
             raise SourceError(f"{sheet.path}:{sheet.header_line}: {cause}")
     if "name" not in sheet.columns or "id" not in sheet.columns["name"].title.lower():
         raise sheet.lacks(f"JobID, which distinguishes jobs from their steps (use {COMMAND})")
-    if "resources" not in sheet.columns and not {"job's nodes", "job's cpus"} <= sheet.columns.keys():
+    if _tres_role(sheet) not in sheet.columns and not {"job's nodes", "job's cpus"} <= sheet.columns.keys():
         raise sheet.lacks(f"AllocTRES (use {COMMAND})")
 
 
@@ -47,12 +48,12 @@ def is_step(sheet: Sheet, row: Row) -> bool:
 def pods_of(sheet: Sheet, row: Row) -> tuple[int, dict[str, str | int]]:
     """Return the number of pods of a job and what each requests."""
     values = sheet.values
-    tres = sheet.read(row, "resources", lambda text, _: _tres(text)) or {}
+    tres = sheet.read(row, _tres_role(sheet), lambda text, _: _tres(text)) or {}
     pods = sheet.read(row, "job's nodes", lambda text, _: _nodes(text)) or int(tres.get("node", 1))
     cpus = tres.get("cpu") or sheet.read(row, "job's cpus", lambda text, _: values.number(text)) or 0.0
     memory = tres.get("mem") or sheet.read(row, "job's memory", lambda text, _: _mebibytes(text, pods, cpus)) or 0.0
     if not tres:
-        sheet.note_empty(row, ("resources", "job's cpus", "job's memory"), 0)
+        sheet.note_empty(row, (_tres_role(sheet), "job's cpus", "job's memory"), 0)
         sheet.note_empty(row, ("job's nodes",), 1)
     typed = sum(amount for name, amount in tres.items() if name.startswith("gres/gpu:"))
     per_node = re.findall(r"gpu(?::[\w.-]+)?:(\d{1,6})\b", sheet.text(row, "gpus per node"))
@@ -66,6 +67,17 @@ def pods_of(sheet: Sheet, row: Row) -> tuple[int, dict[str, str | int]]:
             sheet.remarks.add(row.line, "with GPUs rounded up to the same number on each node")
         amounts[NVIDIA_GPU] = math.ceil(gpus)
     return pods, amounts
+
+
+def types_of(sheet: Sheet, row: Row) -> list[str]:
+    """Return the GPU types that a job requested or, if the table does not tell, those that it got."""
+    tres = sheet.text(row, "request") or sheet.text(row, "resources")
+    gres = "" if "gres/gpu" in sheet.text(row, "request") else sheet.text(row, "gpus per node")
+    return re.findall(r"gres/gpu:([^=,]+)=", tres) or re.findall(r"gpu:([\w.+-]+):\d", gres)
+
+
+def _tres_role(sheet: Sheet) -> str:
+    return "resources" if "resources" in sheet.columns else "request"
 
 
 def _tres(text: str) -> dict[str, float]:

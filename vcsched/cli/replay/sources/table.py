@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from vcsched.cli.replay.sources import sinfo, slurm
 from vcsched.cli.replay.sources.errors import SourceError
+from vcsched.cli.replay.sources.gpu_types import TraceTypes
 from vcsched.cli.replay.sources.sheet import Role, Row, Sheet
 from vcsched.cli.replay.sources.values import BYTES, LONGEST_S, SECONDS
 from vcsched.cli.replay.workload import MOST_PODS, MOST_PODS_IN_ALL, Maker, Workload, in_order, node, queue
@@ -41,6 +42,7 @@ _JOBS = {
     "pods": Role("pods numpods podcount replicas workers", "pods replica worker nodes nodecount instances gang"),
     "queue": Role("queue queuename partition", "queue", is_text=True),
     **_AMOUNTS,
+    "gpu type": Role("gputype gputypes gpumodel gpuspec", is_text=True),
     **slurm.ROLES,
 }
 _NODES = {
@@ -82,16 +84,19 @@ def read(path: Path, nodes: Path | None) -> Workload:
         last_s = max(last_s, *(_moment(sheet, job.row, "end") or 0.0 for job in jobs))
     if last_s - first_s > 2 * LONGEST_S:
         raise SourceError(f"{path}: its times span more than 200 years; look for a mistyped date")
+    of_nodes, types = Sheet(beside, _NODES), TraceTypes()
+    machines = _nodes(of_nodes, types)
     maker, names, arrivals = Maker(), set(), []
     for row, at_s, runs_s, pods, amounts in jobs:
         name = re.sub(r"[^a-z0-9.-]", "-", sheet.text(row, "name").lower())
         name = name if name and name not in names else f"{name}_{row.line}"
         names.add(name)
         length_s = last_s - at_s if runs_s is None else runs_s
-        arrivals.append(maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=_queue(sheet, row)))
+        accepted = types.of_job(sheet, row) if NVIDIA_GPU in amounts else ()
+        arrivals.append(
+            maker.job(name, at_s - first_s, length_s, amounts, pods=pods, queue=_queue(sheet, row), gpu_types=accepted)
+        )
     queues = dict.fromkeys(["default", *(_queue(sheet, job.row) for job in jobs)])
-    of_nodes = Sheet(beside, _NODES)
-    machines = _nodes(of_nodes)
     notes = [*sheet.notes(), *of_nodes.notes()]
     requested = {name for job in jobs for name in job.amounts}
     offered = {name for machine in machines for name in machine.status.allocatable}
@@ -112,6 +117,8 @@ def _check_columns(sheet: Sheet) -> None:
         slurm.check_columns(sheet)
         return
     sheet.refuse_lookalikes()
+    if "gpu type" in columns and "gpu" not in columns:
+        raise sheet.lacks("gpu for the number of GPUs of that type")
     if _AMOUNTS.keys().isdisjoint(columns):
         raise sheet.lacks("cpu, memory or gpu")
 
@@ -211,7 +218,7 @@ def _amounts(sheet: Sheet, row: Row, memory_unit: str = "") -> dict[str, str | i
     return found
 
 
-def _nodes(sheet: Sheet) -> list[Node]:
+def _nodes(sheet: Sheet, types: TraceTypes) -> list[Node]:
     sheet.refuse_lookalikes()
     if {*_AMOUNTS, "gres"}.isdisjoint(sheet.columns):
         raise sheet.lacks("cpu, memory or gpu")
@@ -227,6 +234,7 @@ def _nodes(sheet: Sheet) -> list[Node]:
         gpus, gres_model = (0, "") if "gpu" in sheet.columns else sinfo.gpus_of(sheet, row)
         if gpus:
             amounts[NVIDIA_GPU], model = gpus, model or gres_model
+        model = types.add(model)
         for name in [stem] if count == 1 else [f"{stem}-{number}" for number in range(count)]:
             made = node(name, amounts, {GPU_PRODUCT: model} if model else {})
             if is_sinfo and found.get(name) == made:

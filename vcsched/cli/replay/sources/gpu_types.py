@@ -1,0 +1,41 @@
+"""GPU types in the tables of a trace, where one type may be spelled in several ways."""
+
+from __future__ import annotations
+
+import re
+from unicodedata import normalize
+
+from vcsched.cli.gpu_types import type_advice
+from vcsched.cli.replay.sources import slurm
+from vcsched.cli.replay.sources.sheet import Row, Sheet
+
+_LONGEST_LABEL = 63
+
+
+class TraceTypes:
+    """The types of the nodes, each in its first spelling. Letter case and separators make no difference."""
+
+    def __init__(self) -> None:
+        self._labels: dict[str, str] = {}  # by `_key`
+
+    def add(self, model: str) -> str:
+        """Take in the model of a node, and return it as a label value."""
+        label = re.sub(r"[^A-Za-z0-9_.-]+", "-", normalize("NFKC", model))[:_LONGEST_LABEL].strip("-_.")
+        return label and self._labels.setdefault(_key(model), label)
+
+    def of_job(self, sheet: Sheet, row: Row) -> tuple[str, ...]:
+        """Return the types that a job accepts, or none for any. One that no node has is noted and left out."""
+        text = sheet.text(row, "gpu type")
+        found = set()
+        for name in re.split("[|,;]", text) if text else slurm.types_of(sheet, row):
+            if (key := _key(name)) in self._labels:
+                found.add(self._labels[key])
+            elif key not in ("", "any"):
+                shown = name.strip()[:_LONGEST_LABEL]
+                advice = type_advice(shown, self._labels.values())
+                sheet.remarks.add(row.line, f"with the GPU type {shown} ignored, as no node has it ({advice})")
+        return tuple(sorted(found))
+
+
+def _key(model: str) -> str:
+    return re.sub(r"[\W_]", "", normalize("NFKC", model).lower())

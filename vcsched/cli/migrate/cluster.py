@@ -71,6 +71,8 @@ class _Reader:
             await self._list("v1", "Pod", "pods", fieldSelector=f"spec.schedulerName={_SCHEDULERS[system]}")
         if system == "kueue":
             await self._list("batch/v1", "Job", "jobs", labelSelector=kueue.QUEUE_LABEL)
+            if any(source.kind == "ResourceFlavor" for source in self._sources):  # for their GPU types
+                await self._list("v1", "Node", "nodes")
         elif system == "yunikorn":
             for name in yunikorn.CONFIG_MAPS:
                 await self._list("v1", "ConfigMap", "configmaps", fieldSelector=f"metadata.name={name}")

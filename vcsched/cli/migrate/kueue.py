@@ -1,15 +1,18 @@
-"""Kueue (v1beta1, v1beta2): a ClusterQueue becomes a queue, and its cohort the parent."""
+"""Kueue (v1beta1, v1beta2): a ClusterQueue becomes a queue, its cohort the parent, and a flavor a GPU type."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from fractions import Fraction
+from typing import NamedTuple
 
 import msgspec
 
 from vcsched.cli.migrate import tree
+from vcsched.cli.migrate.flavors import FlavorTypes
 from vcsched.cli.migrate.model import Amounts, Migration, Quantity, Source, amount, configuration, of_kind
 from vcsched.kube.keys import GROUP_MIN_MEMBER, QUEUE_NAME
+from vcsched.model.amounts.gpu_types import is_gpu, typed_name
 
 GROUP = "kueue.x-k8s.io"
 QUEUE_LABEL = f"{GROUP}/queue-name"
@@ -69,6 +72,20 @@ class _Spec(msgspec.Struct, rename="camel"):
     def above(self) -> str:
         return self.cohort_name or self.cohort or self.parent_name or self.parent
 
+    @property
+    def quotas(self) -> list[tuple[str, _Quota]]:
+        """Each quota with the name of its flavor."""
+        return [
+            (each.name, quota) for group in self.resource_groups for each in group.flavors for quota in each.resources
+        ]
+
+
+class _Types(NamedTuple):
+    """The names of a resource with its GPU types: that of each flavor of one tree, and all that are known."""
+
+    of_flavor: dict[str, str]
+    known: list[str]
+
 
 class _Priority(msgspec.Struct):
     value: int
@@ -95,7 +112,8 @@ def translate(sources: Sequence[Source]) -> Migration:
     migration = Migration()
     queues = [(each, each.read(_Spec, "spec")) for each in of_kind(sources, GROUP, "ClusterQueue")]
     cohorts = [(each, each.read(_Spec, "spec")) for each in of_kind(sources, GROUP, "Cohort")]
-    nodes = _queues(queues, cohorts, migration)
+    flavors = FlavorTypes(of_kind(sources, GROUP, "ResourceFlavor"), of_kind(sources, "", "Node"))
+    nodes = _queues(queues, cohorts, flavors, migration)
 
     preempt = any(spec.preemption.within_cluster_queue != "Never" for _, spec in queues)
     reclaim = any(spec.preemption.reclaim_within_cohort != "Never" for _, spec in queues)
@@ -120,47 +138,93 @@ def translate(sources: Sequence[Source]) -> Migration:
 
 
 def _queues(
-    queues: Sequence[tuple[Source, _Spec]], cohorts: Sequence[tuple[Source, _Spec]], migration: Migration
+    queues: Sequence[tuple[Source, _Spec]],
+    cohorts: Sequence[tuple[Source, _Spec]],
+    flavors: FlavorTypes,
+    migration: Migration,
 ) -> dict[str, tree.Node]:
     """Add the Queues; returns those of the ClusterQueues by their old name."""
     names = sorted({source.name for source, _ in cohorts} | {spec.above for _, spec in (*queues, *cohorts)} - {""})
     parents = {name: tree.Node(f"Cohort {name}", name, f"{name}-cohort") for name in names}
     leaves = {source.name: tree.Node(str(source), source.name) for source, _ in queues}
-    borrowing: dict[tree.Node, Amounts] = {}
-    for source, spec in (*cohorts, *queues):
-        node = (parents if source.kind == "Cohort" else leaves)[source.name]
+    stated = {
+        (parents if each.kind == "Cohort" else leaves)[each.name]: (each, spec) for each, spec in (*cohorts, *queues)
+    }
+    for node, (_, spec) in stated.items():
         node.parent = parents.get(spec.above)
-        borrowing[node] = _take_quotas(source, spec, node, migration)
-        migration.note_dropped(source, source.at("spec") or {}, _HANDLED, _ADVICE)
     ordered = tree.link([*parents.values(), *leaves.values()])
+    types = _types({node: spec for node, (_, spec) in stated.items()}, flavors, migration)
+    borrowing: dict[tree.Node, Amounts] = {}
+    for node, (source, spec) in stated.items():
+        borrowing[node] = _take_quotas(source, spec, node, types[node.top], migration)
+        migration.note_dropped(source, source.at("spec") or {}, _HANDLED, _ADVICE)
     for node in reversed(ordered):  # a cohort's quota comes on top of its members', and nothing borrows beyond the top
         node.deserved = tree.total([node.deserved, *(child.deserved for child in node.children)])
         limits = borrowing.get(node, {}) if node.parent is not None else dict.fromkeys(node.deserved, Fraction())
-        node.capability = {name: node.deserved[name] + limit for name, limit in limits.items()}
+        node.capability |= {name: node.deserved[name] + limit for name, limit in limits.items()}
     tree.add_queues(ordered, migration)
     return leaves
 
 
-def _take_quotas(source: Source, spec: _Spec, node: tree.Node, migration: Migration) -> Amounts:
-    """Sum the quotas over the flavors; returns the borrowing limits of the resources that have one in every flavor."""
+def _types(
+    specs: Mapping[tree.Node, _Spec], flavors: FlavorTypes, migration: Migration
+) -> dict[tree.Node, dict[str, _Types]]:
+    """Return the resources that get amounts by type, for the top of each tree. All its flavors must have a type, since
+    a limit of one type would also bind the jobs of a flavor that has several."""
+    used: dict[str, dict[tree.Node, dict[str, str]]] = {}  # the type by resource, top and flavor
+    for node, spec in specs.items():
+        for flavor, quota in spec.quotas:
+            if is_gpu(quota.name):
+                used.setdefault(quota.name, {}).setdefault(node.top, {})[flavor] = flavors.type_of(quota.name, flavor)
+    found: dict[tree.Node, dict[str, _Types]] = {node.top: {} for node in specs}
+    for resource, trees in used.items():
+        of_all = {flavor: each for types in trees.values() for flavor, each in types.items()}
+        known = [typed_name(resource, [each]) for each in flavors.offered(resource).union(of_all.values()) if each]
+        for top, types in trees.items():
+            if len(known) > 1 and all(types.values()):
+                found[top][resource] = _Types({name: typed_name(resource, [types[name]]) for name in types}, known)
+        for flavor, gpu_type in sorted(of_all.items()):
+            if not gpu_type and len(of_all) > 1:
+                flavors.note_untyped(resource, flavor, migration)
+    return found
+
+
+def _take_quotas(
+    source: Source, spec: _Spec, node: tree.Node, types: Mapping[str, _Types], migration: Migration
+) -> Amounts:
+    """Sum the quotas over the flavors, in all and by type; returns the borrowing limits that every flavor has."""
     borrowing: Amounts = {}
-    unlimited = set()
-    for group in spec.resource_groups:
-        if len(group.flavors) > 1:
-            names = ", ".join(flavor.name for flavor in group.flavors)
-            migration.note(source, f"the quotas of the flavors {names} are added up; a job may use the sum on any")
-        for quota in (quota for flavor in group.flavors for quota in flavor.resources):
-            name, where = quota.name, f"{source}: {quota.name}"
-            nominal = amount(quota.nominal_quota, f"{where} nominalQuota")
-            node.deserved = tree.total([node.deserved, {name: nominal}])
-            if quota.lending_limit is not None:
-                kept = max(nominal - amount(quota.lending_limit, f"{where} lendingLimit"), Fraction())
-                node.guarantee = tree.total([node.guarantee, {name: kept}])
-            if quota.borrowing_limit is None:
-                unlimited.add(name)
-            else:
-                borrowing = tree.total([borrowing, {name: amount(quota.borrowing_limit, f"{where} borrowingLimit")}])
+    unlimited = set(types) if source.kind == "Cohort" else set()  # its members may have types that it does not limit
+    summed: dict[str, list[str]] = {}
+    for flavor, quota in spec.quotas:
+        names, where = [quota.name], f"{source}: {quota.name}"
+        names += [types[quota.name].of_flavor[flavor]] if quota.name in types else []
+        summed.setdefault(names[-1], []).append(flavor)
+        nominal = amount(quota.nominal_quota, f"{where} nominalQuota")
+        node.deserved = tree.total([node.deserved, dict.fromkeys(names, nominal)])
+        if quota.lending_limit is not None:
+            kept = max(nominal - amount(quota.lending_limit, f"{where} lendingLimit"), Fraction())
+            node.guarantee = tree.total([node.guarantee, dict.fromkeys(names, kept)])
+        if quota.borrowing_limit is None:
+            unlimited.update(names)
+        else:
+            limit = amount(quota.borrowing_limit, f"{where} borrowingLimit")
+            borrowing = tree.total([borrowing, dict.fromkeys(names, limit)])
+    if source.kind == "ClusterQueue":  # it can use only the flavors that it lists
+        known = [name for resource, each in types.items() if resource in node.deserved for name in each.known]
+        node.capability = {name: Fraction() for name in known if name not in node.deserved}
+    _note_sums(source, summed, migration)
     return {name: limit for name, limit in borrowing.items() if name not in unlimited}
+
+
+def _note_sums(source: Source, flavors_by_resource: Mapping[str, list[str]], migration: Migration) -> None:
+    resources: dict[str, list[str]] = {}
+    for name, flavors in flavors_by_resource.items():
+        if len(flavors) > 1:
+            resources.setdefault(", ".join(flavors), []).append(name)
+    for listed, names in resources.items():
+        migration.note(source, f"the quotas of the flavors {listed} are added up for {', '.join(names)}; a job may use "
+                       "the sum on any")  # fmt: skip
 
 
 def _note_policies(source: Source, spec: _Spec, preempt: bool, reclaim: bool, migration: Migration) -> None:

@@ -37,6 +37,14 @@ class Node:
     more: Obj = field(default_factory=dict)  # further fields of the spec
     children: list[Node] = field(default_factory=list)
 
+    @property
+    def top(self) -> Node:
+        """Its highest ancestor, or itself. `link` must have excluded cycles."""
+        node = self
+        while node.parent is not None:
+            node = node.parent
+        return node
+
 
 def link(nodes: Sequence[Node]) -> list[Node]:
     """Fill in `children` and return the nodes with parents first. Raises `InputError` for a cycle."""

@@ -56,7 +56,7 @@ def test_a_more_important_single_pod_elsewhere_leaves_a_gang_its_reservation():
 def test_while_gangs_keep_starting_the_next_ones_reserve_at_intervals():
     world, running = full_pools("a", "b", "c")
     for pool in "abc":
-        submit(world, f"gang-{pool}", pool, "a", pods=2)
+        world.gang(f"gang-{pool}", cpu=4, queue="a", pods=2, phase="Inqueue")  # they compete for the same nodes
     after(world, 120)
     finish(world, *running["a"])
     after(world, 1)
@@ -67,7 +67,10 @@ def test_while_gangs_keep_starting_the_next_ones_reserve_at_intervals():
     assert (world.bound("gang-b"), world.job("gang-c").reserved) == (2, None)
     after(world, LOOK_S)
 
-    assert set(world.job("gang-c").reserved.nodes) == {"c-0", "c-1"}
+    assert len(world.job("gang-c").reserved.nodes) == 2
+    finish(world, *running["c"])
+    after(world, 1)
+    assert world.bound("gang-c") == 2
 
 
 @pytest.mark.parametrize("only_the_last", [False, True])

@@ -60,7 +60,7 @@ def test_together_they_refuse_what_each_does(seed: int) -> None:
     world = cluster(seed)
     ssn = world.scheduler.open_session()
     plugin = next(plugin for _, plugin in world.scheduler.plugins if isinstance(plugin, Reservation))
-    made = list(plugin._table.all.values())
+    made = sorted(plugin._table.all.values(), key=lambda kept: kept.number)
     assert len(made) > 1
     told = set()
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
-from tests.week.faults.marks import known_fault, require
+from tests.week.faults.marks import require
 
 
 @pytest.mark.parametrize("a100", [0, 1])
@@ -106,7 +106,6 @@ def test_the_nodes_that_reclaim_frees_go_to_the_preemptor(cluster_of, priority):
     assert cluster.starts(owner, HOUR) or victim not in cluster.evicted, cluster.why(owner)
 
 
-@known_fault("reservation and reclaim disagree about which gang is entitled")
 def test_a_gang_for_which_nodes_were_reserved_is_not_reclaimed_as_it_starts(cluster_of):
     cluster = cluster_of("sharing", h100=3, period_s=MINUTE)
     cluster.add_team("c", weight=3)

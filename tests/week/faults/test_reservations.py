@@ -5,7 +5,6 @@ from functools import partial
 import pytest
 
 from tests.week.clock import DAY, HOUR, MINUTE
-from tests.week.faults.marks import faulty, known_fault
 
 
 def keep_submitting(cluster, team, every_s, **options):
@@ -13,7 +12,7 @@ def keep_submitting(cluster, team, every_s, **options):
         cluster.clock.after(number * every_s + 1, partial(cluster.submit, f"small-{number}", team, **options))
 
 
-@pytest.mark.parametrize(("nodes", "capability"), [(2, None), faulty(4, 16, reason="a renewed reservation comes last")])
+@pytest.mark.parametrize(("nodes", "capability"), [(2, None), (4, 16)])
 def test_a_gang_of_16_gpus_starts_although_small_jobs_keep_arriving(cluster_of, nodes, capability):
     cluster = cluster_of("shipped", h100=nodes, period_s=MINUTE)
     if capability:
@@ -26,7 +25,7 @@ def test_a_gang_of_16_gpus_starts_although_small_jobs_keep_arriving(cluster_of, 
     assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
 
 
-@pytest.mark.parametrize("other_waits", [False, faulty(True, reason="the budget allows the team one reservation")])
+@pytest.mark.parametrize("other_waits", [False, True])
 def test_an_a100_gang_starts_although_another_of_its_team_waits_for_h100s(cluster_of, other_waits):
     cluster = cluster_of("shipped", h100=2, a100=2, cpu=12)
     cluster.submit("long", "b", size=2, gpus=8, model="h100", estimate_s=3 * DAY)
@@ -41,7 +40,7 @@ def test_an_a100_gang_starts_although_another_of_its_team_waits_for_h100s(cluste
     assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)
 
 
-@pytest.mark.parametrize("pods", [2, faulty(1, reason="a single pod is not admitted, and so never reserves")])
+@pytest.mark.parametrize("pods", [2, 1])
 def test_a_team_gets_8_gpus_back_as_the_small_jobs_of_the_borrower_end(cluster_of, pods):
     cluster = cluster_of("shipped", h100=2)
     keep_submitting(cluster, "a", 10 * MINUTE, gpus=4, work_s=41 * MINUTE, estimate_s=41 * MINUTE)
@@ -52,7 +51,6 @@ def test_a_team_gets_8_gpus_back_as_the_small_jobs_of_the_borrower_end(cluster_o
     assert cluster.starts(owner, 3 * HOUR), cluster.why(owner)
 
 
-@known_fault("a reservation ignores when the capability will allow its gang")
 @pytest.mark.parametrize(
     ("team", "busy_nodes", "gpus", "estimate_s"),
     [pytest.param("b", 3, 8, 3 * HOUR, id="other team"), pytest.param("a", 1, 1, 30 * MINUTE, id="same team")],

@@ -24,14 +24,16 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
     table, state, now = supply.cache.withheld.table(), supply.state, supply.cache.clock()
     for kind in demand.kinds if len(table.rows) else ():
         scope = table.scope_of(demand.job, now + (state.lengths.said_s(kind.task) or inf))
-        if not len(entries := table.entries(scope)):
+        closed = frozenset[int]() if kind.fit is None else kind.fit.closed_to_job
+        if not (len(entries := table.entries(scope)) or closed):
             continue
         rows = table.rows[entries]
         slots, left = in_best_domain(state, domain, supply.slots(kind))[1], supply.slots(kind, scope)
         if slots.total >= kind.count > in_best_domain(state, domain, left)[1].total:
             needed = entries[slots.by_row[rows] > left.by_row[rows]]
-        elif kind.fit is not None and kind.fit.closed_to_job:
-            needed = entries[[row in kind.fit.closed_to_job for row in rows.tolist()]]
+        elif closed:  # an owner's reservation also holds against borrowers of a higher priority
+            entries = table.entries((-inf, scope[1], scope[2]))
+            needed = entries[[row in closed for row in table.rows[entries].tolist()]]
         else:
             continue
         if len(needed) and (node := state.node_at[table.rows[needed[0]]]) is not None:

@@ -1,65 +1,66 @@
-"""The budget of reservations: how many nodes may be reserved, and which reservation yields to which.
+"""The budget of reservations: which jobs may reserve beside the others, and which nodes are open to them.
 
-Gangs and jobs of one pod have a first reservation each, so that neither kind waits for the other. Reservations of a
-lower priority never count against a job, and those of single pods never count against a gang. Jobs that
-wait for the round of borrowers count as one queue, so that they cannot drain half of the cluster.
+A queue's own share is the budget of the jobs within it. Of the other jobs, the first gang and the first single pod may
+reserve any number of nodes, and further ones a fraction. A reservation counts against a job only if it is on nodes that
+the job can use, and the job does not outrank it. That of a single pod never counts against a gang.
 """
 
 from __future__ import annotations
 
-from operator import attrgetter
+from math import inf
 from typing import TYPE_CHECKING, Final
 
+import numpy as np
+
 from vcsched.eviction.preemptors import distinct_tasks
-from vcsched.framework.queues.borrowing import borrows
-from vcsched.model import readiness
 from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
+from vcsched.plugins.reservation.rank import Rank, outranks, wanted_by
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import BoolArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.plugins.reservation.kept import ActiveReservation
-    from vcsched.plugins.reservation.plan import Plan
     from vcsched.plugins.reservation.together import ReservationTable
 
-MOST: Final = 0.5
-"""The fraction of all nodes that may be reserved after adding a queue's first reservation."""
 FEW: Final = 0.02
-"""The same after adding a further reservation of a queue."""
+"""The fraction of all nodes that may be reserved after adding a further reservation."""
+MOST: Final = 0.5
+"""The same after adding a queue's first reservation, where no plugin says which queues borrow."""
+OWED: Final = 8
+"""The number of reservations within its own share that a queue may have, unless `FEW` of the nodes are more."""
 
 
-def is_gang(ssn: Session, job: Job) -> bool:
-    """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
-    return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
+def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> float:
+    """Return how many nodes a job may reserve, in place of any that it has."""
+    ahead = ahead_of(table, job, rank)
+    if not ahead:
+        return inf
+    if not _fit_capabilities(ssn, job, ahead):
+        return 0.0
+    if rank.is_owed:
+        count = sum([kept.rank.is_owed and kept.queue is job.queue for kept in ahead])
+        return inf if count < max(OWED, FEW * len(ssn.nodes)) else 0.0
+    usable = _usable_nodes(ssn, job)
+    rivals = [kept for kept in ahead if not kept.rank.is_owed and any(usable[row] for row in kept.rows)]
+    alike = [kept for kept in rivals if kept.rank.is_gang == rank.is_gang]
+    if not alike:
+        return inf
+    are_all_owners = ssn.exceeds_share is None or ssn.compat.fixed_reservations
+    is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
+    reserved = sum([len(kept.rows) for kept in (alike if rank.is_gang else rivals)])
+    return (MOST if is_first else FEW) * len(ssn.nodes) - reserved
 
 
-def is_borrower(ssn: Session, job: Job) -> bool:
-    """Return whether a job is placed only after those within their shares."""
-    return ssn.is_at_share is not None and not job.partially_bound and borrows(ssn, job)
+def ahead_of(table: ReservationTable, job: Job, rank: Rank) -> list[ActiveReservation]:
+    """Return the reservations of other jobs that a job does not outrank."""
+    return [kept for kept in table.all.values() if kept.job is not job and not outranks(rank, kept.rank)]
 
 
-def allows(ssn: Session, table: ReservationTable, job: Job, more: int) -> bool:
-    """Return whether the budget allows a job this many nodes, in place of any that it has."""
-    of_gang, own = is_gang(ssn, job), table.all.get(job.key)
-    nodes, borrowers = {True: 0, False: 0}, 0
-    for (priority, are_gangs, are_borrowers), (count, size) in table.totals.items():
-        if own is not None and own.category() == (priority, are_gangs, are_borrowers):
-            count, size = count - 1, size - len(own.plan.parts)
-        if priority >= job.priority:
-            nodes[are_gangs] += size
-            borrowers += count if are_borrowers and are_gangs == of_gang else 0
-    is_first = not any(
-        kept is not own and kept.priority >= job.priority and kept.is_gang == of_gang
-        for kept in table.in_queue(job.queue)
-    ) and not (borrowers and is_borrower(ssn, job))
-    return _is_within(ssn, nodes, more, of_gang, is_first)
-
-
-def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
+def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
     """Return the names of the nodes that a job's plan must leave out: those that are reserved, and those on which its
     pods would exclude a reserved gang."""
-    of_gang = is_gang(ssn, job)
-    ahead = [kept for kept in table.all.values() if kept.job is not job and not _yields(kept, job, of_gang)]
+    ahead = ahead_of(table, job, rank)
     closed = {name for kept in ahead for name in kept.plan.parts}
     domains: set[Domain] = set()
     for task in distinct_tasks(job):
@@ -68,34 +69,20 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job) -> set[str]:
     return closed | {name for name, node in ssn.nodes.items() if is_in(node, domains)} if domains else closed
 
 
-def displaced_by(ssn: Session, table: ReservationTable, job: Job, plan: Plan) -> list[ActiveReservation]:
-    """Return the reservations that must end for a job's new plan: those that share a node with it, and those of a lower
-    priority that exceed the budget once it is added."""
-    of_gang = is_gang(ssn, job)
-    nodes = {of_gang: len(plan.parts), not of_gang: 0}
-    served = {(job.queue, of_gang)}
-    overlapping = {table.at(ssn.nodes[name].row) for name in plan.parts}
-    displaced = []
-    for kept in sorted(table.all.values(), key=attrgetter("priority"), reverse=True):
-        is_first = (kept.queue, kept.is_gang) not in served
-        is_over = kept.priority < job.priority and not _is_within(ssn, nodes, len(kept.rows), kept.is_gang, is_first)
-        if is_over or kept in overlapping:
-            displaced.append(kept)
-        else:
-            nodes[kept.is_gang] += len(kept.rows)
-            served.add((kept.queue, kept.is_gang))
-    return displaced
+def _fit_capabilities(ssn: Session, job: Job, ahead: list[ActiveReservation]) -> bool:
+    """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
+    for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, ()):
+        others = [kept.wanted for kept in ahead if kept.rank.queue in capability.members]
+        for column, amount in wanted_by(ssn, job).items() if others else ():
+            if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:
+                return False
+    return True
 
 
-def _yields(kept: ActiveReservation, job: Job, of_gang: bool) -> bool:
-    """Return whether a job may take a reservation's nodes. A single pod yields only to older gangs of its priority, so
-    neither can delay the other for ever."""
-    if kept.priority != job.priority:
-        return kept.priority < job.priority
-    return of_gang and not kept.is_gang and job.created < kept.job.created
-
-
-def _is_within(ssn: Session, ahead: dict[bool, int], more: int, of_gang: bool, is_first: bool) -> bool:
-    """Return whether `more` nodes fit the budget after those `ahead`, which are counted by whether gangs have them."""
-    nodes = more + ahead[True] + (0 if of_gang else ahead[False])
-    return not ahead[of_gang] or nodes <= (MOST if is_first else FEW) * len(ssn.nodes)
+def _usable_nodes(ssn: Session, job: Job) -> BoolArray:
+    """Return by row whether a node could ever take one of a job's pods. All could, for a job that has none yet."""
+    table, pools, groups = ssn.node_table, ssn.usable.pools(), ssn.usable.groups_of(job)
+    usable = np.full(table.n, not job.pending)
+    for form in {task.form for task in job.pending.values()}:
+        usable |= pools.slots(form, groups, table.alloc[:, : table.n]) > 0
+    return usable

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from math import inf
-from operator import itemgetter
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -21,7 +20,13 @@ if TYPE_CHECKING:
 
 
 def plan_in_domains(
-    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], outlook: Outlook, among: list[int] | None
+    ssn: Session,
+    part: GangPart,
+    tasks: list[Task],
+    taken: Collection[str],
+    outlook: Outlook,
+    among: list[int] | None,
+    not_before: float,
 ) -> Plan | None:
     """Return the earliest plan for those of the tasks that belong to a part, as `make_plan` does.
 
@@ -30,35 +35,41 @@ def plan_in_domains(
     """
     constraint = part.constraint
     if constraint is None or not constraint.is_hard:
-        return _plan_parts(ssn, part, tasks, taken, outlook, among)
+        return _plan_parts(ssn, part, tasks, taken, outlook, among, not_before)
     domains = _domains(ssn, part, tasks, taken, among)
     best: Plan | None = None
     while domains and best is None:
         compared, domains = domains[:DOMAINS], domains[DOMAINS:]
         starts = [(earliest_start(ssn, tasks, rows, outlook), rows) for rows in compared]
-        for start, rows in sorted(starts, key=itemgetter(0)):
-            if start >= (inf if best is None else best.at):
+        for start, rows in sorted(starts, key=lambda each: (max(each[0], not_before), -each[0])):
+            if max(start, not_before) >= (inf if best is None else best.at):
                 break
-            plan = _plan_parts(ssn, part, tasks, taken, outlook, rows)
+            plan = _plan_parts(ssn, part, tasks, taken, outlook, rows, not_before)
             if plan is not None and (best is None or plan.at < best.at):
                 best = plan
     return best
 
 
 def _plan_parts(
-    ssn: Session, part: GangPart, tasks: list[Task], taken: Collection[str], outlook: Outlook, rows: list[int] | None
+    ssn: Session,
+    part: GangPart,
+    tasks: list[Task],
+    taken: Collection[str],
+    outlook: Outlook,
+    rows: list[int] | None,
+    not_before: float,
 ) -> Plan | None:
     """Plan the inner parts one after another, on different nodes."""
     if not any(
         each.constraint is not None and each.constraint.is_hard for inner in part.parts for each in inner.walk()
     ):
-        return make_plan(ssn, tasks, taken, outlook, rows)
+        return make_plan(ssn, tasks, taken, outlook, rows, not_before)
     whole, wanted = Plan(0.0, {}), set(tasks)
     for inner in part.parts:
         own = [task for task in inner.tasks if task in wanted]
         if not own:
             continue
-        plan = plan_in_domains(ssn, inner, own, {*taken, *whole.parts}, outlook, rows)
+        plan = plan_in_domains(ssn, inner, own, {*taken, *whole.parts}, outlook, rows, not_before)
         if plan is None:
             return None
         whole = Plan(max(whole.at, plan.at), whole.parts | plan.parts)

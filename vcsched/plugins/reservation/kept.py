@@ -8,21 +8,22 @@ and the gang runs.
 from __future__ import annotations
 
 from collections.abc import Callable
-from math import inf
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.model.lengths import never_ends
 from vcsched.model.status import RELEASING
 from vcsched.model.task import Request
 from vcsched.model.waiting.hold import Hold
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
-from vcsched.plugins.reservation.trial import total_request
+from vcsched.plugins.reservation.queue_time import is_charged, total_request
+from vcsched.plugins.reservation.rank import Rank
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Container, Sequence
 
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -36,22 +37,19 @@ PURPOSE = "which has a reservation"
 KnownEnd = Callable[["Task", float], "float | None"]
 """Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
 
-Category = tuple[int, bool, bool]
-"""What the budget tells apart: the priority, and whether the job is a gang and a borrower."""
-
 
 class ActiveReservation:
     """The reservation of one gang. `tasks` are those that it needs to start. Older reservations have a lower `number`.
 
     `spare` has, for each node and resource column, what other pods may use in addition to the idle amount; it is
-    negative where idle resources are reserved. `missing` is what the gang needs of its queue's share beyond what the
-    ending pods release. `checked_at` is the monotonic time of the last trial, and `is_suspect` says that a node has
-    changed since in a way that may rule the gang out. `is_gang` says which budget it uses, and `lends` whether its
-    nodes take guests. `conflict_kinds` are those of its pods together.
+    negative where idle resources are reserved. `wanted` is what the gang needs of its queue's limits, and `leaving`
+    has the pods that are expected to end in time. `checked_at` is the monotonic time of the last trial, and
+    `is_suspect` says that a node has changed since in a way that may rule the gang out. `lends` says whether its nodes
+    take guests. `conflict_kinds` are those of its pods together.
     """
 
     def __init__(
-        self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd, number: int
+        self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd, number: int, rank: Rank
     ) -> None:
         self.job = job
         self.number = number
@@ -59,7 +57,9 @@ class ActiveReservation:
         self._known_end = known_end
         self.uid = job.uid
         self.plan = plan
-        self._wanted = total_request(tasks)
+        self.rank = rank
+        self.wanted = total_of([task.request for task in tasks])
+        self.request = total_request(tasks)  # with the number of pods
         self.requests = list({task.request: None for task in tasks})
         self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
         self.exclusions = Exclusions(ssn, plan)
@@ -67,21 +67,17 @@ class ActiveReservation:
         self.is_suspect = False
         self._basis: list[object] | None = None  # the node objects and the uids of their pods that never end
         self.was_free = plan.is_free()  # when the nodes were chosen
-        self.is_gang = True
-        self.is_borrower = False
-        self.borrower = inf  # the row of its queue if it yields to owners
         self.lends = False
         self.refresh(ssn)
 
     def refresh(self, ssn: Session) -> bool:
-        """Recompute `rows`, `spare`, `missing` and `is_suspect`. Returns False if one of the nodes is gone."""
+        """Recompute `rows`, `spare`, `leaving` and `is_suspect`. Returns False if one of the nodes is gone."""
         nodes = [ssn.nodes.get(name) for name in self.plan.parts]
-        self.priority = self.job.priority
         self.rows = [node.row for node in nodes if node is not None]
         if len(self.rows) < len(nodes):
             return False
         self.spare: list[list[float]] = []  # of each node, by column, beside what is idle
-        self.missing = dict(self._wanted)
+        leaving = list(self.plan.ending_in_queue)
         basis: list[object] = []
         for node, part in zip(nodes, self.plan.parts.values(), strict=True):
             assert node is not None
@@ -92,11 +88,11 @@ class ActiveReservation:
             basis += [node.obj, node.health.is_set_aside]
             basis += [task.uid for task in node.tasks.values() if never_ends(task)]
             for task in self.leaving_from(node, ssn.now):
-                own = task.job is not None and task.job.queue is self.job.queue
+                if not self.plan.ending_in_queue or self.sees_end_of(task, ssn.now):
+                    leaving.append(task)
                 for column, amount in task.request.items:
                     spare[column] += amount
-                    if own and column in self.missing:
-                        self.missing[column] -= amount
+        self.leaving = leaving
         if self._basis is not None and basis != self._basis:
             self.is_suspect = True
         self._basis = basis
@@ -104,11 +100,12 @@ class ActiveReservation:
 
     def hold(self) -> Hold:
         """Return the reservation as an entry of the list of holds."""
-        amounts = np.maximum(-np.array(self.spare), 0.0) if self.rows else None
+        amounts = np.maximum(-np.array(self.spare), 0.0)
         return Hold(self.job, PURPOSE, self.plan.at, tuple(self.rows), amounts, float(self.priority), self.plan.at)
 
-    def category(self) -> Category:
-        return self.priority, self.is_gang, self.is_borrower
+    @property
+    def priority(self) -> int:
+        return self.rank.priority
 
     def leaving_from(self, node: Node, now: float) -> list[Task]:
         """Return the pods of a reserved node that are expected to have ended when the gang starts."""
@@ -124,14 +121,25 @@ class ActiveReservation:
         return end is not None and end <= self.plan.at
 
 
-def with_all(request: Request, kept: Sequence[ActiveReservation]) -> Request:
-    """Return a request increased by what these reservations miss of their queue's share.
+def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[ActiveReservation]) -> dict[int, float]:
+    """Return by column how much of a limit these queues must leave unused for each reservation to start in time."""
+    missing: dict[int, float] = {}
+    balance: dict[int, float] = {}
+    counted: set[Task] = set()
+    for kept in sorted(reservations, key=lambda each: each.plan.at):
+        for task in kept.leaving:
+            if task not in counted and task.job is not None and task.job.queue_name in queues and is_charged(ssn, task):
+                counted.add(task)
+                for column, amount in task.request.items:
+                    balance[column] = balance.get(column, 0.0) - amount
+        for column, amount in kept.request.items():
+            balance[column] = balance.get(column, 0.0) + amount
+            missing[column] = max(missing.get(column, 0.0), balance[column])
+    return missing
 
-    Only resources that the request asks for are increased, so a pod without GPUs never waits for a gang that lacks only
-    GPUs.
-    """
-    asked = [
-        (column, amount + max(0.0, sum([each.missing.get(column, 0.0) for each in kept])) if amount > 0 else amount)
-        for column, amount in request.items
-    ]
+
+def increased(request: Request, missing: dict[int, float]) -> Request:
+    """Return a request increased in the resources that it asks for, so a pod without GPUs never waits for a gang that
+    lacks only GPUs."""
+    asked = [(column, amount + missing.get(column, 0.0) if amount > 0 else amount) for column, amount in request.items]
     return Request(tuple(asked), {}, False, 0.0, 0.0)

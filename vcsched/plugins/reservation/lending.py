@@ -16,7 +16,6 @@ from vcsched.model.lengths import never_ends
 from vcsched.model.status import EVICTABLE, RELEASING
 from vcsched.model.work import min_runtime_s
 from vcsched.plugins.reservation.plan import needed_by
-from vcsched.plugins.reservation.trial import pods_to_evict
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -99,12 +98,9 @@ class Guests:
         """Evict the guests that keep a gang from starting, if nothing else does. Returns whether the plan is outdated,
         because guests were evicted or have become ordinary pods."""
         ssn, tasks = self._ssn, needed_by(job)
-        awaited = [task for task in plan.awaited() if task.status != RELEASING]
-        if job.queue is None or not all(self.is_guest_of(job, task) for task in awaited):
+        victims = [task for task in plan.awaited() if task.status != RELEASING]
+        if not all(self.is_guest_of(job, task) for task in victims):
             return False
-        guests = [ssn.cluster.tasks[uid] for uid, host in self._hosts.items() if host == job.uid]
-        others = [task for task in guests if task.status in EVICTABLE and task not in awaited]
-        victims = pods_to_evict(ssn, job.queue, tasks, awaited, sorted(others, key=self.end_of))
         if not victims or any(task.status not in EVICTABLE for task in victims):  # a bind is still on its way
             return False
         if protected := self._protected(tasks[0], victims):

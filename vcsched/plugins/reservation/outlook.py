@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from vcsched.model.lengths import never_ends
 from vcsched.model.task import Request, Task
-from vcsched.plugins.reservation.trial import total_request
+from vcsched.plugins.reservation.queue_time import total_request
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:

@@ -25,7 +25,7 @@ from vcsched.model.status import RELEASING
 from vcsched.placement.backtracking import order_matters
 from vcsched.placement.trial import Trial
 from vcsched.plugins.reservation.outlook import Outlook
-from vcsched.plugins.reservation.trial import total_request
+from vcsched.plugins.reservation.queue_time import total_request
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -53,6 +53,10 @@ SOONEST_S = 60.0
 """The least time for which a plan holds, even if its nodes are free already."""
 
 
+Slot = tuple[float, float, int]
+"""The time at which a task can start on a node, a key for equal times, and the node's row."""
+
+
 class NodePlan(NamedTuple):
     """A plan's part of one node: the gang's tasks there and their amounts by resource column, the uids of the pods that
     are expected to have ended when the gang starts, and the pods that must have ended, also on other nodes."""
@@ -68,10 +72,14 @@ class Plan(NamedTuple):
 
     at: float
     parts: dict[str, NodePlan]
+    awaited_in_queue: tuple[Task, ...] = ()  # pods that must end for the queue's limits to allow the gang
+    ending_in_queue: tuple[Task, ...] = ()  # these, and others under those limits that are expected to end in time
+    waits_for_queue: bool = False  # the nodes could be free sooner
 
     def awaited(self) -> list[Task]:
         """Return the pods that must end before the gang can start."""
-        return list({task: None for part in self.parts.values() for task in part.awaited})
+        on_nodes = [task for part in self.parts.values() for task in part.awaited]
+        return list(dict.fromkeys([*on_nodes, *self.awaited_in_queue]))
 
     def is_free(self) -> bool:
         """Return whether the gang waits for terminating pods at most."""
@@ -146,11 +154,17 @@ def needed_by(job: Job) -> list[Task]:
 
 
 def make_plan(
-    ssn: Session, tasks: Iterable[Task], taken: Collection[str], outlook: Outlook, among: list[int] | None = None
+    ssn: Session,
+    tasks: Iterable[Task],
+    taken: Collection[str],
+    outlook: Outlook,
+    among: list[int] | None,
+    not_before: float,
 ) -> Plan | None:
     """Return the earliest plan for these tasks, or None if they would not start even on drained nodes.
 
-    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used.
+    Nodes whose names are in `taken` are left out. If `among` is given, only the nodes with these rows are used. Of
+    the nodes that are free by `not_before`, the last ones are taken, because they idle least.
     """
     by_form: dict[Form, list[Task]] = {}
     for task in tasks:
@@ -161,7 +175,7 @@ def make_plan(
     closed = taken
     for _ in range(DOMAINS):
         with closing(Trial(ssn)) as trial:
-            planner = _Planner(ssn, trial, closed, outlook, among)
+            planner = _Planner(ssn, trial, closed, outlook, among, not_before)
             if all(planner.place_all(alike) for alike in groups):
                 return planner.plan()
         if not planner.domain:
@@ -172,7 +186,7 @@ def make_plan(
     if len(tasks) < 2 or ssn.compat.first_choice_stands or not order_matters(ssn, tasks):
         return None
     with closing(Trial(ssn)) as trial:
-        planner = _Planner(ssn, trial, taken, outlook, among)
+        planner = _Planner(ssn, trial, taken, outlook, among, not_before)
         return planner.plan() if planner.place_together(tasks) else None
 
 
@@ -190,13 +204,19 @@ def earliest_start(ssn: Session, tasks: list[Task], rows: list[int], outlook: Ou
 
 
 class _Planner:
-    """Builds one plan inside a trial. A slot is a pair of an expected time and a node's row.
+    """Builds one plan inside a trial.
 
     `domain` has the topology labels of the first node that got a task with required pod affinity.
     """
 
     def __init__(
-        self, ssn: Session, trial: Trial, taken: Container[str], outlook: Outlook, among: list[int] | None
+        self,
+        ssn: Session,
+        trial: Trial,
+        taken: Container[str],
+        outlook: Outlook,
+        among: list[int] | None,
+        not_before: float,
     ) -> None:
         self._ssn = ssn
         self._trial = trial
@@ -204,6 +224,7 @@ class _Planner:
         self._outlook = outlook
         self._among = among
         self._timelines: dict[int, _Timeline] = {}
+        self._not_before = not_before
         self._at = ssn.now + SOONEST_S
         self._has_more = False  # whether the last call of `_slots` left out candidates
         self.domain: dict[str, str] = {}
@@ -216,7 +237,7 @@ class _Planner:
     def place_all(self, tasks: list[Task]) -> bool:
         """Give each of these tasks of one form the earliest slot. Returns False if one of them finds none."""
         search = self._ssn.search
-        slots: list[tuple[float, int]] = []
+        slots: list[Slot] = []
         shape: object = None
         for task in tasks:
             ask = search.ask(task)
@@ -229,12 +250,12 @@ class _Planner:
                 slots = self._slots(search.openable(ask), task.request, len(tasks))
         return True
 
-    def _take_slot(self, task: Task, slots: list[tuple[float, int]]) -> bool:
+    def _take_slot(self, task: Task, slots: list[Slot]) -> bool:
         if not task.form.spec.topology_spread_constraints:
             return self._place(task, slots, [], skips_refusing=False)
         # Spread constraints refuse whole domains for a while, and draining each of their nodes would be slow.
         for skips_refusing in (True, False):
-            refused: list[tuple[float, int]] = []
+            refused: list[Slot] = []
             is_placed = self._place(task, slots, refused, skips_refusing=skips_refusing)
             for slot in refused:
                 heapq.heappush(slots, slot)
@@ -258,13 +279,11 @@ class _Planner:
         places = trial.place_gang(job, tasks, NodeSet(sorted([timeline.node.row for timeline in candidates])))
         trial.rollback(0)
         return bool(places) and all(
-            self._place(
-                task, [(self._timelines[node.row].when(task.request, ssn.now), node.row)], [], skips_refusing=False
-            )
+            self._place(task, [self._slot(self._timelines[node.row], task.request)], [], skips_refusing=False)
             for task, node in places
         )
 
-    def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[tuple[float, int]]:
+    def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[Slot]:
         """Return a heap of the first slots of the candidates among these nodes, for so many tasks. Nodes that never
         have a slot are left out, and so are the last candidates once the others have `pods` pods that will end."""
         ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
@@ -272,7 +291,7 @@ class _Planner:
             rows = rows[np.isin(rows, self._among)]
         for column, amount in request.items:
             rows = rows[ssn.node_table.alloc[column, rows] > amount - EPSILON]
-        slots: list[tuple[float, int]] = []
+        slots: list[Slot] = []
         self._outlook.refresh()
         self._has_more = False
         if len(rows) > count or ssn.node_table.view_pods[rows].sum() > pods:
@@ -285,13 +304,17 @@ class _Planner:
                 self._has_more = True
                 break
             timeline = self._timeline_of(node)
-            slots.append((timeline.when(request, ssn.now), row))
+            slots.append(self._slot(timeline, request))
             pods -= timeline.pods_read()
             if len(slots) == count:
                 break
         ssn.search_budget.other_steps += len(slots) // SLOTS_IN_A_STEP
         heapq.heapify(slots)
         return slots
+
+    def _slot(self, timeline: _Timeline, request: Request) -> Slot:
+        when = timeline.when(request, self._ssn.now)
+        return max(when, self._not_before), -when, timeline.node.row
 
     def _timeline_of(self, node: Node) -> _Timeline:
         if node.row not in self._timelines:
@@ -303,16 +326,14 @@ class _Planner:
         assert task.node is not None
         return next((end for end, other in self._timeline_of(task.node).ends() if other is task), math.inf)
 
-    def _place(
-        self, task: Task, slots: list[tuple[float, int]], refused: list[tuple[float, int]], *, skips_refusing: bool
-    ) -> bool:
+    def _place(self, task: Task, slots: list[Slot], refused: list[Slot], *, skips_refusing: bool) -> bool:
         """Place a task in the earliest slot of the heap that the filters accept, and move the slots that they refuse to
         `refused`. With `skips_refusing`, a node that a filter refuses because of other pods is not drained first."""
         ssn, trial, request = self._ssn, self._trial, task.request
         while slots and slots[0][0] < math.inf:
-            when, row = heapq.heappop(slots)
+            when, _, row = slot = heapq.heappop(slots)
             if skips_refusing and ssn.search.pods_refuse(ssn.search.ask(task), row):
-                refused.append((when, row))
+                refused.append(slot)
                 continue
             timeline, mark = self._timelines[row], trial.mark()
             blockers = trial.blockers(task, timeline.node)
@@ -320,15 +341,15 @@ class _Planner:
             if ready == when:
                 ready = self._drain(timeline, task, when, blockers)
             if when < ready < math.inf:  # a filter needs more pods to end, so another node may be sooner
-                heapq.heappush(slots, (ready, row))
+                heapq.heappush(slots, (ready, -ready, row))
             elif ready == math.inf or not trial.place(task, timeline.node):
-                refused.append((when, row))
+                refused.append(slot)
             else:
                 timeline.keep(task, when)
                 timeline.blockers += blockers
                 self.domain = self.domain or _affinity_domain(ssn, task, timeline.node)
                 self._at = max(self._at, when)
-                heapq.heappush(slots, (timeline.when(request, ssn.now), row))
+                heapq.heappush(slots, self._slot(timeline, request))
                 return True
             trial.rollback(mark)
         return False

@@ -10,11 +10,11 @@ This module connects the parts to the session:
 
     order      small jobs first, with ageing
     selection  which jobs get a reservation, and when
-    budget     how many nodes may be reserved, and which reservation yields to which
-    upkeep     making, moving and ending reservations, with `plan`, `trial` and `stalls`
+    rank       which of two jobs goes first
+    budget     how many nodes may be reserved
+    upkeep     making, moving and ending reservations, with `plan`, `queue_time` and `stalls`
     rules      the filter and the queue limit that enforce them, with `together`, `kept`, `placements` and `exclusion`
     lending    guests on reserved nodes
-    owners     queues within their own shares, to which the reservations of borrowers yield
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from vcsched.framework.plugin import Plugin
 from vcsched.kube.objects import VolcanoJob
 from vcsched.plugins.reservation.lending import Guests
 from vcsched.plugins.reservation.order import SizeOrder
+from vcsched.plugins.reservation.rank import Ranking
 from vcsched.plugins.reservation.rules import Rules
 from vcsched.plugins.reservation.selection import Selection
 from vcsched.plugins.reservation.stalls import Stalls
@@ -74,14 +75,16 @@ class Reservation(Plugin):
             args.bool("lend", False, about="Let single evictable pods run on reserved nodes until the gang can start.")
         )
         self._table = ReservationTable()
-        self._upkeep = Upkeep(self._table, self._guests, Stalls(stalled_s), learns)
-        self._selection = Selection(self._table, self._upkeep, after_s, starving_s)
-        self._rules = Rules(self._table, self._upkeep, self._guests, learns)
+        self._ranking = Ranking(starving_s)
+        self._upkeep = Upkeep(self._table, self._ranking, self._guests, Stalls(stalled_s), learns)
+        self._selection = Selection(self._table, self._ranking, self._upkeep, after_s)
+        self._rules = Rules(self._table, self._ranking, self._upkeep, self._guests, learns)
         self._is_new = True  # no session since the restart or reload has been able to place every kind of pod
 
     def open(self, ssn: Session) -> None:
         """End the reservations that are no longer needed, and register the filter and the queue limit if any remain."""
         rules, order = self._rules, self._order
+        self._ranking.begin(ssn)
         self._guests.begin(ssn)
         self._selection.begin(ssn)
         rules.begin(ssn)
@@ -119,7 +122,8 @@ class Reservation(Plugin):
 
     def close(self, ssn: Session) -> None:
         """Renew the reservations whose expected time has passed, and reserve for jobs that have waited too long."""
-        has_ended = self._upkeep.finish()
+        has_ended, failed = self._upkeep.finish()
+        self._selection.suspend(failed)
         self._selection.look(at_once=has_ended)
         ssn.report_holds(self._table.holds)
 

@@ -8,32 +8,36 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 
+from vcsched.framework.queues.borrowing import total_of
+from vcsched.model.queue import ROOT
 from vcsched.model.status import PENDING
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.waiting.notes import Why
 from vcsched.model.waiting.words import as_holder
 from vcsched.placement.fit import nominated_node
-from vcsched.plugins.reservation import owners
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.kept import PURPOSE
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.together import ReservationQuery
+from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
 
     from vcsched.columns.table import BoolArray, IntArray
     from vcsched.framework.plugin import Ask, Nodes
+    from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.rule_points import Limit
     from vcsched.framework.session import Session
     from vcsched.model.form import Form
     from vcsched.model.job import Job
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Task
+    from vcsched.model.task import Request, Task
     from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.plugins.reservation.lending import Guests
+    from vcsched.plugins.reservation.rank import Ranking
     from vcsched.plugins.reservation.together import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
     from vcsched.search.openings import Openings
@@ -43,16 +47,26 @@ LAST_RESORT: Final = -1e9
 """The score of a lent node for a guest. It outweighs all other scores."""
 
 
+class Demand(NamedTuple):
+    """The pods that a job needs to start, counted as if they were equal."""
+
+    queue: Queue
+    request: Request
+    pods: int
+    reclaims: bool
+
+
 class Standing(NamedTuple):
     """What decides how reservations treat a pod, apart from its form: the lowest priority of reservations that it must
-    respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, and
-    what its queue would have to own for it to pass the reservations of borrowers."""
+    respect, its declared run time, the key of its job if that has a reservation, whether it may be a guest, what it
+    needs of its queue's share, and the row of its nominated node."""
 
     priority: float
     length_s: float | None
     key: str
     may_be_guest: bool
-    demand: owners.Demand | None = None
+    demand: Demand | None = None
+    nominated: int = -1
 
 
 class Rules:
@@ -61,8 +75,9 @@ class Rules:
     _ssn: Session
     _checks: PlacementChecks
 
-    def __init__(self, table: ReservationTable, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
+    def __init__(self, table: ReservationTable, ranking: Ranking, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
         self._table = table
+        self._ranking = ranking
         self._upkeep = upkeep
         self._guests = guests
         self._learns = learns
@@ -72,31 +87,39 @@ class Rules:
     def begin(self, ssn: Session) -> None:
         """Start a session."""
         self._ssn, self._checks = ssn, PlacementChecks(ssn)
-        self._has_owners = owners.have_precedence(ssn)
 
     def standing(self, task: Task) -> Standing:
-        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority, and so does a
-        pod for which others were evicted. One that takes nothing and can repel no reserved gang ignores all."""
+        """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority. A pod that
+        takes nothing and can repel no reserved gang ignores all."""
         job, length_s = task.job, self._ssn.cluster.lengths.said_s(task)
         if job is None:
             return Standing(-inf, length_s, "", False)
         is_harmless = task.best_effort and not conflict_kinds(task) and not self._table.has_sensitive()
-        goes_first = job.partially_bound or nominated_node(self._ssn, task) is not None
-        priority = inf if is_harmless else job.precedence() + 1 if goes_first else job.priority
-        demand = owners.demand_of(job, task) if self._has_owners else None
-        if job.key in self._table.all:
-            return Standing(priority, length_s, job.key, False, demand)
-        return Standing(priority, length_s, "", self._guests.may_be_guest(task), demand)
+        priority = inf if is_harmless else job.precedence() + 1 if job.partially_bound else job.priority
+        demand = None
+        if job.queue is not None and self._ranking.is_shared():
+            pods = 0 if job.partially_bound else max(1, job.missing_pods())
+            demand = Demand(job.queue, task.request, pods, not task.never_preempts)
+        node = nominated_node(self._ssn, task)
+        key = job.key if job.key in self._table.all else ""
+        may_be_guest = not key and self._guests.may_be_guest(task)
+        return Standing(priority, length_s, key, may_be_guest, demand, -1 if node is None else node.row)
 
     def asker(self, standing: Standing, form: Form) -> ReservationQuery:
         """Return the `ReservationQuery` for a pod of this standing and form that starts now."""
-        priority, length_s, key, may_be_guest, demand = standing
+        priority, length_s, key, may_be_guest, demand, nominated = standing
         if length_s is None and self._learns:
             length_s = self._ssn.cluster.lengths.learned_s(form)
         own = self._table.all.get(key)
         end = inf if length_s is None else self._ssn.now + length_s
-        owner = owners.NO_OWNER if demand is None else owners.owner_row(self._ssn, demand)
-        return ReservationQuery(priority, end, inf if own is None else own.number, may_be_guest, owner)
+        made = inf if own is None else own.number
+        if demand is None or not demand.queue.jobs:
+            return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)
+        wanted = {column: demand.pods * amount for column, amount in total_of([demand.request]).items() if demand.pods}
+        entitlement = self._ranking.entitlement(demand.queue, wanted)
+        return ReservationQuery(
+            priority, end, made, may_be_guest, demand.queue.row, entitlement, demand.reclaims, nominated
+        )
 
     # ------------------------------------------------------------------ nodes
 
@@ -207,13 +230,22 @@ class Rules:
             return True
         if self._upkeep.restored:
             self._upkeep.end_started()
-        if not self._table.in_queue(queue):
+        if not self._table.in_queue(queue) and not self._shared_capabilities(queue):
             return True
         return self._share_covers(queue, task, self.asker(self.standing(task), task.form))
 
+    def _shared_capabilities(self, queue: Queue) -> list[Capability]:
+        capabilities = self._ssn.diagnoser.capabilities.by_queue().get(queue.name, ())
+        return [each for each in capabilities if each.queue not in (queue.name, ROOT)]
+
     def _share_covers(self, queue: Queue, task: Task, asker: ReservationQuery) -> bool:
-        """Ask the other plugins whether the queue could hold the task together with the reservations before it."""
-        beside = self._table.beside(asker, queue, task.request)
+        """Return whether the queue and its parents could hold the task together with the reservations before it."""
+        for capability in self._shared_capabilities(queue):
+            beside = self._table.beside_under(self._ssn, asker, capability, task.request)
+            if beside is not None and _exceeds(self._ssn, capability, beside.request, task.request):
+                self._share_for[queue.name] = beside.gang
+                return False
+        beside = self._table.beside(self._ssn, asker, queue, task.request)
         if beside is None:
             return True
         self._share_for[queue.name] = beside.gang
@@ -226,7 +258,7 @@ class Rules:
 
     def under(self, queue: Queue, task: Task) -> list[Limit]:
         """Return the queue limits that refuse the task when the reservations that it must respect are added."""
-        beside = self._table.beside(self.asker(self.standing(task), task.form), queue, task.request)
+        beside = self._table.beside(self._ssn, self.asker(self.standing(task), task.form), queue, task.request)
         if beside is None:
             return []
         own, task.request = task.request, beside.request
@@ -258,3 +290,14 @@ class Rules:
         why = messages.QUEUE_HELD(queue=queue.name, holder=gang, purpose=PURPOSE, until="")
         why.holder = self._share_for[queue.name].key
         return why
+
+
+def _exceeds(ssn: Session, capability: Capability, increased: Request, own: Request) -> bool:
+    """Return whether a capability covers a pod's own request, but not the increased one."""
+    charged = ssn.queue_table.cells.charged
+    for (column, amount), (_, alone) in zip(increased.items, own.items, strict=True):
+        if amount > alone and capability.most[column] < inf:
+            left = capability.most[column] - sum([charged[column][row] for row in capability.members.values()])
+            if alone < left + EPSILON <= amount:
+                return True
+    return False

@@ -1,12 +1,15 @@
 """Which jobs get a reservation, and when.
 
-Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if its plan spans
-several nodes, or waits only for pods with known ends, around which other pods can be backfilled. Any job gets one after
-`starving-after`. A partially bound gang does not wait at all, because what it holds is wasted until it is complete.
+Reserved nodes idle, so a reservation has to be worth it. A job that has waited for `after` gets one if it is within its
+queue's own share, spans several nodes, or waits only for pods with known ends. Any job gets one after `starving-after`.
+A borrower's start must also be near. A partially bound gang does not wait at all, because what it holds is wasted.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
+from collections import Counter
+from math import inf
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from vcsched.framework.faults import FAULTS
@@ -17,7 +20,7 @@ from vcsched.model import readiness
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.plan import needed_by
-from vcsched.plugins.reservation.upkeep import AGAIN_S
+from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -30,6 +33,7 @@ if TYPE_CHECKING:
 
 LOOK_S: Final = 10.0
 """The interval between searches for jobs that have waited too long."""
+AGAIN_S: Final = 600.0
 BACK_OFF: Final = BackOff(30.0, AGAIN_S)
 """The pauses between a job's failed plans."""
 SIZE_S: Final = 300.0
@@ -45,16 +49,23 @@ class TooLarge(NamedTuple):
     until: float
 
 
+class Prospect(NamedTuple):
+    """The rank of jobs of one kind, apart from their age, and the most nodes that the budget allows each."""
+
+    rank: Rank
+    nodes: float
+
+
 class Selection:
     """Finds the jobs that are due for a reservation. `admits` has the keys of those that must be admitted first."""
 
     _ssn: Session
 
-    def __init__(self, table: ReservationTable, upkeep: Upkeep, after_s: float, starving_s: float) -> None:
+    def __init__(self, table: ReservationTable, ranking: Ranking, upkeep: Upkeep, after_s: float) -> None:
         self._table = table
         self._upkeep = upkeep
         self._after_s = after_s
-        self._starving_s = starving_s
+        self._ranking = ranking
         self.admits: set[str] = set()
         self._look_at = self._hurry_at = 0.0
         self._back_offs: dict[str, Pause] = {}  # by job uid
@@ -62,6 +73,10 @@ class Selection:
         self._pauses: dict[str, Pause] = {}
         self._unworthy: set[Hashable] = set()  # kinds of such pods, until the next reservation or search
         self._too_large: dict[str, TooLarge] = {}  # by job uid
+        self._distant: dict[str, str] = {}  # the queues of borrowers whose starts were too far ahead, by job uid
+        self._prospects: dict[Hashable, Prospect] = {}  # by kind of job, until the table changes
+        self._prospects_at = -1
+        self._ages: list[float] = []  # when the jobs of the reservations were created
         self._first_step = 0  # of the current search
 
     def begin(self, ssn: Session) -> None:
@@ -72,6 +87,11 @@ class Selection:
     def vote(self, job: Job) -> int:
         """Permit the admission of a job that is next for a reservation, which a full cluster would never admit."""
         return PERMIT if job.key in self.admits else ABSTAIN
+
+    def suspend(self, jobs: list[Job]) -> None:
+        """Make no plan for these jobs for `AGAIN_S`."""
+        for job in jobs:
+            self._back_offs[job.uid] = Pause("its plan has failed", self._ssn.steady + AGAIN_S)
 
     def look(self, *, at_once: bool) -> None:
         """Every `LOOK_S`, or `at_once`, reserve for the next overdue gang and the next overdue single pod of each
@@ -87,7 +107,8 @@ class Selection:
         self._back_offs = {uid: each for uid, each in self._back_offs.items() if each.until + AGAIN_S > steady}
         self._pauses = {name: each for name, each in self._pauses.items() if each.until + AGAIN_S > steady}
         self._too_large = {uid: each for uid, each in self._too_large.items() if each.until > steady}
-        self._first_step = steps_taken(self._ssn)
+        self._distant = {uid: queue for uid, queue in self._distant.items() if uid in self._back_offs}
+        self._first_step, self._prospects_at = steps_taken(self._ssn), -1
         self._look_among(gangs=True)
         if not self._ssn.compat.fixed_reservations:
             self._look_among(gangs=False)
@@ -96,21 +117,25 @@ class Selection:
         """Reserve for the next overdue job of this kind in each queue, or have it admitted first. Where its plan fails,
         try the job after it."""
         ssn = self._ssn
+        distant = Counter(self._distant.values())
 
         def accepts(job: Job) -> bool:
-            return budget.is_gang(ssn, job) == gangs and self._is_overdue(job)
+            if not (is_gang(ssn, job) == gangs and self._is_overdue(job) and self._is_due(job)):
+                return False
+            # Otherwise a whole backlog of borrowers would be planned and admitted.
+            return distant[job.queue_name] < TRIES or job.uid in self._distant or self._is_pressing(job)
 
         queues = set(ssn.queues.values())
         for _ in range(TRIES):
             first = first_pending(ssn, accepts, queues.__contains__)
             queues = set()
-            for job in sorted(first.values(), key=_precedence):
+            for job in sorted(first.values(), key=self._precedence):
                 if not job.pending_phase:
                     if not ssn.search_budget.allows_more(steps_taken(ssn) - self._first_step):
                         self._look_at = ssn.steady  # the next session goes on, past the jobs that now back off
                     elif self._fails(job) and job.queue is not None:
                         queues.add(job.queue)
-                elif budget.allows(ssn, self._table, job, 1):
+                elif self._prospect(job).nodes >= 1:
                     self.admits.add(job.key)
                     ssn.blocked_jobs.lift(job)
             if not queues:
@@ -126,8 +151,8 @@ class Selection:
 
     def restore(self, jobs: list[Job]) -> None:
         """Reserve for as many of these jobs as the budget allows, gangs first."""
-        self._restore([job for job in jobs if budget.is_gang(self._ssn, job)])
-        self._restore([job for job in jobs if not budget.is_gang(self._ssn, job)])
+        self._restore([job for job in jobs if is_gang(self._ssn, job)])
+        self._restore([job for job in jobs if not is_gang(self._ssn, job)])
 
     def _restore(self, jobs: list[Job]) -> None:
         """Reserve for jobs of one kind, taking one from each queue in every round."""
@@ -136,11 +161,11 @@ class Selection:
         while failures:
             heads = [by_name[name].pop() for name in failures if by_name[name]]
             going_on: dict[str, int] = {}
-            for job in sorted(heads, key=_precedence):
+            for job in sorted(heads, key=self._precedence):
                 name = job.queue_name
-                if self._is_paused(job):
-                    continue
-                if self._fails(job):
+                if not self._is_due(job):
+                    going_on[name] = failures[name]
+                elif self._fails(job):
                     if failures[name] + 1 < TRIES:
                         going_on[name] = failures[name] + 1
                 elif job.key in self._table.all:
@@ -152,31 +177,37 @@ class Selection:
         """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
         a reservation."""
         ssn, upkeep = self._ssn, self._upkeep
-        if job.keeps_place:
-            upkeep.put_behind(job)
-        last = self._too_large.get(job.uid)
-        if not budget.allows(ssn, self._table, job, 1 if last is None else last.nodes):
+        last, most = self._too_large.get(job.uid), self._prospect(job).nodes
+        if most < (1 if last is None else last.nodes):
             return False
         kind = self._kind_of(job)
         if kind in self._unworthy:
             self._pause(job)
             return True
         plan = upkeep.plan_for(job)
-        if plan is not None and (len(plan.parts) > 1 or self._is_starving(job) or upkeep.has_known_end(plan)):
+        self._distant.pop(job.uid, None)
+        if plan is not None and plan.at - ssn.now > self._ranking.horizon_s(job, self._prospect(job).rank):
+            plan, self._distant[job.uid] = None, job.queue_name
+            self._note_unworthy(job, kind)
+        if plan is not None and (len(plan.parts) > 1 or self._at_any_cost(job) or upkeep.has_known_end(plan)):
             self._back_offs.pop(job.uid, None)
-            if budget.allows(ssn, self._table, job, len(plan.parts)):
+            if len(plan.parts) <= most:
                 upkeep.reserve(job, plan)
                 self._unworthy.clear()
             else:
                 self._too_large[job.uid] = TooLarge(len(plan.parts), ssn.steady + SIZE_S)
             return False
-        if plan is None or budget.is_gang(ssn, job):
+        if plan is None or is_gang(ssn, job):
             pause = self._back_offs.get(job.uid, NO_PAUSE)
             self._back_offs[job.uid] = BACK_OFF.after(pause, "its plan has failed", ssn.steady)
         else:
+            self._note_unworthy(job, kind)
+        return True
+
+    def _note_unworthy(self, job: Job, kind: Hashable) -> None:
+        if not is_gang(self._ssn, job):
             self._unworthy.add(kind)
             self._pause(job)
-        return True
 
     def _pause(self, job: Job) -> None:
         last = self._pauses.get(job.queue_name, NO_PAUSE)
@@ -185,7 +216,7 @@ class Selection:
     def _kind_of(self, job: Job) -> Hashable:
         """Return a key that is equal for single pods of any queue whose plans are worth the same."""
         ssn, tasks = self._ssn, needed_by(job)
-        if len(tasks) != 1 or tasks[0].held or self._is_starving(job) or ssn.topology.layout(job) is not None:
+        if len(tasks) != 1 or tasks[0].held or self._at_any_cost(job) or ssn.topology.layout(job) is not None:
             return job
         try:
             state = ssn.search.state_at(ssn.search.ask(tasks[0]), ())
@@ -193,10 +224,34 @@ class Selection:
             return job  # the fault recurs in its plan, where it is reported
         return job if state.live.looks_far else (job.priority, tasks[0].request, state.node)
 
-    def _is_starving(self, job: Job) -> bool:
+    def _at_any_cost(self, job: Job) -> bool:
         """Return whether a job gets a reservation whatever its plan costs."""
-        ssn = self._ssn
-        return job.partially_bound or job.created <= ssn.now - self._starving_s or ssn.compat.fixed_reservations
+        if job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations:
+            return True
+        return self._ranking.is_shared() and self._prospect(job).rank.is_owed
+
+    def _is_pressing(self, job: Job) -> bool:
+        return self._ranking.horizon_s(job, self._prospect(job).rank) == inf
+
+    def _prospect(self, job: Job) -> Prospect:
+        """Return a job's `Prospect`. A backlog has many equal jobs, so those share one."""
+        table = self._table
+        if self._prospects_at != table.changes:
+            self._prospects_at, self._prospects = table.changes, {}
+            self._ages = sorted([kept.rank.created for kept in table.all.values()])
+        kind: Hashable = job
+        if not (job.partially_bound or job.keeps_place):
+            pods = frozenset([task.form for task in job.pending.values()]) or tuple((job.min_resources or {}).items())
+            age = self._ranking.is_starving(job), bisect_right(self._ages, job.created)
+            kind = job.queue, job.priority, job.missing_pods(), pods, age
+        if kind not in self._prospects:
+            rank = self._upkeep.rank_of(job)
+            self._prospects[kind] = Prospect(rank, budget.most_nodes(self._ssn, table, job, rank))
+        return self._prospects[kind]
+
+    def _precedence(self, job: Job) -> tuple[int, int, float, str]:
+        """Return the sort key by which jobs of different queues get the budget."""
+        return -self._prospect(job).rank.entitlement, -job.priority, job.created, job.key
 
     def _is_overdue(self, job: Job) -> bool:
         """Return whether a job has waited long enough for a plan, has no reservation, and is not backing off."""
@@ -204,18 +259,17 @@ class Selection:
         if job.queue is None or not (job.partially_bound or job.created <= ssn.now - self._after_s):
             return False
         backs_off = self._back_offs.get(job.uid, NO_PAUSE).lasts(ssn.steady)
-        if job.key in self._table.all or backs_off or self._is_paused(job):
+        if job.key in self._table.all or backs_off:
             return False
-        if not job.pending_phase:
-            return _is_stuck(job)
-        return (budget.is_gang(ssn, job) or self._is_starving(job)) and _may_enter(ssn, job, job.queue)
+        return _may_enter(ssn, job, job.queue) if job.pending_phase else _is_stuck(job)
 
-    def _is_paused(self, job: Job) -> bool:
-        """Return whether a job is a single pod that is not starving, in a queue where such pods are not planned now."""
+    def _is_due(self, job: Job) -> bool:
+        """Return whether an overdue job is worth a plan now, and the budget leaves it any node."""
         ssn = self._ssn
-        return self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady) and not (
-            budget.is_gang(ssn, job) or self._is_starving(job)
-        )
+        is_deferred = job.pending_phase or self._pauses.get(job.queue_name, NO_PAUSE).lasts(ssn.steady)
+        if is_deferred and not (is_gang(ssn, job) or self._at_any_cost(job)):
+            return False
+        return self._prospect(job).nodes >= 1
 
 
 def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
@@ -225,11 +279,6 @@ def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
         name not in index or amount > capability[index[name]][queue.row]
         for name, amount in (job.min_resources or {}).items()
     )
-
-
-def _precedence(job: Job) -> tuple[int, float, str]:
-    """Return the sort key by which jobs of different queues get the budget: priority, then age."""
-    return -job.priority, job.created, job.key
 
 
 def _is_stuck(job: Job) -> bool:

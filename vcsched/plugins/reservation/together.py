@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -16,23 +16,24 @@ import numpy as np
 
 from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.model.waiting.words import as_holder
-from vcsched.plugins.reservation.kept import with_all
-from vcsched.plugins.reservation.owners import NO_OWNER
+from vcsched.plugins.reservation.kept import increased, missing_in
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
+from vcsched.plugins.reservation.rank import OWNED, Rank
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells, FloatArray
     from vcsched.framework.plugin import Nodes
+    from vcsched.framework.queues.capabilities import Capability
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request
     from vcsched.model.waiting.hold import Hold
-    from vcsched.plugins.reservation.kept import ActiveReservation, Category
+    from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.search.openings import Openings
 
-PRIORITY, AT, NUMBER, LENDS, BORROWER, SPARE = range(6)
+PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, SPARE = range(8)
 """Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
 infinity for a node that is not reserved."""
 
@@ -48,7 +49,10 @@ class ReservationQuery(NamedTuple):
     end: float  # its known end; reservations that start then or later do not apply
     made: float  # the number of its job's reservation; that one and later ones of equal priority do not apply
     is_guest: bool  # reservations that lend their nodes do not apply
-    owner: int = NO_OWNER  # the row of its queue, if within its own share; those of other borrowers do not apply
+    queue: int = -1  # the row of its queue, or -1 if shares do not matter to it
+    entitlement: int = OWNED  # reservations of other queues with a higher one apply whatever their priority is
+    reclaims: bool = False  # those with a lower one do not apply if they are reclaimable
+    nominated: int = -1  # the row of the node that was freed for it, on which no reservation applies
 
 
 class Beside(NamedTuple):
@@ -59,7 +63,7 @@ class Beside(NamedTuple):
 
 
 class ReservationTable:
-    """The table of reservations. `all` has them by job key, oldest first, and `nodes` has the names of their nodes.
+    """The table of reservations. `all` has them by job key, and `nodes` has the names of their nodes.
 
     `changes` grows whenever they may refuse something else for a reason other than the free resources of nodes.
     `outdated` grows when a reservation ends that the reason of a pending pod may name.
@@ -68,7 +72,6 @@ class ReservationTable:
     def __init__(self) -> None:
         self.all: dict[str, ActiveReservation] = {}
         self.nodes: set[str] = set()
-        self.totals: dict[Category, tuple[int, int]] = {}  # the number of reservations, and of their nodes
         self.changes = self.outdated = 0
         self._named: set[int] = set()  # numbers of those that a reason has named
         self._keys: dict[int, str] = {}  # by number
@@ -80,7 +83,8 @@ class ReservationTable:
         self._made_for: tuple[int, ...] = ()
         self._seen = -1  # the position in `room_log` at the last refresh
         self._seen_nodes = -1  # the same in `node_log`
-        self._beside: dict[tuple[ReservationQuery, Queue, Request], Beside | None] = {}
+        # By the queue that sets a limit and the reservations under it, until the table changes or a session opens.
+        self._missing: dict[tuple[str, tuple[ActiveReservation, ...]], dict[int, float]] = {}
         # With the `Openings.rows` that were counted. It is cleared when the table or a reserved node changes.
         self._withheld: dict[Openings, tuple[object, dict[ActiveReservation, int]]] = {}
         self._withheld_at = -1  # the position in `room_log`
@@ -105,14 +109,12 @@ class ReservationTable:
         else:
             due = self._due(rows.tolist() + changed.tolist())
         self.changes += 1  # the time has advanced
-        self._beside.clear()
+        self._missing.clear()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
 
     def _due(self, rows: list[int]) -> dict[ActiveReservation, None]:
-        """Return the reservations to refresh: those on these rows, those whose job's priority has changed, and the next
-        `REVIEWED` in turn."""
+        """Return the reservations to refresh: those on these rows, and the next `REVIEWED` in turn."""
         due = {self._at_row[row][0]: None for row in rows if row in self._at_row}
-        due.update({kept: None for kept in self.all.values() if kept.priority != kept.job.priority})
         if not self._in_turn:
             self._in_turn.extend(self.all.values())
         for _ in range(min(REVIEWED, len(self._in_turn))):
@@ -124,10 +126,7 @@ class ReservationTable:
     def _refresh(self, ssn: Session, kept: ActiveReservation) -> bool:
         self._clear(kept)
         spare = kept.spare
-        self._count(kept, -1)
-        has_its_nodes = kept.refresh(ssn)
-        self._count(kept, 1)
-        if not has_its_nodes:
+        if not kept.refresh(ssn):
             return False
         if kept.spare != spare:
             self._withheld.clear()
@@ -139,7 +138,6 @@ class ReservationTable:
         self.all[kept.job.key] = kept
         self._keys[kept.number] = kept.job.key
         self.nodes.update(kept.plan.parts)
-        self._count(kept, 1)
         self._in_queue.setdefault(kept.queue, []).append(kept)
         if ANY_POD in kept.conflict_kinds:
             self._sensitive[kept] = None
@@ -153,7 +151,6 @@ class ReservationTable:
         del self._keys[kept.number]
         self._sensitive.pop(kept, None)
         self.nodes.difference_update(kept.plan.parts)
-        self._count(kept, -1)
         self._in_queue[kept.queue].remove(kept)
         if not self._in_queue[kept.queue]:
             del self._in_queue[kept.queue]
@@ -164,23 +161,18 @@ class ReservationTable:
         self._changed()
         return kept
 
-    def set_yielding(self, kept: ActiveReservation, yields: bool) -> None:
-        """Record whether a reservation yields to other queues within their own shares."""
-        borrower = float(kept.queue.row) if yields and kept.queue is not None else inf
-        if borrower != kept.borrower:
-            kept.borrower = borrower
-            self._write(kept)
-            self._changed()
-
-    def _count(self, kept: ActiveReservation, sign: int) -> None:
-        count, nodes = self.totals.pop(kept.category(), (0, 0))
-        if count + sign:
-            self.totals[kept.category()] = count + sign, nodes + sign * len(kept.plan.parts)
+    def set_rank(self, kept: ActiveReservation, rank: Rank) -> None:
+        """Record a reservation's new rank."""
+        kept.rank = rank
+        self._write(kept)
+        self._changed()
 
     def _write(self, kept: ActiveReservation) -> None:
+        rank, queue = kept.rank, -1 if kept.queue is None else kept.queue.row
+        terms = [rank.priority, kept.plan.at, kept.number, kept.lends, queue, rank.entitlement, rank.is_reclaimable]
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
-            self._terms[:, row] = [kept.priority, kept.plan.at, kept.number, kept.lends, kept.borrower, *spare]
+            self._terms[:, row] = [*terms, *spare]
 
     def _clear(self, kept: ActiveReservation) -> None:
         """Clear a reservation's entries, except in rows that were renumbered and now belong to another one."""
@@ -191,7 +183,7 @@ class ReservationTable:
 
     def _changed(self) -> None:
         self.changes += 1
-        self._beside.clear()
+        self._missing.clear()
         self._withheld.clear()
 
     # ------------------------------------------------------------------ shares
@@ -201,25 +193,33 @@ class ReservationTable:
         return self._in_queue.get(queue, ())
 
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
-        """Return the reservations in a queue that a task must respect, oldest first."""
-        return [kept for kept in self.in_queue(queue) if _respects(asker, kept)]
+        """Return the reservations in a queue that a task must respect. A gang that is placed is charged already."""
+        in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
+        return [kept for kept in in_queue if _respects(asker, kept) and not kept.job.is_pipelined()]
 
-    def beside(self, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
-        """Return what the queue's share must cover for such a task to start; None if it respects no reservation there.
+    def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
+        """Return what the queue's share must cover for such a task to start; None if it respects no reservation."""
+        before = tuple(self.before(asker, queue))
+        return self._with(ssn, queue.name, {queue.name}, before, request) if before else None
 
-        The result is cached by the arguments until the table changes or a session opens.
-        """
-        key = asker, queue, request
-        if key not in self._beside:
-            before = self.before(asker, queue)
-            self._beside[key] = Beside(before[0].job, with_all(request, before)) if before else None
-        return self._beside[key]
+    def beside_under(self, ssn: Session, asker: ReservationQuery, cap: Capability, request: Request) -> Beside | None:
+        """Return the same for the capability of a parent queue."""
+        queues = [queue for queue in self._in_queue if queue is not None and queue.name in cap.members]
+        before = tuple([kept for queue in queues for kept in self.before(asker, queue)])
+        return self._with(ssn, cap.queue, cap.members, before, request) if before else None
+
+    def _with(
+        self, ssn: Session, limit: str, queues: Container[str], before: tuple[ActiveReservation, ...], request: Request
+    ) -> Beside:
+        if (limit, before) not in self._missing:
+            self._missing[limit, before] = missing_in(ssn, queues, before)
+        return Beside(before[0].job, increased(request, self._missing[limit, before]))
 
     # ------------------------------------------------------------------ nodes
 
     def holds(self) -> list[Hold]:
-        """Return the reservations that have nodes, for the list of holds."""
-        return [kept.hold() for kept in self.all.values() if kept.rows]
+        """Return the reservations, for the list of holds."""
+        return [kept.hold() for kept in self.all.values()]
 
     def has_sensitive(self) -> bool:
         """Return whether the pods of some reservation may conflict with any other pod."""
@@ -278,8 +278,13 @@ class ReservationTable:
         terms = self._terms
         priority = terms[PRIORITY, rows]
         is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
-        if asker.owner != NO_OWNER:
-            is_ahead &= (terms[BORROWER, rows] == inf) | (terms[BORROWER, rows] == asker.owner)
+        if asker.queue >= 0:
+            is_foreign, entitlement = terms[QUEUE, rows] != asker.queue, terms[ENTITLEMENT, rows]
+            is_ahead |= is_foreign & (entitlement > asker.entitlement)
+            if asker.reclaims:
+                is_ahead &= ~(is_foreign & (entitlement < asker.entitlement) & (terms[RECLAIMABLE, rows] == 1))
+        if asker.nominated >= 0:
+            is_ahead &= np.arange(terms.shape[1])[rows] != asker.nominated
         return is_ahead & (terms[AT, rows] < asker.end)
 
     def at(self, row: int) -> ActiveReservation | None:
@@ -353,7 +358,12 @@ def _respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
 
 def _goes_first(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     """Return whether a reservation has precedence over a task, and is due before the task is known to end."""
-    goes_first = kept.priority > asker.priority or (kept.priority == asker.priority and kept.number < asker.made)
-    if asker.owner != NO_OWNER and kept.borrower not in (inf, asker.owner):
+    rank = kept.rank
+    if kept.plan.at >= asker.end or (asker.nominated >= 0 and asker.nominated in kept.rows):
         return False
-    return goes_first and kept.plan.at < asker.end
+    if asker.queue >= 0 and kept.queue is not None and kept.queue.row != asker.queue:
+        if rank.entitlement > asker.entitlement:
+            return True
+        if rank.entitlement < asker.entitlement and asker.reclaims and rank.is_reclaimable:
+            return False
+    return rank.priority > asker.priority or (rank.priority == asker.priority and kept.number < asker.made)

@@ -1,8 +1,7 @@
 """Makes, moves and ends reservations.
 
 A reservation ends when its gang starts or is deleted, or when a trial shows that the gang would no longer start. It
-moves to other nodes when they will be free sooner. If its nodes were free and the gang has not started, the queue's
-share is what holds it back: the nodes are then released, and only the share stays reserved for a while.
+moves to other nodes when they will be free sooner.
 """
 
 from __future__ import annotations
@@ -14,18 +13,20 @@ from itertools import count
 from math import inf
 from typing import TYPE_CHECKING, Final
 
+from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
-from vcsched.plugins.reservation import budget, owners
+from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.trial import queue_would_allow
+from vcsched.plugins.reservation.queue_time import queue_would_allow, total_request, with_queue_time
+from vcsched.plugins.reservation.rank import HORIZON_S, OWNED, Rank, Ranking, outranks, wanted_by
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -39,8 +40,6 @@ if TYPE_CHECKING:
     from vcsched.plugins.reservation.stalls import Stalls
     from vcsched.plugins.reservation.together import ReservationTable
 
-AGAIN_S: Final = 600.0
-"""The duration of a reservation of queue share without nodes."""
 CHECK_S: Final = 60.0
 """The age at which a reservation's trial is repeated without a known cause."""
 CHECKS: Final = 8
@@ -60,20 +59,22 @@ class Upkeep:
     _ssn: Session
     _shared_outlook: Outlook
 
-    def __init__(self, table: ReservationTable, guests: Guests, stalls: Stalls, learns: bool) -> None:
+    def __init__(self, table: ReservationTable, ranking: Ranking, guests: Guests, stalls: Stalls, learns: bool) -> None:
         self._stalls = stalls
         self._table = table
+        self._ranking = ranking
         self._guests = guests
         self._learns = learns
         self._numbers = count()
         self.is_planning = False
         self.restored: list[ActiveReservation] = []
         self._changes_seen = -1
-        self._judged_at = -1  # `ClusterView.changes` when it was last decided which reservations yield
+        self._judged_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
         self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
         self._no_nodes_at = -1  # `ClusterView.changes` at that time
+        self._nominated: dict[str, Job] | None = None  # by node name, read once in a session
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
 
     # ------------------------------------------------------------------ in each session
@@ -82,7 +83,7 @@ class Upkeep:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
         self._ssn, self._shared_outlook = ssn, Outlook(ssn, self._ends_on_node)
         self.is_planning = False
-        self.restored = []
+        self.restored, self._nominated = [], None
         self._no_nodes.clear()
         self._end_needless()
         for key in ssn.cluster.departed:
@@ -99,16 +100,26 @@ class Upkeep:
         """Move reservations to better nodes, and replace those on whose nodes the gang would no longer start."""
         if self._judged_at != self._ssn.cluster.changes:
             self._judged_at = self._ssn.cluster.changes
-            for kept in self._table.all.values():
-                self._table.set_yielding(kept, owners.yields(self._ssn, kept.job))
+            self._rank_again()
         suspect, old = self._due_for_check()
+        retimed = [kept for kept in suspect if kept.plan.ending_in_queue]
         moving: dict[ActiveReservation, None] = {}
         if not self._ssn.compat.fixed_reservations:
-            moving = dict.fromkeys(self._due_for_move() + [kept for kept in old if _floats(kept)][:1])
+            moving = dict.fromkeys(self._due_for_move() + [kept for kept in old if not kept.was_free][:1])
         tried = [kept for kept in moving if self._stands(kept) and self._try_to_move(kept)]
         for kept in suspect + old:
-            if self._stands(kept) and kept not in tried and not self._holds(kept):
+            if self._stands(kept) and kept not in tried and (kept in retimed or not self._holds(kept)):
                 self._plan_again(kept, renew=True)
+
+    def _rank_again(self) -> None:
+        """Bring the ranks up to date, and end the reservations that their queue's share no longer pays for."""
+        table, demoted = self._table, []
+        for kept in sorted(table.all.values(), key=_precedence):
+            rank = self._ranking.rank(kept.job, kept.wanted, table.in_queue(kept.queue))
+            if rank != kept.rank:
+                demoted += [kept] if kept.rank.is_owed and not rank.is_owed else []
+                table.set_rank(kept, rank)
+        self._end_over_budget(demoted)
 
     def end_started(self) -> None:
         """End the restored reservations whose gangs have started in this session. Such a gang may have fitted all
@@ -120,24 +131,26 @@ class Upkeep:
                 self._end(kept)
         self._changes_seen = self._ssn.cluster.changes
 
-    def finish(self) -> bool:
-        """After the last action, renew the reservations whose expected time has passed. Returns whether a gang has
-        started, so that its part of the budget can be given out before other jobs take the free nodes."""
-        ssn = self._ssn
-        self.restored = []
+    def finish(self) -> tuple[bool, list[Job]]:
+        """After the last action, renew the reservations whose expected time has passed.
+
+        Returns whether a gang has started, so that its part of the budget can be given out before other jobs take the
+        free nodes, and the jobs that have lost a reservation because they did not start although nothing was awaited.
+        """
+        ssn, failed = self._ssn, []
+        self.restored, self._nominated = [], None
         has_ended = not ssn.compat.fixed_reservations and self._end_needless()
         for kept in [kept for kept in self._table.all.values() if kept.plan.at <= ssn.now]:
             if not self._stands(kept) or not _still_waits(ssn, kept):
                 continue
             if kept.job.is_pipelined():  # the nodes stay reserved while it waits for terminating pods
                 continue
-            if not (kept.was_free and kept.rows):
-                self._plan_again(kept, renew=True)
-                continue
-            self._end(kept)
-            if self._plan(kept.job, None) is not None:
-                self._add(kept.job, Plan(ssn.now + AGAIN_S, {}), next(self._numbers))
-        return has_ended
+            self._plan_again(kept, renew=True)
+            renewed = self._table.all.get(kept.job.key)
+            if kept.was_free and renewed is not None and renewed.was_free:
+                self._end(renewed)
+                failed.append(kept.job)
+        return has_ended, failed
 
     def _end_needless(self) -> bool:
         """End the reservations of gangs that no longer wait, and return whether there were any."""
@@ -150,9 +163,30 @@ class Upkeep:
 
     # ------------------------------------------------------------------ making and ending
 
+    def rank_of(self, job: Job) -> Rank:
+        """Return the rank that a job has now."""
+        return self._ranking.rank(job, wanted_by(self._ssn, job), self._table.in_queue(job.queue))
+
     def plan_for(self, job: Job) -> Plan | None:
-        """Return a job's earliest plan on the nodes that are open to it, or None."""
-        return self._plan(job, None, avoids_reserved=True)
+        """Return a job's earliest plan on the nodes that are open to it, or None. An owner spares what has been
+        drained for borrowers if it is expected to start elsewhere soon, and before them."""
+        plan = self._plan(job, None)
+        displaced = [] if plan is None else self._displaced_by(job, plan)
+        borrowers = [kept for kept in displaced if kept.rank.entitlement < OWNED and not kept.rank.is_reclaimable]
+        if borrowers and not job.partially_bound and all(_lacking(self._ssn, kept.plan) for kept in borrowers):
+            elsewhere = self._plan(job, self._unreserved_rows(job))
+            latest = min([self._ssn.now + HORIZON_S] + [kept.plan.at for kept in borrowers])
+            if elsewhere is not None and elsewhere.at <= latest:
+                return elsewhere
+        return plan
+
+    def _displaced_by(self, job: Job, plan: Plan) -> list[ActiveReservation]:
+        found = [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
+        return list({kept: None for kept in found if kept is not None and kept.job is not job})
+
+    def _unreserved_rows(self, job: Job) -> list[int]:
+        reserved = self._table.nodes.difference(() if job.reserved is None else job.reserved.nodes)
+        return [node.row for name, node in self._ssn.nodes.items() if name not in reserved]
 
     def has_known_end(self, plan: Plan) -> bool:
         """Return whether every pod that a plan waits for is terminating or has a known end that is still to come."""
@@ -163,30 +197,36 @@ class Upkeep:
         )
 
     def reserve(self, job: Job, plan: Plan, number: int | None = None) -> None:
-        """Give a job the nodes of a plan, and end the reservations that it displaces. `number` is that of the
+        """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
-        for kept in budget.displaced_by(self._ssn, self._table, job, plan):
+        table, rank = self._table, self.rank_of(job)
+        displaced = self._displaced_by(job, plan)
+        for kept in displaced:
             self._end(kept)
-        job.reserved = Reserved(tuple(plan.parts), plan.at)
-        self._add(job, plan, next(self._numbers) if number is None else number)
+        self._add(job, plan, next(self._numbers) if number is None else number, rank)
+        if number is None:
+            self._end_over_budget([kept for kept in table.all.values() if outranks(rank, kept.rank)])
+        for kept in displaced:
+            self._move_aside(kept)
 
-    def put_behind(self, job: Job) -> None:
-        """End the reservations that younger jobs of a released gang's queue have made while it ran, provided that the
-        gang has a plan. It happens once."""
-        rivals = [kept for kept in self._table.in_queue(job.queue) if kept.priority == job.priority]
-        younger = [kept for kept in rivals if kept.job.created > job.created and not kept.job.partially_bound]
-        if younger and self._plan(job, None) is not None:
-            job.keeps_place = False
-            for kept in younger:
+    def _move_aside(self, kept: ActiveReservation) -> None:
+        """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
+        most = budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)
+        plan = self._plan(kept.job, self._unreserved_rows(kept.job)) if most >= 1 else None
+        if plan is not None and len(plan.parts) <= most:
+            self._add(kept.job, plan, kept.number, kept.rank)
+
+    def _end_over_budget(self, reservations: list[ActiveReservation]) -> None:
+        for kept in sorted(reservations, key=_precedence, reverse=True):
+            if len(kept.rows) > budget.most_nodes(self._ssn, self._table, kept.job, kept.rank):
                 self._end(kept)
 
-    def _add(self, job: Job, plan: Plan, number: int) -> None:
+    def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn
-        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number)
-        kept.is_gang, kept.is_borrower = budget.is_gang(ssn, job), budget.is_borrower(ssn, job)
+        job.reserved = Reserved(tuple(plan.parts), plan.at)
+        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number, rank)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
-        self._table.set_yielding(kept, owners.yields(ssn, job))
         self._note_overruns(kept, strict=False)
         if job.queue is not None:
             self._queue_versions.setdefault(job.queue, _version_of(job.queue))
@@ -221,20 +261,20 @@ class Upkeep:
         return suspect, sorted(old, key=lambda kept: kept.checked_at)[:CHECKS]
 
     def _due_for_move(self) -> list[ActiveReservation]:
-        """Return the first `MOVES` reservations for which freed resources matter: an unreserved node now has enough for
-        one of the gang's pods, or a pod has left a node that the gang lends."""
+        """Return the first `MOVES` reservations for which freed resources matter: a node that no owner has reserved now
+        has enough for one of the gang's pods, or a pod has left a node that the gang lends."""
         ssn, table = self._ssn, self._table
         if not self._freed:
             return []
-        rows = [row for row in self._freed if table.at(row) is None]
+        rows = [row for row in self._freed if (kept := table.at(row)) is None or kept.rank.entitlement < OWNED]
         own = {table.at(row) for row in self._freed}
         most = ssn.node_table.future[:, rows].max(axis=1, initial=0.0).tolist()
         due = [
             kept
             for kept in table.all.values()
-            if _floats(kept) and ((kept.lends and kept in own) or _could_use(ssn, kept, rows, most))
+            if not kept.was_free and ((kept.lends and kept in own) or _could_use(ssn, kept, rows, most))
         ]
-        return sorted(due, key=lambda kept: (-kept.priority, kept.number))[:MOVES]
+        return sorted(due, key=_precedence)[:MOVES]
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
         """Look for better nodes if the session's search budget allows it, and return whether it does."""
@@ -250,7 +290,7 @@ class Upkeep:
         """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
         self._note_overruns(kept, strict=False)
-        return self._plan(kept.job, kept.rows or None) is not None
+        return self._plan(kept.job, kept.rows, is_timed=False) is not None
 
     def _plan_again(self, kept: ActiveReservation, *, renew: bool) -> None:
         """Choose a reservation's nodes again, and evict its guests if only they keep the gang from starting. Unless
@@ -264,19 +304,25 @@ class Upkeep:
         if (
             plan is not None
             and len(plan.parts) > len(kept.rows)
-            and not budget.allows(ssn, self._table, job, len(plan.parts))
+            and len(plan.parts) > budget.most_nodes(ssn, self._table, job, kept.rank)
         ):
-            plan = self._plan(job, kept.rows) if kept.rows else None
-        if plan is not None and kept.rows and plan.parts.keys() != kept.plan.parts.keys():
+            plan = self._plan(job, kept.rows)
+        if plan is not None and plan.parts.keys() != kept.plan.parts.keys():
             plan = self._better_of(kept, plan)
         if plan is not None and self._is_stalled(job, plan):
             plan = None
-        if plan is not None and not renew and plan.parts.keys() == kept.plan.parts.keys() and not plan.is_free():
+        if plan is not None and not renew and self._is_unchanged(kept.plan, plan):
             return
         keeps_number = not ssn.compat.fixed_reservations
         self._end(kept, is_renewed=plan is not None and keeps_number)
         if plan is not None:
             self.reserve(job, plan, kept.number if keeps_number else None)
+
+    def _is_unchanged(self, old: Plan, new: Plan) -> bool:
+        """Return whether two plans differ only by a new guess of the same ends."""
+        if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
+            return False
+        return not new.is_free() and not (new.at < old.at and self.has_known_end(new))
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
@@ -285,7 +331,7 @@ class Upkeep:
         unless recorded run times say that it is no worse, or that it halves the wait.
         """
         ssn = self._ssn
-        if ssn.compat.fixed_reservations or self.has_known_end(moved):
+        if ssn.compat.fixed_reservations or moved.waits_for_queue or self.has_known_end(moved):
             return moved
         has_records = bool(ssn.cluster.lengths.seen)
         if _lacking(ssn, moved) - _lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
@@ -325,9 +371,10 @@ class Upkeep:
 
     # ------------------------------------------------------------------ planning
 
-    def _plan(self, job: Job, among: list[int] | None, *, avoids_reserved: bool = False) -> Plan | None:
-        """Return a plan as `make_plan` does, or None if the job may not be placed or its queue's limits rule it out. A
-        plugin's error counts as a failed plan of this job only."""
+    def _plan(self, job: Job, among: list[int] | None, *, is_timed: bool = True) -> Plan | None:
+        """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
+        job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
+        time. A plugin's error counts as a failed plan of this job only."""
         ssn, queue, tasks = self._ssn, job.queue, needed_by(job)
         if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
             return None
@@ -335,27 +382,61 @@ class Upkeep:
         try:
             if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
                 return None
-            taken = budget.closed_to(ssn, self._table, job) if avoids_reserved else set()
-            plan = self._plan_without(job, tasks, taken, among)
-            while plan is not None and (late := _too_late(ssn, plan)):
-                taken = {*taken, *late}
-                plan = self._plan_without(job, tasks, taken, among)
-            return plan
+            taken = self._freed_for_others(job)
+            if among is None:
+                taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
+            plan = self._plan_nodes(job, tasks, taken, among, 0.0)
+            if plan is None or not is_timed:
+                return plan
+            timed = with_queue_time(ssn, queue, tasks[0], self._with_those_ahead(job, tasks), plan, self._outlook(job))
+            if timed is None or timed.at <= plan.at:
+                return timed
+            plan = self._plan_nodes(job, tasks, taken, among, timed.at)
+            return None if plan is None else timed._replace(at=plan.at, parts=plan.parts, waits_for_queue=True)
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
         finally:
             self.is_planning = False
         return None
 
-    def _plan_without(
-        self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None
+    def _freed_for_others(self, job: Job) -> set[str]:
+        """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""
+        if self._nominated is None:
+            self._nominated = {
+                name: other
+                for other in self._ssn.cluster_state.untried
+                for task in other.pending.values()
+                if (name := nominated_node_name(task))
+            }
+        own = () if job.reserved is None else job.reserved.nodes
+        return {name for name, other in self._nominated.items() if other is not job and name not in own}
+
+    def _with_those_ahead(self, job: Job, tasks: list[Task]) -> dict[int, float]:
+        """Return the amounts of a gang's tasks, increased by the reservations that go first under its capability."""
+        total, own, rank = total_request(tasks), self._table.all.get(job.key), self.rank_of(job)
+        place = -job.priority, inf if own is None else own.number
+        is_capped = job.queue_name in self._ssn.diagnoser.capabilities.by_queue()
+        for kept in self._table.in_queue(job.queue) if is_capped else ():
+            if _precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept.rank)):
+                for column in total:
+                    total[column] += kept.request.get(column, 0.0)
+        return total
+
+    def _plan_nodes(
+        self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None, not_before: float
     ) -> Plan | None:
-        ssn = self._ssn
-        if (layout := ssn.topology.layout(job)) is not None and not layout.is_implied:
-            return plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among)
-        if among is not None:
-            return make_plan(ssn, tasks, taken, self._outlook(job), among)
-        return self._plan_anywhere(job, tasks, taken)
+        """Return a plan as `make_plan` does, within the job's topology and clear of maintenance."""
+        ssn, layout = self._ssn, self._ssn.topology.layout(job)
+        while True:
+            if layout is not None and not layout.is_implied:
+                plan = plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among, not_before)
+            elif among is not None or not_before:
+                plan = make_plan(ssn, tasks, taken, self._outlook(job), among, not_before)
+            else:
+                plan = self._plan_anywhere(job, tasks, taken)
+            if plan is None or not (late := _too_late(ssn, plan)):
+                return plan
+            taken = {*taken, *late}
 
     def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
         """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
@@ -368,7 +449,7 @@ class Upkeep:
         signature = job.priority, frozenset(taken), frozenset(shapes.items())
         if signature in self._no_nodes:
             return None
-        plan = make_plan(ssn, tasks, taken, self._outlook(job))
+        plan = make_plan(ssn, tasks, taken, self._outlook(job), None, 0.0)
         if plan is None:
             self._no_nodes.add(signature)
         return plan
@@ -425,9 +506,8 @@ def _lacking(ssn: Session, plan: Plan) -> float:
     return sum([missing[column] / amount for column, amount in wanted.items() if amount])
 
 
-def _floats(kept: ActiveReservation) -> bool:
-    """Return whether a reservation has nodes, and better ones could exist."""
-    return bool(kept.rows) and not kept.was_free
+def _precedence(kept: ActiveReservation) -> tuple[int, int]:
+    return -kept.job.priority, kept.number
 
 
 def _could_use(ssn: Session, kept: ActiveReservation, rows: list[int], most: list[float]) -> bool:

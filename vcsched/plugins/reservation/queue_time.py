@@ -1,0 +1,146 @@
+"""Whether and when a queue's limits accept a gang as running pods end, found by trials."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from operator import itemgetter
+from typing import TYPE_CHECKING
+
+from vcsched.model.lengths import never_ends
+from vcsched.model.status import ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING
+from vcsched.model.task import Request
+from vcsched.placement.trial import Trial
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.framework.rule_points import Limit
+    from vcsched.framework.session import Session
+    from vcsched.model.queue import Queue
+    from vcsched.model.task import Task
+    from vcsched.plugins.reservation.outlook import Outlook
+    from vcsched.plugins.reservation.plan import Plan
+
+_CHARGED = frozenset({ALLOCATED, BINDING, BOUND, PIPELINED, RUNNING})  # also where the pod's node has been deleted
+
+
+def total_request(tasks: Sequence[Task]) -> dict[int, float]:
+    """Return the sum of the tasks' requests, by resource column."""
+    total: dict[int, float] = {}
+    for task in tasks:
+        for column, amount in task.request.items:
+            total[column] = total.get(column, 0.0) + amount
+    return total
+
+
+def queue_would_allow(ssn: Session, queue: Queue, tasks: Sequence[Task]) -> bool:
+    """Return whether the queue's limits would allow these pending tasks of one gang after the pods of other jobs have
+    ended. Pods that never end stay charged."""
+    total, capability = total_request(tasks), ssn.queue_table.cells.capability
+    probe, request = tasks[0], Request(tuple(total.items()), {}, False, 0.0, 0.0)
+    is_over = any(amount > capability[column][queue.row] for column, amount in total.items())
+    if is_over and (ssn.diagnoser.capabilities.are_enforced or ssn.limited):
+        # Over the capability, draining cannot help. Whether it is enforced is for the plugins to say.
+        return _allows(ssn, queue, probe, request)
+    trial = Trial(ssn)
+    try:
+        drained: set[Queue] = set()
+        sources = [queue]
+        while sources:
+            for source in sources:
+                drained.add(source)
+                for job in source.jobs.values():
+                    if job is probe.job or job.is_all_pending():
+                        continue
+                    if _allows(ssn, queue, probe, request):
+                        return True
+                    for task in job.tasks.values():
+                        if task.status in _CHARGED and not never_ends(task):
+                            trial.remove(task)
+            sources = [other for other in _limiting_queues(ssn, queue, probe, request) if other not in drained]
+        return _allows(ssn, queue, probe, request)
+    finally:
+        trial.close()
+
+
+def with_queue_time(
+    ssn: Session, queue: Queue, probe: Task, wanted: dict[int, float], plan: Plan, outlook: Outlook
+) -> Plan | None:
+    """Return a plan of nodes with the time at which the queue's limits allow `wanted` too, and with the pods that end
+    under those limits by then. Returns None if they never do. `probe` is one of the gang's pending tasks."""
+    request = Request(tuple(wanted.items()), {}, False, 0.0, 0.0)
+    # Once as much again is left for other jobs, the reservation hardly limits them, and no further pod is read.
+    is_capped = queue.name in ssn.diagnoser.capabilities.by_queue()
+    ample = Request(tuple([(c, 2 * n) for c, n in request.items]), {}, False, 0.0, 0.0) if is_capped else request
+    on_nodes = [task for task in plan.awaited() if is_charged(ssn, task)]
+    with closing(Trial(ssn)) as trial:
+        for task in on_nodes:
+            trial.remove(task)
+        if _allows(ssn, queue, probe, ample):
+            return plan
+        sources = dict.fromkeys([queue, *_limiting_queues(ssn, queue, probe, request)])
+        trial.rollback(0)
+        ends = _ends_in(ssn, list(sources), outlook)
+        for task in on_nodes:
+            trial.remove(task)
+        at, awaited, ending = plan.at, [], []
+        for end, task in ends:
+            if task.hidden:
+                continue
+            if not _allows(ssn, queue, probe, request):
+                if not _counts_against(ssn, queue, probe, request, task):
+                    continue
+                at = max(at, end)
+                awaited.append(task)
+            elif end >= at or _allows(ssn, queue, probe, ample):
+                break
+            ending.append(task)
+            trial.remove(task)
+        if not _allows(ssn, queue, probe, request):
+            return None
+    return plan._replace(at=at, awaited_in_queue=tuple(awaited), ending_in_queue=(*on_nodes, *ending))
+
+
+def is_charged(ssn: Session, task: Task) -> bool:
+    """Return whether a pod still exists, and counts against its queue."""
+    return task.status in _CHARGED and ssn.cluster.tasks.get(task.uid) is task
+
+
+def _ends_in(ssn: Session, queues: list[Queue], outlook: Outlook) -> list[tuple[float, Task]]:
+    """Return the pods of these queues that will end, with their expected times, earliest first."""
+    jobs = [job for queue in queues for job in queue.jobs.values() if not job.is_all_pending()]
+    tasks = {task: task.node for job in jobs for task in job.tasks.values() if task.status in _CHARGED}
+    ends = [(ssn.now, task) for task, node in tasks.items() if node is None]
+    outlook.refresh()
+    for node in dict.fromkeys(tasks.values()):
+        if node is not None:
+            ends += [each for each in outlook.ends_on(node).in_order if each[1] in tasks]
+    return sorted(ends, key=itemgetter(0))
+
+
+def _counts_against(ssn: Session, queue: Queue, probe: Task, request: Request, task: Task) -> bool:
+    """Return whether the end of a pod may relieve a limit that refuses this request."""
+    limits, home = _limits(ssn, queue, probe, request), None if task.job is None else task.job.queue
+    return not limits or any(home in limit.queues and limit.counts(task.request) for limit in limits)
+
+
+def _allows(ssn: Session, queue: Queue, probe: Task, request: Request) -> bool:
+    """Return whether the queue could hold the task `probe` if it had this request."""
+    own, probe.request = probe.request, request
+    try:
+        return ssn.allocatable(queue, probe)
+    finally:
+        probe.request = own
+
+
+def _limiting_queues(ssn: Session, queue: Queue, probe: Task, request: Request) -> list[Queue]:
+    """Return the queues whose pods count against a limit that refuses this request, such as that of a parent queue."""
+    return list({other: None for limit in _limits(ssn, queue, probe, request) for other in limit.queues})
+
+
+def _limits(ssn: Session, queue: Queue, probe: Task, request: Request) -> list[Limit]:
+    own, probe.request = probe.request, request
+    try:
+        return ssn.reclaimable.limits(queue, probe)
+    finally:
+        probe.request = own

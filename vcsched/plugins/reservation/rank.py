@@ -1,0 +1,167 @@
+"""Which of two jobs goes first where reservations are concerned.
+
+Between queues, the job that is further within its queue's share does. Otherwise priority decides. Pods, plans and the
+budget all follow this order, and it agrees with reclaim: no nodes are drained for a gang that a waiting job would evict
+as soon as it started.
+"""
+
+from __future__ import annotations
+
+from math import inf, pow
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.framework.queues.borrowing import is_own, main_resource, reclaims, total_of
+from vcsched.model import readiness
+from vcsched.model.queue import ROOT
+from vcsched.model.work import min_runtime_s
+from vcsched.plugins.reservation.plan import needed_by
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
+    from vcsched.plugins.reservation.kept import ActiveReservation
+
+BORROWED: Final = 0
+"""The entitlement of a job that takes its queue beyond its share."""
+DESERVED: Final = 1
+"""That of a job which is within the share only because other queues leave a part of theirs."""
+OWNED: Final = 2
+"""That of a job within its queue's own share, and of every job where nothing is shared."""
+
+HORIZON_S: Final = 7200.0
+"""How soon a new borrower must be expected to start. It doubles with each `starving-after` that the job has waited."""
+_DOUBLINGS: Final = 4  # after so many, any start is soon enough
+
+
+class Rank(NamedTuple):
+    """The place of a job that has a reservation, or is due for one."""
+
+    queue: str
+    entitlement: int
+    priority: int
+    created: float
+    is_gang: bool
+    is_owed: bool  # within its queue's own share, together with the queue's earlier reservations
+    is_urgent: bool  # it goes before younger jobs that have reserved earlier
+    is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
+
+
+def outranks(one: Rank, other: Rank) -> bool:
+    """Return whether a job may take the reserved nodes of another. If neither may, the earlier reservation stands."""
+    if one.queue != other.queue and one.entitlement != other.entitlement:
+        if one.entitlement < other.entitlement:
+            return False
+        if one.is_owed or other.is_reclaimable:
+            return True
+    if one.priority != other.priority:
+        return one.priority > other.priority
+    return one.created < other.created and (one.is_urgent if one.is_gang == other.is_gang else one.is_gang)
+
+
+def is_gang(ssn: Session, job: Job) -> bool:
+    """Return whether a job uses the budget of gangs: it is partially bound, or lacks more than one pod."""
+    return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
+
+
+def wanted_by(ssn: Session, job: Job) -> dict[int, float]:
+    """Return what a job needs to start, by resource column: by its pods, or else by its `minResources`."""
+    if len(job.pending) >= job.missing_pods() or not job.pending_phase:
+        return total_of([task.request for task in needed_by(job)])
+    index, minimum = ssn.space.index, job.min_resources or {}
+    return {index[name]: amount for name, amount in minimum.items() if amount > 0 and name in index and name != "pods"}
+
+
+class Ranking:
+    """Ranks jobs by the shares of the current session."""
+
+    _ssn: Session
+
+    def __init__(self, starving_s: float) -> None:
+        self._starving_s = starving_s
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn = ssn
+        self._is_owned: bool | None = None
+        self._has_several_queues = bool(np.count_nonzero(ssn.queue_table.jobs) > 1)
+
+    def is_shared(self) -> bool:
+        """Return whether several queues have jobs, and may borrow from each other."""
+        ssn = self._ssn
+        return self._has_several_queues and ssn.exceeds_share is not None and not ssn.compat.fixed_reservations
+
+    def horizon_s(self, job: Job, rank: Rank) -> float:
+        """Return how far ahead a job may reserve. What idles for a borrower is the share of others."""
+        if rank.is_owed or job.partially_bound or job.keeps_place or not self.is_shared() or not self._has_owners():
+            return inf
+        waited_s = self._ssn.now - job.created
+        return HORIZON_S * pow(2, waited_s / self._starving_s) if waited_s < _DOUBLINGS * self._starving_s else inf
+
+    def _has_owners(self) -> bool:
+        if self._is_owned is None:
+            ssn = self._ssn
+            rows = [queue.row for queue in ssn.queues.values() if queue.name != ROOT]
+            self._is_owned = ssn.own_shares is not None and bool(ssn.own_shares()[:, rows].any())
+        return self._is_owned
+
+    def is_starving(self, job: Job) -> bool:
+        """Return whether a job has waited for `starving-after`."""
+        return job.created <= self._ssn.now - self._starving_s
+
+    def entitlement(self, queue: Queue, wanted: dict[int, float]) -> int:
+        """Return the entitlement of a queue to these amounts, beside what it holds."""
+        ssn = self._ssn
+        if ssn.exceeds_share is None or not wanted or is_own(ssn, queue, wanted):
+            return OWNED
+        return BORROWED if ssn.exceeds_share(queue, wanted) else DESERVED
+
+    def rank(self, job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> Rank:
+        """Return the rank of a job that needs these amounts, given the reservations of its queue.
+
+        A starving job ranks like an owner, or one that can only ever borrow would never start.
+        """
+        entitlement, is_owed, is_reclaimable = OWNED, False, False
+        if self.is_shared() and job.queue is not None:
+            entitlement = self.entitlement(job.queue, _with_earlier(job, wanted, in_queue))
+            is_owed = entitlement == OWNED and bool(wanted)
+            is_reclaimable = entitlement != OWNED and self._is_reclaimable(job, job.queue, wanted)
+        if job.partially_bound or (self.is_starving(job) and not is_reclaimable):
+            entitlement = OWNED
+        return Rank(
+            job.queue_name,
+            entitlement,
+            job.priority,
+            -inf if job.partially_bound else job.created,
+            is_gang(self._ssn, job),
+            is_owed,
+            job.keeps_place or self.is_starving(job),
+            is_reclaimable,
+        )
+
+    def _is_reclaimable(self, job: Job, queue: Queue, wanted: dict[int, float]) -> bool:
+        """A gang that is larger than its queue's whole share can only ever borrow, so a minimum run time makes its
+        start worthwhile."""
+        ssn, tasks = self._ssn, needed_by(job)
+        if not reclaims(ssn) or ssn.own_shares is None or not queue.reclaimable:
+            return False
+        if not all(task.preemptable for task in tasks):
+            return False
+        own = ssn.own_shares()[:, queue.row].tolist()
+        main = main_resource(wanted, own)
+        return main is None or wanted[main] <= own[main] or not tasks or not min_runtime_s(tasks[0], ssn.queues)
+
+
+def _with_earlier(job: Job, wanted: dict[int, float], in_queue: Sequence[ActiveReservation]) -> dict[int, float]:
+    """Return a job's amounts, increased by those of the owed reservations that go before it."""
+    number = next((kept.number for kept in in_queue if kept.job is job), inf)
+    total = dict(wanted)
+    for kept in in_queue:
+        if kept.rank.is_owed and (-kept.job.priority, kept.number) < (-job.priority, number):
+            for column in total:
+                total[column] += kept.wanted.get(column, 0.0)
+    return total

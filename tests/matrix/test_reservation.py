@@ -6,6 +6,7 @@ from itertools import count
 
 from tests.matrix.cluster import Cluster
 from tests.matrix.columns import column
+from tests.matrix.configuration import configuration
 from tests.matrix.rows import NODES, Row
 from tests.matrix.situations import assert_big_gang_runs, full_cluster, require, state_of
 
@@ -72,3 +73,20 @@ def compete_with_small_jobs(row: Row, cluster: Cluster) -> None:
         cluster.step(1)
         if cluster.nodes_of("big"):
             return
+
+
+def test_a_gang_starts_although_a_sibling_queue_keeps_filling_their_parents_capability() -> None:
+    cluster = Cluster(configuration(shares="{name: capacity, enableHierarchy: true}"))
+    cluster.nodes(4, cpu=8)
+    cluster.queue("root")
+    cluster.queue("lab", parent="root", capability={"cpu": 16}, deserved={"cpu": 16})
+    cluster.queue("a", parent="lab", deserved={"cpu": 2})
+    cluster.queue("b", parent="lab", deserved={"cpu": 14})
+
+    for minute in range(30):
+        cluster.gang(f"s{minute}", cpu=2, queue="a", run_seconds=300)
+        if minute == 5:
+            cluster.gang("big", pods=2, cpu=7, queue="b")
+        cluster.step(20, times=3)
+
+    assert len(cluster.nodes_of("big")) == 2, state_of(cluster)

@@ -19,15 +19,15 @@ RUNS = pytest.mark.parametrize(
 pytestmark = pytest.mark.seeded
 
 
-def flood(cluster, rng, team, priorities):
-    """Keep four small jobs of a team waiting, of which some state their run times."""
+def flood(cluster, rng, team, priorities, stated):
+    """Keep four small jobs of a team waiting, of which the fraction `stated` declare their run times."""
 
     def submit(number):
         waiting = sum(job.is_waiting and job.name.startswith(f"small-{team}") for job in cluster.jobs.values())
         for more in range(4 - waiting):
             work_s = rng.randint(30 * MINUTE, LONGEST_S)
             wishes = {"gpus": rng.choice((2, 4, 4, 8)), "model": rng.choice(("h100", "h100", ""))}
-            times = {"work_s": work_s, "estimate_s": rng.choice((0, work_s))}
+            times = {"work_s": work_s, "estimate_s": work_s * (rng.random() < stated)}
             cluster.submit(f"small-{team}-{number}-{more}", team, priority=rng.choice(priorities), **wishes, **times)
         cluster.clock.after(5 * MINUTE, submit, number + 1)
 
@@ -43,10 +43,14 @@ def maybe_restart(cluster, rng):
 def test_no_later_borrower_delays_a_job_that_has_waited_within_its_share(cluster_of, run):
     rng = random.Random(f"{SEED} {run}")
     cluster = cluster_of(rng.choice(("shipped", "sharing")), h100=4, a100=rng.randint(0, 2))
-    flood(cluster, rng, "a", list(PRIORITIES))
+    # With a mix, a job may backfill up to a guessed start that turns out too late.
+    stated = rng.choice((0, 1))
+    flood(cluster, rng, "a", list(PRIORITIES), stated)
     cluster.run(rng.randint(20, 60) * MINUTE)
     if rng.random() < 0.5:
-        cluster.submit("large", "a", size=3, gpus=8, model="h100", priority="high", work_s=LONGEST_S)
+        cluster.submit(
+            "large", "a", size=3, gpus=8, model="h100", priority="high", work_s=HOUR, estimate_s=stated * HOUR
+        )
         cluster.run(AFTER_S + SLACK_S)
     wishes = {"model": "h100", "priority": rng.choice(list(PRIORITIES))}
     shapes = rng.choice(([(1, 8)], [(2, 8)], [(3, 4)], [(1, 8), (2, 4)]))
@@ -69,7 +73,7 @@ def test_a_gang_beyond_its_share_is_not_overtaken_for_ever(cluster_of, run):
     if rng.random() < 0.5:
         cluster.set_capability("b", 8 * size)
     for team in rng.choice(("a", "b", "ab")):
-        flood(cluster, rng, team, ["low", "normal"])
+        flood(cluster, rng, team, list(PRIORITIES) if team == "a" else ["low", "normal"], 0.5)
     cluster.run(rng.randint(20, 60) * MINUTE)
 
     gang = cluster.submit("gang", "b", size=size, gpus=8, model="h100")

@@ -67,3 +67,44 @@ def test_a_short_job_overtakes_a_gang_that_a_capability_stops_for_days(cluster_o
     short = cluster.submit("short", team, gpus=gpus, estimate_s=estimate_s)
 
     assert cluster.starts(short, 9 * MINUTE), cluster.why(short)
+
+
+@pytest.mark.parametrize("annotated", [False, True])
+def test_a_drained_node_stays_with_its_gang_over_a_restart(cluster_of, annotated):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.submit("runs", "a", gpus=8, work_s=HOUR)
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "a", size=2, gpus=8, annotated=annotated)
+    cluster.run(30 * MINUTE)
+    cluster.submit("small", "a", gpus=1)
+
+    cluster.restart_scheduler()
+
+    assert cluster.starts(gang, 31 * MINUTE), cluster.why(gang)
+
+
+def test_another_teams_priorities_do_not_take_what_an_owner_has_reserved(cluster_of):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.submit("long", "a", gpus=5, estimate_s=DAY, work_s=DAY)
+    cluster.submit("short", "a", gpus=4, estimate_s=HOUR, work_s=HOUR)
+    cluster.run(MINUTE)
+    owner = cluster.submit("owner", "b", gpus=8, priority="low")
+    cluster.run(30 * MINUTE)
+
+    cluster.submit("urgent", "a", gpus=1, cpu=95, priority="high")
+
+    assert cluster.starts(owner, 31 * MINUTE), cluster.why(owner)
+
+
+def test_no_node_idles_for_a_borrower_until_its_start_is_near(cluster_of):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.submit("long", "a", gpus=8, estimate_s=10 * HOUR, work_s=10 * HOUR)
+    cluster.run(MINUTE)
+    borrower = cluster.submit("borrower", "b", size=2, gpus=8)
+    cluster.run(HOUR)
+
+    assert cluster.starts(cluster.submit("early", "a", gpus=8, work_s=HOUR), MINUTE)
+    cluster.run(8 * HOUR)
+    cluster.submit("late", "a", gpus=8)
+
+    assert cluster.starts(borrower, HOUR), cluster.why(borrower)

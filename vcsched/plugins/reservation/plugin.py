@@ -56,7 +56,7 @@ class Reservation(Plugin):
     def __init__(self, args: Arguments) -> None:
         super().__init__(args)
         after_s = args.duration_s(
-            "after", "10m", about="How long a gang of several nodes waits before it reserves them."
+            "after", "10m", about="How long a gang, or a job within its queue's share, waits before it reserves nodes."
         )
         starving_s = args.duration_s(
             "starving-after",
@@ -94,7 +94,7 @@ class Reservation(Plugin):
         if not ssn.compat.fixed_reservations:
             order.begin(ssn)
             ssn.job_order.add(self, order.compare, key=order.key, lasts=True, breaks_ties=True)
-        if self._selection.admits:
+        if self._selection.admits or self._unplanned:
             ssn.job_enqueueable.add(self, self._selection.vote, unblocks=True)
         if self._guests.are_allowed:
             ssn.binding.add(self, rules.mark_guest)

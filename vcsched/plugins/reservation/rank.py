@@ -1,8 +1,8 @@
 """Which of two jobs goes first where reservations are concerned.
 
-Between queues, the job that is further within its queue's share does. Otherwise priority decides. Pods, plans and the
-budget all follow this order, and it agrees with reclaim: no nodes are drained for a gang that a waiting job would evict
-as soon as it started.
+Between queues, the job that is further within its queue's share does. Otherwise priority decides, except that no team's
+priorities take what another has reserved of its own share. Pods, plans and the budget all follow this order. It agrees
+with reclaim: no nodes are drained for a gang that a waiting job would evict as soon as it started.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ DESERVED: Final = 1
 """That of a job which is within the share only because other queues leave a part of theirs."""
 OWNED: Final = 2
 """That of a job within its queue's own share, and of every job where nothing is shared."""
+FIRM: Final = 3
+"""That of a firm reservation against pods, and of the pods that complete a partially bound gang."""
 
 HORIZON_S: Final = 7200.0
 """How soon a new borrower must be expected to start. It doubles with each `starving-after` that the job has waited."""
@@ -47,8 +49,14 @@ class Rank(NamedTuple):
     created: float
     is_gang: bool
     is_owed: bool  # within its queue's own share, together with the queue's earlier reservations
+    is_firm: bool  # the priorities of other queues' jobs do not count against it
     is_urgent: bool  # it goes before younger jobs that have reserved earlier
     is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
+
+
+def against_pods(rank: Rank) -> int:
+    """Return the entitlement with which a reservation holds against the pods of other queues."""
+    return FIRM if rank.is_firm else rank.entitlement
 
 
 def outranks(one: Rank, other: Rank) -> bool:
@@ -58,7 +66,7 @@ def outranks(one: Rank, other: Rank) -> bool:
             return False
         if one.is_owed or other.is_reclaimable:
             return True
-    if one.priority != other.priority:
+    if one.priority != other.priority and not (one.is_firm and other.is_firm and one.queue != other.queue):
         return one.priority > other.priority
     return one.created < other.created and (one.is_urgent if one.is_gang == other.is_gang else one.is_gang)
 
@@ -68,11 +76,16 @@ def is_gang(ssn: Session, job: Job) -> bool:
     return job.partially_bound or job.min_available - readiness.counted(job.counts) > 1 or ssn.compat.fixed_reservations
 
 
+def minimum_of(job: Job) -> dict[str, float]:
+    """Return a job's `minResources` with their GPU types."""
+    return (job.min_resources or {}) | (job.min_types or {})
+
+
 def wanted_by(ssn: Session, job: Job) -> dict[int, float]:
     """Return what a job needs to start, by resource column: by its pods, or else by its `minResources`."""
     if len(job.pending) >= job.missing_pods() or not job.pending_phase:
         return total_of([task.request for task in needed_by(job)])
-    index, minimum = ssn.space.index, job.min_resources or {}
+    index, minimum = ssn.space.index, minimum_of(job)
     return {index[name]: amount for name, amount in minimum.items() if amount > 0 and name in index and name != "pods"}
 
 
@@ -139,6 +152,7 @@ class Ranking:
             -inf if job.partially_bound else job.created,
             is_gang(self._ssn, job),
             is_owed,
+            entitlement == OWNED and self.is_shared() and not job.partially_bound,
             job.keeps_place or self.is_starving(job),
             is_reclaimable,
         )
@@ -152,7 +166,7 @@ class Ranking:
         if not all(task.preemptable for task in tasks):
             return False
         own = ssn.own_shares()[:, queue.row].tolist()
-        main = main_resource(wanted, own)
+        main = main_resource(wanted, own, ssn.type_columns)
         return main is None or wanted[main] <= own[main] or not tasks or not min_runtime_s(tasks[0], ssn.queues)
 
 

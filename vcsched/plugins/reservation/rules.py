@@ -19,6 +19,7 @@ from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.kept import PURPOSE
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
+from vcsched.plugins.reservation.rank import FIRM
 from vcsched.plugins.reservation.together import ReservationQuery
 from vcsched.search.summary import EPSILON
 
@@ -116,7 +117,7 @@ class Rules:
         if demand is None or not demand.queue.jobs:
             return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)
         wanted = {column: demand.pods * amount for column, amount in total_of([demand.request]).items() if demand.pods}
-        entitlement = self._ranking.entitlement(demand.queue, wanted)
+        entitlement = self._ranking.entitlement(demand.queue, wanted) if wanted else FIRM
         return ReservationQuery(
             priority, end, made, may_be_guest, demand.queue.row, entitlement, demand.reclaims, nominated
         )

@@ -20,7 +20,7 @@ from vcsched.model import readiness
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.plan import needed_by
-from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang
+from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang, minimum_of
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -142,12 +142,15 @@ class Selection:
                 break
 
     def find_unplanned(self) -> list[Job]:
-        """Return the admitted jobs that may have had a reservation before the restart or reload."""
+        """Return the jobs that may have had a reservation before the restart or reload: the admitted ones, and derived
+        gangs, whose admission is not stored."""
         jobs = [job for job in self._ssn.cluster.placeable.values() if job.key not in self._table.all]
         self._back_offs, self._pauses = {}, {}
         for job in jobs:
             job.reserved = None
-        return [job for job in jobs if not job.pending_phase and self._is_overdue(job)]
+        jobs = [job for job in jobs if not job.pending_phase]
+        jobs += [job for job in self._ssn.cluster_state.waiting_admission.values() if job.derived is not None]
+        return [job for job in jobs if self._is_overdue(job) and _is_stuck(job)]
 
     def restore(self, jobs: list[Job]) -> None:
         """Reserve for as many of these jobs as the budget allows, gangs first."""
@@ -165,13 +168,21 @@ class Selection:
                 name = job.queue_name
                 if not self._is_due(job):
                     going_on[name] = failures[name]
-                elif self._fails(job):
+                elif not self._admit(job) or self._fails(job):
                     if failures[name] + 1 < TRIES:
                         going_on[name] = failures[name] + 1
                 elif job.key in self._table.all:
                     self._upkeep.restored.append(self._table.all[job.key])
                     going_on[name] = failures[name]
             failures = going_on
+
+    def _admit(self, job: Job) -> bool:
+        """Put a job that is not admitted to the vote before the first action, and return whether it is admitted."""
+        if job.pending_phase:
+            self.admits.add(job.key)
+            if self._ssn.job_enqueueable(job):
+                self._ssn.admit(job)
+        return not job.pending_phase
 
     def _fails(self, job: Job) -> bool:
         """Reserve for a job if the budget allows it. Returns True, and backs off, if the job has no plan that is worth
@@ -241,7 +252,7 @@ class Selection:
             self._ages = sorted([kept.rank.created for kept in table.all.values()])
         kind: Hashable = job
         if not (job.partially_bound or job.keeps_place):
-            pods = frozenset([task.form for task in job.pending.values()]) or tuple((job.min_resources or {}).items())
+            pods = frozenset([task.form for task in job.pending.values()]) or tuple(minimum_of(job).items())
             age = self._ranking.is_starving(job), bisect_right(self._ages, job.created)
             kind = job.queue, job.priority, job.missing_pods(), pods, age
         if kind not in self._prospects:
@@ -276,8 +287,7 @@ def _may_enter(ssn: Session, job: Job, queue: Queue) -> bool:
     """Return whether the queue is open and its capability covers the job's `minResources`."""
     index, capability = ssn.space.index, ssn.queue_table.cells.capability
     return queue.is_open(ssn.compat.stateless_queue_closed) and not any(
-        name not in index or amount > capability[index[name]][queue.row]
-        for name, amount in (job.min_resources or {}).items()
+        name not in index or amount > capability[index[name]][queue.row] for name, amount in minimum_of(job).items()
     )
 
 

@@ -18,7 +18,7 @@ from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.model.waiting.words import as_holder
 from vcsched.plugins.reservation.kept import increased, missing_in
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
-from vcsched.plugins.reservation.rank import OWNED, Rank
+from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -169,7 +169,7 @@ class ReservationTable:
 
     def _write(self, kept: ActiveReservation) -> None:
         rank, queue = kept.rank, -1 if kept.queue is None else kept.queue.row
-        terms = [rank.priority, kept.plan.at, kept.number, kept.lends, queue, rank.entitlement, rank.is_reclaimable]
+        terms = [rank.priority, kept.plan.at, kept.number, kept.lends, queue, against_pods(rank), rank.is_reclaimable]
         for row, spare in zip(kept.rows, kept.spare, strict=True):
             self._at_row[row] = kept, spare
             self._terms[:, row] = [*terms, *spare]
@@ -362,7 +362,7 @@ def _goes_first(asker: ReservationQuery, kept: ActiveReservation) -> bool:
     if kept.plan.at >= asker.end or (asker.nominated >= 0 and asker.nominated in kept.rows):
         return False
     if asker.queue >= 0 and kept.queue is not None and kept.queue.row != asker.queue:
-        if rank.entitlement > asker.entitlement:
+        if against_pods(rank) > asker.entitlement:
             return True
         if rank.entitlement < asker.entitlement and asker.reclaims and rank.is_reclaimable:
             return False

@@ -13,7 +13,7 @@ PRIORITIES = {"low": 10, "normal": 100, "high": 1000}
 
 @dataclass(eq=False)
 class Job:
-    """An Indexed Job. Its program works only while all pods run, and saves a checkpoint every hour."""
+    """An Indexed Job, or one task of an array. It works only while all pods run, and saves a checkpoint every hour."""
 
     name: str
     team: str  # the name of its namespace and its queue
@@ -32,9 +32,13 @@ class Job:
     force_delete: bool = False  # its pods may be ended on a dead node, as those of `submit`
     crashes: bool = False  # soon after each start
     timeout_s: int = 0  # the other ranks exit so long after one is lost; with 0 they wait for it
+    is_protected: bool = False  # not preemptable
+    min_runtime_s: int = 0
+    array: str = ""  # the name of the Job whose task this is
 
     # Set by the Job controller.
     uid: str = ""
+    tasks: list[Job] = field(default_factory=list, repr=False)  # those of its array, or else only itself
     state: str = ""  # Suspended, Complete, Failed or Deleted
     pods: list[Pod] = field(default_factory=list, repr=False)  # those that have not ended
     failures: int = 0

@@ -35,7 +35,7 @@ def set_up(cluster, seed, days):
     """Add the nodes and teams to an empty cluster, and set a timer for each event."""
     rng, gpu_nodes = random.Random(seed), _add_nodes(cluster.nodes)
     for name, team in TEAMS.items():
-        cluster.add_team(name, team.weight)
+        cluster.add_team(name, team.weight, limits_protections=True)
     cluster.set_capability("robots", 32)
     for day in range(days):
         _plan_jobs(cluster, rng, day)
@@ -67,13 +67,31 @@ def _plan_jobs(cluster, rng, day):
 
 
 def _submit(cluster, name, team, options, luck, after_s):
-    """Submit a job. Later its user cancels 8 % of the jobs and all that cannot run, and suspends 4 % for two hours."""
+    """Submit a job. Later its user cancels 8 % of the jobs and all that cannot run, and suspends 4 % for two hours.
+
+    Of the jobs with GPUs, 10 % are not preemptable or ask for a minimum run time of ten years. A quarter of those
+    with one pod of 4 or 8 GPUs are arrays instead."""
+    can_run = options["model"] != _MISSPELLED_MODEL and options["tolerates"]
+    if luck > 0.75 and options["size"] == 1 and options["gpus"] >= 4 and can_run and not options["crashes"]:
+        _submit_array(cluster, name, team, options, random.Random(luck))
+        return
+    if options["gpus"] and 0.2 < luck < 0.3:
+        options |= {"is_protected": True} if luck < 0.25 and options["size"] == 1 else {"min_runtime_s": 3650 * DAY}
     job = cluster.submit(name, team, **options)
-    if luck < 0.08 or job.model == _MISSPELLED_MODEL or not job.tolerates:
+    if luck < 0.08 or not can_run:
         cluster.clock.after(after_s, cluster.cancel, job)
     elif luck < 0.12:
         cluster.clock.after(after_s, cluster.suspend, job)
         cluster.clock.after(after_s + 2 * HOUR, cluster.resume, job)
+
+
+def _submit_array(cluster, name, team, options, rng):
+    """Submit about the same work as twice as many tasks as the job has GPUs, each with one GPU."""
+    gpus = options["gpus"]
+    works_s = [int(options["work_s"] * rng.uniform(0.4, 0.6)) for _ in range(2 * gpus)]
+    shared = {key: options[key] for key in ("model", "priority")}
+    divided = {key: options[key] // gpus for key in ("gpus", "cpu", "memory_gi")}
+    cluster.submit_array(name, team, works_s, estimate_s=int(0.6 * options["estimate_s"]), **shared, **divided)
 
 
 def _draw_job(rng, team):

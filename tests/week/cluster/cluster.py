@@ -44,9 +44,9 @@ class Cluster:
 
     # -- what people do
 
-    def add_team(self, name, weight=1):
+    def add_team(self, name, weight=1, limits_protections=False):
         self._api.create(manifests.namespace(name, queue=name))
-        self._api.create(manifests.queue(name, weight))
+        self._api.create(manifests.queue(name, weight, limits_protections))
 
     def set_weight(self, team, weight):
         self._api.patch(self.queues()[team], {"spec": {"weight": weight}})
@@ -55,8 +55,14 @@ class Cluster:
         self._api.patch(self.queues()[team], {"spec": {"capability": {GPU: str(gpus)}}})
 
     def submit(self, name, team, **options):
-        self._job_controller.submit(job := Job(name, team, **options))
+        self._job_controller.submit([job := Job(name, team, **options)])
         return job
+
+    def submit_array(self, name, team, works_s, **options):
+        """Submit one Job with an independent task for each run time, and return the tasks."""
+        tasks = [Job(f"{name}-{n}", team, array=name, work_s=work_s, **options) for n, work_s in enumerate(works_s)]
+        self._job_controller.submit(tasks)
+        return tasks
 
     def restart_scheduler(self):
         self._scheduler.stop()

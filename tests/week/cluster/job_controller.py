@@ -25,21 +25,27 @@ class JobController:
         """Call `watcher(pod, previous version)` after each change of a Job's pod."""
         self._pod_watchers.append(watcher)
 
-    def submit(self, job):
-        obj = self._api.create(manifests.indexed_job(job))
-        self.jobs[job.name], job.uid = job, obj["metadata"]["uid"]
+    def submit(self, tasks):
+        """Create the Job of a single `Job`, or of the tasks of an array."""
+        for job in tasks:
+            job.tasks = tasks
+        obj = self._api.create(manifests.indexed_job(tasks[0]))
         self._api.set_status(obj, startTime=stamp(self._clock.now))
-        self._create_pods(job)
+        for job in tasks:
+            self.jobs[job.name], job.uid = job, obj["metadata"]["uid"]
+            self._create_pods(job)
 
     def delete(self, job):
         if job.state == "Deleted":
             return
-        job.state = "Deleted"
+        for task in job.tasks:
+            task.state = "Deleted"
         self._api.delete(self._object(job))
         for obj in (*self._api.list(VOLCANO, "PodGroup").values(), *self._api.list("v1", "Pod").values()):
             if obj["metadata"]["ownerReferences"][0]["uid"] == job.uid:
                 self._api.delete(obj)
-        self._forget_if_gone(job)
+        for task in job.tasks:
+            self._forget_if_gone(task)
 
     def suspend(self, job):
         if not job.state:
@@ -75,8 +81,11 @@ class JobController:
 
     def _count_success(self, job):
         """All ranks succeed in the same second, so the real controller sees them in one pass."""
-        if not job.placed:
-            self._stop(job, "Complete", succeeded=job.size)
+        if any(task is not job and not task.state for task in job.tasks):
+            job.state = "Complete"
+            self._api.set_status(self._object(job), succeeded=sum(task.state == "Complete" for task in job.tasks))
+        elif not job.placed:
+            self._stop(job, "Complete", succeeded=job.size * len(job.tasks))
 
     def _count_failure(self, pod):
         job = pod.job
@@ -98,7 +107,8 @@ class JobController:
             return
         present = {pod.index for pod in job.pods if job.failure_policy or not pod.is_terminating}
         for index in sorted(set(range(job.size)) - present):
-            pod = Pod(job, index, self._api.create(manifests.job_pod(self._object(job), index)))
+            manifest = manifests.job_pod(self._object(job), index + job.tasks.index(job))
+            pod = Pod(job, index, self._api.create(manifest))
             self.pods[pod.obj["metadata"]["uid"]] = pod
             job.pods.append(pod)
 
@@ -116,4 +126,4 @@ class JobController:
             self.jobs.pop(job.name, None)
 
     def _object(self, job):
-        return self._api.get("batch/v1", "Job", job.name, job.team)
+        return self._api.get("batch/v1", "Job", job.array or job.name, job.team)

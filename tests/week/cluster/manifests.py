@@ -13,8 +13,9 @@ def namespace(name, queue=""):
     return _object("v1", "Namespace", {"name": name, "annotations": annotations})
 
 
-def queue(name, weight):
-    return _object(VOLCANO, "Queue", {"name": name}, spec={"weight": weight, "allowedNamespaces": [name]})
+def queue(name, weight, limits_protections):
+    meta = {"name": name, "annotations": {"vcsched.io/protection-limit": "1h"} if limits_protections else {}}
+    return _object(VOLCANO, "Queue", meta, spec={"weight": weight, "allowedNamespaces": [name]})
 
 
 def priority_class(name, value):
@@ -40,8 +41,8 @@ def daemon_pod(node_name):
 def indexed_job(job):
     spec = {
         "completionMode": "Indexed",
-        "completions": job.size,
-        "parallelism": job.size,
+        "completions": job.size * len(job.tasks),
+        "parallelism": job.size * len(job.tasks),
         "backoffLimit": 6 * job.size,
         "podReplacementPolicy": "Failed" if job.failure_policy else "TerminatingOrFailed",
         "template": _template(job),
@@ -49,7 +50,7 @@ def indexed_job(job):
     if job.failure_policy:
         rule = {"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}
         spec["podFailurePolicy"] = {"rules": [rule]}
-    return _object("batch/v1", "Job", {"name": job.name, "namespace": job.team}, spec=spec)
+    return _object("batch/v1", "Job", {"name": job.array or job.name, "namespace": job.team}, spec=spec)
 
 
 def job_pod(owner, index):
@@ -66,10 +67,12 @@ def job_pod(owner, index):
 
 def _template(job):
     annotations = {
-        "scheduling.volcano.sh/group-min-member": job.annotated and str(job.size),
+        "scheduling.volcano.sh/group-min-member": (job.annotated or job.array) and str(job.size),
         "volcano.sh/running-estimate": job.estimate_s and f"{job.estimate_s}s",
         "vcsched.io/topology-required": job.one_rack and RACK,
         "vcsched.io/safe-to-force-delete": job.force_delete and "true",
+        "volcano.sh/preemptable": job.is_protected and "false",
+        "vcsched.io/min-runtime": job.min_runtime_s and f"{job.min_runtime_s}s",
     }
     limits = {GPU: str(job.gpus)} if job.gpus else {}
     resources = {"requests": {"cpu": str(job.cpu), "memory": f"{job.memory_gi}Gi"} | limits, "limits": limits}

@@ -71,7 +71,8 @@ class Replica:
 
     def explain(self, job):
         """Return the answer to `kubectl vcsched explain job/NAME`, without its advice."""
-        return explain(self._cache, self._scheduler, {"kind": "job", "key": f"{job.team}/{job.name}", "owner": "Job"})
+        key = f"{job.team}/{job.array or job.name}"
+        return explain(self._cache, self._scheduler, {"kind": "job", "key": key, "owner": "Job"})
 
     def helps(self, job):
         """Return the `helps` lines of that command."""

@@ -35,7 +35,8 @@ def follow(cluster, view, job, text):
         cluster.on_session, cluster.period_s = None, 30
         if not all(_take_step(cluster, view, job, step) for step in text.split(", and ")):
             return NOT_FOLLOWED
-        return STARTS if cluster.starts(job, 3 * MINUTE) else FAILS
+        waiting = [task for task in job.tasks if not task.is_running]
+        return STARTS if cluster.run(3 * MINUTE, lambda: any(task.is_running for task in waiting)) else FAILS
 
     return in_a_fork(trial)
 
@@ -51,7 +52,7 @@ def _take_step(cluster, view, job, step):
         cluster.nodes.uncordon(said[1])
     elif re.fullmatch(r"wait for .+ to end", step):
         for name in re.findall(r"/([\w-]+)", step):
-            cluster.cancel(cluster.jobs[name])
+            cluster.cancel(cluster.jobs.get(name) or cluster.jobs[f"{name}-0"])
     else:
         return False
     return True

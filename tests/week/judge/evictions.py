@@ -3,6 +3,7 @@
 from tests.week.clock import HOUR, MINUTE
 from tests.week.judge.idle import reserved_nodes
 from tests.week.judge.view import Amounts, View, gpus_by_team, occupied, released
+from tests.week.objects import MODEL
 
 EVICTED = "jobs evicted"
 NEEDLESS = "needless: the preemptor fitted without it"
@@ -35,7 +36,7 @@ class Evictions:
                 EVICTED: True,
                 NEEDLESS: is_needless,
                 BESIDE_RESERVED: not is_needless and _all_fit(view, preemptors, free),
-                WITHIN_SHARE: victim.gpus and held[victim.team] <= view.share(victim.team),
+                WITHIN_SHARE: victim.gpus and _is_within_shares(view, victim, evicted),
                 IN_TURN: view.now - self._preempted_at.get(victim, 0) < HOUR,
                 PARTIAL: victim.placed,
             }
@@ -46,6 +47,18 @@ class Evictions:
     def _check_starts(self, victim, preemptors, detail):
         if any(job.starts == before and not job.state for job, before in preemptors.items()):
             self._findings.add("evictions", USELESS, 1, victim, detail)
+
+
+def _is_within_shares(view, victim, evicted):
+    """Return whether a victim's team was within its share of all GPUs, and of each type that the victim had."""
+    model_of = {name: node["metadata"]["labels"].get(MODEL) for name, node in view.nodes.items()}
+    pods = [pod for pod in view.bound if not pod.is_terminating] + evicted
+    for models in set(model_of.values()), *({model_of[pod.node]} for pod in evicted if pod.job is victim):
+        gpus = sum(view.size[node].gpus for node in view.in_service if model_of[node] in models)
+        held = gpus_by_team(pod for pod in pods if model_of[pod.node] in models)[victim.team]
+        if held > view.share(victim.team) * gpus / view.gpus:
+            return False
+    return True
 
 
 def _all_fit(view, jobs, free):

@@ -21,7 +21,8 @@ class IdleGpus:
         self._fitted = []
 
     def sample(self, view):
-        fitting = [job for job in view.waiting if job.gpus and view.fit(job, view.free)]
+        wanting = [job for job in view.waiting if job.gpus and not view.exceeds_protected_share(job)]
+        fitting = [job for job in wanting if view.fit(job, view.free)]
         free, held, reserved = view.free, Counter(view.held), None
         for job in fitting:
             is_allowed = held[job.team] + job.pending_gpus <= view.capability(job.team)

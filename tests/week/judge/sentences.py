@@ -13,6 +13,7 @@ _NAMES = {
     "selector": r"selector|affinity|no node matches",
     "taint": r"taint",
     "capability": r"capability",
+    "protection": r"remove the protection",
     "too few nodes in service": r"unschedulable|cordon|unreachable|not ready|add nodes|never|even",
     "rack": rf"rack|{_OWN}",
     "resources": rf"free|Insufficient|rack|{_OWN}",

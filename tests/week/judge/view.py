@@ -62,6 +62,14 @@ class View:
         weights = {name: queue["spec"]["weight"] for name, queue in self.queues.items()}
         return min(self.capability(team), self.gpus * weights[team] / sum(weights.values()))
 
+    def exceeds_protected_share(self, job):
+        """Return whether a job is not preemptable, and its team's share does not cover it beside others like it."""
+        if not job.is_protected:
+            return False
+        part = sum(self.size[node].gpus for node in self.in_service if self.allows(job, node)) / self.gpus
+        held = gpus_by_team(pod for pod in self.bound if pod.job.is_protected and self.allows(job, pod.node))
+        return held[job.team] + job.pending_gpus > part * self.share(job.team)
+
     def overfilled(self):
         """Return the nodes whose pods request more than their capacity. A running pod may keep an unhealthy GPU."""
         return [
@@ -112,6 +120,7 @@ class View:
             return [mistake]
         is_limited = job.gpus and self.held[job.team] + job.pending_gpus > self.capability(job.team)
         found = ["capability"] if is_limited else []
+        found += ["protection"] if self.exceeds_protected_share(job) else []
         if not self.fit(job, occupied(self.empty, job.placed)):
             return ["too few nodes in service", *found]
         if not self.fit(job, self.free):

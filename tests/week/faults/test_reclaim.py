@@ -92,18 +92,19 @@ def test_a_small_job_is_spared_if_the_other_victim_frees_enough(cluster_of):
 
 @pytest.mark.parametrize("priority", ["normal", "low"])
 def test_the_nodes_that_reclaim_frees_go_to_the_preemptor(cluster_of, priority):
-    cluster = cluster_of("sharing", h100=2, a100=2, period_s=30)
+    cluster = cluster_of("sharing", h100=4, period_s=30)
     cluster.add_team("c")
     cluster.set_weight("b", 2)
-    cluster.submit("other", "c", size=2, gpus=8, model="h100", estimate_s=5 * HOUR)
-    victim = cluster.submit("victim", "a", size=2, gpus=8, model="a100", estimate_s=DAY)
+    cluster.submit("other", "c", size=2, gpus=8, estimate_s=5 * HOUR, is_protected=True)
+    victim = cluster.submit("victim", "a", size=2, gpus=8, estimate_s=DAY)
     cluster.run(10)
     cluster.submit("next", "a", gpus=4)
-    cluster.run(15 * MINUTE)
+    cluster.run(4 * HOUR)
 
-    owner = cluster.submit("owner", "b", size=2, gpus=8, model="a100", priority=priority)
+    owner = cluster.submit("owner", "b", size=2, gpus=8, priority=priority)
 
-    assert cluster.starts(owner, HOUR) or victim not in cluster.evicted, cluster.why(owner)
+    assert cluster.starts(owner, 5 * MINUTE), cluster.why(owner)
+    assert cluster.evicted == [victim]
 
 
 def test_a_gang_for_which_nodes_were_reserved_is_not_reclaimed_as_it_starts(cluster_of):
@@ -119,3 +120,13 @@ def test_a_gang_for_which_nodes_were_reserved_is_not_reclaimed_as_it_starts(clus
     cluster.run(2 * HOUR, until=lambda: cluster.evicted)
 
     assert first not in cluster.evicted
+
+
+def test_a_protected_job_within_its_share_starts_on_idle_tainted_nodes(cluster_of):
+    cluster = cluster_of("sharing", h100=2)
+    for team in "cd":
+        cluster.add_team(team, limits_protections=True)
+
+    job = cluster.submit("protected", "c", gpus=8, is_protected=True)
+
+    assert cluster.starts(job, MINUTE), cluster.why(job)

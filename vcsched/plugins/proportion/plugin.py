@@ -233,10 +233,11 @@ class Proportion(Plugin):
         return self._with_all_pods
 
     def own_shares(self) -> FloatArray:
-        """Return what queues would deserve if each that is in use requested everything."""
+        """Return what queues would deserve if each that is in use requested everything, also on idle tainted nodes."""
         if self._own is None or self._own_version != self._ssn.cluster.global_version:
             self._own_version = self._ssn.cluster.global_version
             shared, _, alive, active, weights, requested, *limits = self._inputs
+            shared = shared + self._usable.unusable - self._usable.out_of_service
             in_use = active.copy()
             in_use[[queue.row for queue in self._ssn.queues.values() if _is_in_use(queue)]] = True
             everything = self._usable.within_groups(np.broadcast_to(shared[:, None], requested.shape))

@@ -138,6 +138,10 @@ class ClusterView(Cluster, Protocol):
         """Jobs with pending pods that ask for something and are not held."""
 
     @property
+    def untried(self) -> Mapping[Job, None]:
+        """Jobs that are not blocked. All that have nominated pods are among them."""
+
+    @property
     def changes(self) -> int:
         """Grows with everything that comes in from outside and everything committed."""
 

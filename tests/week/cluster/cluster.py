@@ -51,8 +51,8 @@ class Cluster:
     def set_weight(self, team, weight):
         self._api.patch(self.queues()[team], {"spec": {"weight": weight}})
 
-    def set_capability(self, team, gpus):
-        self._api.patch(self.queues()[team], {"spec": {"capability": {GPU: str(gpus)}}})
+    def set_capability(self, team, gpus, model=""):
+        self._api.patch(self.queues()[team], {"spec": {"capability": {f"{GPU}:{model}" if model else GPU: str(gpus)}}})
 
     def submit(self, name, team, **options):
         self._job_controller.submit([job := Job(name, team, **options)])

@@ -108,3 +108,29 @@ def test_no_node_idles_for_a_borrower_until_its_start_is_near(cluster_of):
     cluster.submit("late", "a", gpus=8)
 
     assert cluster.starts(borrower, HOUR), cluster.why(borrower)
+
+
+@pytest.mark.parametrize("of_gang", ["h100", ""])
+@pytest.mark.parametrize("of_small_jobs", ["h100", ""])
+def test_a_gang_starts_under_the_capability_of_a_type(cluster_of, of_gang, of_small_jobs):
+    cluster = cluster_of("shipped", h100=4, a100=1)
+    cluster.set_capability("a", 16, "h100")
+    cluster.submit("long", "b", gpus=8, model="a100", estimate_s=30 * DAY)
+    keep_submitting(cluster, "a", 30 * MINUTE, gpus=4, work_s=61 * MINUTE, model=of_small_jobs)
+    cluster.run(35 * MINUTE)
+
+    gang = cluster.submit("gang", "a", size=2, gpus=8, model=of_gang)
+
+    assert cluster.starts(gang, 2 * HOUR), cluster.why(gang)
+
+
+def test_a_job_reserves_another_type_while_its_capability_bars_an_idle_node(cluster_of):
+    cluster = cluster_of("shipped", h100=3, a100=1)
+    cluster.set_capability("a", 8, "h100")
+    cluster.submit("long", "a", gpus=8, model="h100", estimate_s=30 * DAY)
+    keep_submitting(cluster, "b", 30 * MINUTE, gpus=2, work_s=61 * MINUTE, model="a100")
+    cluster.run(35 * MINUTE)
+
+    job = cluster.submit("any", "a", gpus=8)
+
+    assert cluster.starts(job, 2 * HOUR), cluster.why(job)

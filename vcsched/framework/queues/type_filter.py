@@ -89,7 +89,8 @@ class TypeFilter:
                 held = ssn.job_table.cells.charged[column][ask.job.row]
                 is_allowed = bool(held + amount <= self._limits[column, ask.queue.row])
             else:
-                is_allowed = self._allows(ask.queue, self._probe(task, column, amount))
+                probe, leaves = self._probe(task, column, amount), ssn.leaves_reserved
+                is_allowed = self._allows(ask.queue, probe) and (leaves is None or leaves(ask.queue, probe))
             if not is_allowed:
                 found.append(names[column])
         return tuple(found)

@@ -19,7 +19,7 @@ from vcsched.model.task import Request
 from vcsched.model.waiting.hold import Hold
 from vcsched.plugins.reservation.exclusion import Exclusions
 from vcsched.plugins.reservation.placements import conflict_kinds
-from vcsched.plugins.reservation.queue_time import is_charged, total_request
+from vcsched.plugins.reservation.queue_time import is_charged
 from vcsched.plugins.reservation.rank import Rank
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ class ActiveReservation:
         self.plan = plan
         self.rank = rank
         self.wanted = total_of([task.request for task in tasks])
-        self.request = total_request(tasks)  # with the number of pods
+        self.request = plan.total()  # with the number of pods, and the GPU types of its nodes
         self.requests = list({task.request: None for task in tasks})
         self.conflict_kinds = frozenset[str]().union(*[conflict_kinds(task) for task in tasks])
         self.exclusions = Exclusions(ssn, plan)
@@ -119,6 +119,11 @@ class ActiveReservation:
         """Return whether a pod that runs, or starts now, is known to end before the gang is expected to start."""
         end = self._known_end(task, now)
         return end is not None and end <= self.plan.at
+
+
+def precedence(kept: ActiveReservation) -> tuple[int, int]:
+    """Return the sort key of the reservations of one queue."""
+    return -kept.job.priority, kept.number
 
 
 def missing_in(ssn: Session, queues: Container[str], reservations: Sequence[ActiveReservation]) -> dict[int, float]:

@@ -81,6 +81,14 @@ class Plan(NamedTuple):
         on_nodes = [task for part in self.parts.values() for task in part.awaited]
         return list(dict.fromkeys([*on_nodes, *self.awaited_in_queue]))
 
+    def total(self) -> dict[int, float]:
+        """Return the amounts of all nodes together, by resource column."""
+        total: dict[int, float] = {}
+        for part in self.parts.values():
+            for column, amount in part.amounts.items():
+                total[column] = total.get(column, 0.0) + amount
+        return total
+
     def is_free(self) -> bool:
         """Return whether the gang waits for terminating pods at most."""
         return all(task.status == RELEASING for task in self.awaited())

@@ -12,7 +12,8 @@ This module connects the parts to the session:
     selection  which jobs get a reservation, and when
     rank       which of two jobs goes first
     budget     how many nodes may be reserved
-    upkeep     making, moving and ending reservations, with `plan`, `queue_time` and `stalls`
+    planner    a job's nodes and start time, with `plan`, `domains` and `queue_time`
+    upkeep     making, moving and ending reservations, with `stalls`
     rules      the filter and the queue limit that enforce them, with `together`, `kept`, `placements` and `exclusion`
     lending    guests on reserved nodes
 """
@@ -25,6 +26,7 @@ from vcsched.framework.plugin import Plugin
 from vcsched.kube.objects import VolcanoJob
 from vcsched.plugins.reservation.lending import Guests
 from vcsched.plugins.reservation.order import SizeOrder
+from vcsched.plugins.reservation.planner import Planner
 from vcsched.plugins.reservation.rank import Ranking
 from vcsched.plugins.reservation.rules import Rules
 from vcsched.plugins.reservation.selection import Selection
@@ -76,15 +78,18 @@ class Reservation(Plugin):
         )
         self._table = ReservationTable()
         self._ranking = Ranking(starving_s)
-        self._upkeep = Upkeep(self._table, self._ranking, self._guests, Stalls(stalled_s), learns)
-        self._selection = Selection(self._table, self._ranking, self._upkeep, after_s)
-        self._rules = Rules(self._table, self._ranking, self._upkeep, self._guests, learns)
+        stalls = Stalls(stalled_s)
+        self._planner = Planner(self._table, self._ranking, self._guests, stalls, learns)
+        self._upkeep = Upkeep(self._table, self._ranking, self._planner, self._guests, stalls)
+        self._selection = Selection(self._table, self._ranking, self._planner, self._upkeep, after_s)
+        self._rules = Rules(self._table, self._ranking, self._planner, self._upkeep, self._guests, learns)
         self._is_new = True  # no session since the restart or reload has been able to place every kind of pod
 
     def open(self, ssn: Session) -> None:
         """End the reservations that are no longer needed, and register the filter and the queue limit if any remain."""
         rules, order = self._rules, self._order
         self._ranking.begin(ssn)
+        self._planner.begin(ssn)
         self._guests.begin(ssn)
         self._selection.begin(ssn)
         rules.begin(ssn)
@@ -101,7 +106,7 @@ class Reservation(Plugin):
         if not self._table.all and not self._unplanned:
             return
         ssn.reserved_nodes.add(self, self.prepare)
-        ssn.reserved_against = rules.reserved_against
+        ssn.reserved_against, ssn.leaves_reserved = rules.reserved_against, rules.leaves_share
         ssn.pre_predicate.add(self, rules.examine)
         ssn.predicate.add(self, vector=rules.filter, reads="job", version=rules.version, hint=rules.nodes_hint)
         ssn.allocatable.add(

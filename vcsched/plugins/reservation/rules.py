@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from vcsched.model.task import Request, Task
     from vcsched.plugins.reservation.kept import ActiveReservation
     from vcsched.plugins.reservation.lending import Guests
+    from vcsched.plugins.reservation.planner import Planner
     from vcsched.plugins.reservation.rank import Ranking
     from vcsched.plugins.reservation.together import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
@@ -76,9 +77,12 @@ class Rules:
     _ssn: Session
     _checks: PlacementChecks
 
-    def __init__(self, table: ReservationTable, ranking: Ranking, upkeep: Upkeep, guests: Guests, learns: bool) -> None:
+    def __init__(
+        self, table: ReservationTable, ranking: Ranking, planner: Planner, upkeep: Upkeep, guests: Guests, learns: bool
+    ) -> None:
         self._table = table
         self._ranking = ranking
+        self._planner = planner
         self._upkeep = upkeep
         self._guests = guests
         self._learns = learns
@@ -100,7 +104,7 @@ class Rules:
         demand = None
         if job.queue is not None and self._ranking.is_shared():
             pods = 0 if job.partially_bound else max(1, job.missing_pods())
-            demand = Demand(job.queue, task.request, pods, not task.never_preempts)
+            demand = Demand(job.queue, task.request.as_pending(), pods, not task.never_preempts)
         node = nominated_node(self._ssn, task)
         key = job.key if job.key in self._table.all else ""
         may_be_guest = not key and self._guests.may_be_guest(task)
@@ -126,8 +130,8 @@ class Rules:
 
     def examine(self, task: Task) -> None:
         """Before the search for a pod's node, make the dry runs that the filter needs."""
-        if not self._upkeep.is_planning and task.status == PENDING and (contested := self._contested(task)):
-            with self._upkeep.planning():
+        if not self._planner.is_planning and task.status == PENDING and (contested := self._contested(task)):
+            with self._planner.planning():
                 self._checks.examine(task, contested)
 
     def _contested(self, task: Task) -> list[tuple[ActiveReservation, Node]]:
@@ -155,7 +159,7 @@ class Rules:
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
         reserved queue share may only be a guest, because no other pod gives the share back in time."""
-        if self._upkeep.is_planning:
+        if self._planner.is_planning:
             return
         asker = self.asker(self.standing(ask.task), ask.form)
         self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask))
@@ -169,7 +173,7 @@ class Rules:
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
         """Return for each row whether the filter refuses the pod whatever is evicted, which spares the dry run."""
-        if self._upkeep.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
+        if self._planner.is_planning or not any(entry.plugin == NAME for entry in self._ssn.predicate.filters):
             return np.zeros(len(rows), dtype=np.bool_)
         asker = self.asker(self.standing(ask.task), ask.form)
         refused: BoolArray = self._table.withholds(asker, ask.request, self._ssn.node_table.idle, rows)
@@ -179,7 +183,7 @@ class Rules:
 
     def version(self, ask: Ask) -> Hashable:
         """Return the version of the filter's answer for a pod."""
-        if self._upkeep.is_planning:
+        if self._planner.is_planning:
             return None
         if self._upkeep.restored:
             self._upkeep.end_started()
@@ -227,7 +231,7 @@ class Rules:
 
     def leaves_share(self, queue: Queue, task: Task) -> bool:
         """Return whether the queue's share covers the task in addition to the reservations that it must respect."""
-        if self._is_asking or self._upkeep.is_planning:
+        if self._is_asking or self._planner.is_planning:
             return True
         if self._upkeep.restored:
             self._upkeep.end_started()

@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
+    from vcsched.plugins.reservation.planner import Planner
     from vcsched.plugins.reservation.together import ReservationTable
     from vcsched.plugins.reservation.upkeep import Upkeep
 
@@ -61,8 +62,11 @@ class Selection:
 
     _ssn: Session
 
-    def __init__(self, table: ReservationTable, ranking: Ranking, upkeep: Upkeep, after_s: float) -> None:
+    def __init__(
+        self, table: ReservationTable, ranking: Ranking, planner: Planner, upkeep: Upkeep, after_s: float
+    ) -> None:
         self._table = table
+        self._planner = planner
         self._upkeep = upkeep
         self._after_s = after_s
         self._ranking = ranking
@@ -149,7 +153,7 @@ class Selection:
         for job in jobs:
             job.reserved = None
         jobs = [job for job in jobs if not job.pending_phase]
-        jobs += [job for job in self._ssn.cluster_state.waiting_admission.values() if job.derived is not None]
+        jobs += [job for job in self._ssn.cluster.waiting_admission.values() if job.derived is not None]
         return [job for job in jobs if self._is_overdue(job) and _is_stuck(job)]
 
     def restore(self, jobs: list[Job]) -> None:
@@ -195,12 +199,12 @@ class Selection:
         if kind in self._unworthy:
             self._pause(job)
             return True
-        plan = upkeep.plan_for(job)
+        plan = self._planner.plan_for(job)
         self._distant.pop(job.uid, None)
         if plan is not None and plan.at - ssn.now > self._ranking.horizon_s(job, self._prospect(job).rank):
             plan, self._distant[job.uid] = None, job.queue_name
             self._note_unworthy(job, kind)
-        if plan is not None and (len(plan.parts) > 1 or self._at_any_cost(job) or upkeep.has_known_end(plan)):
+        if plan is not None and (len(plan.parts) > 1 or self._at_any_cost(job) or self._planner.has_known_end(plan)):
             self._back_offs.pop(job.uid, None)
             if len(plan.parts) <= most:
                 upkeep.reserve(job, plan)
@@ -256,7 +260,7 @@ class Selection:
             age = self._ranking.is_starving(job), bisect_right(self._ages, job.created)
             kind = job.queue, job.priority, job.missing_pods(), pods, age
         if kind not in self._prospects:
-            rank = self._upkeep.rank_of(job)
+            rank = self._planner.rank_of(job)
             self._prospects[kind] = Prospect(rank, budget.most_nodes(self._ssn, table, job, rank))
         return self._prospects[kind]
 

@@ -6,36 +6,24 @@ moves to other nodes when they will be free sooner.
 
 from __future__ import annotations
 
-from collections import Counter
-from contextlib import contextmanager
 from functools import partial
 from itertools import count
-from math import inf
 from typing import TYPE_CHECKING, Final
 
-from vcsched.cache.writes.nominations import nominated_node_name
-from vcsched.framework.faults import FAULTS
 from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.job import Reserved
-from vcsched.model.status import RELEASING
-from vcsched.placement.eligibility import may_be_placed
 from vcsched.plugins.reservation import budget
-from vcsched.plugins.reservation.domains import plan_in_domains
-from vcsched.plugins.reservation.kept import ActiveReservation
-from vcsched.plugins.reservation.outlook import Outlook
-from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
-from vcsched.plugins.reservation.queue_time import queue_would_allow, total_request, with_queue_time
-from vcsched.plugins.reservation.rank import HORIZON_S, OWNED, Rank, Ranking, outranks, wanted_by
+from vcsched.plugins.reservation.kept import ActiveReservation, precedence
+from vcsched.plugins.reservation.plan import Plan, needed_by
+from vcsched.plugins.reservation.planner import Planner, lacking
+from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, outranks
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Hashable, Iterator
-
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Task
     from vcsched.plugins.reservation.lending import Guests
     from vcsched.plugins.reservation.stalls import Stalls
     from vcsched.plugins.reservation.together import ReservationTable
@@ -52,39 +40,32 @@ _SAME: Final = 1e-9
 class Upkeep:
     """The owner of the table of reservations.
 
-    `is_planning` is True during a trial, in which reservations do not apply. `restored` has the reservations that were
-    made before the first action of this session.
+    `restored` has the reservations that were made before the first action of this session.
     """
 
     _ssn: Session
-    _shared_outlook: Outlook
 
-    def __init__(self, table: ReservationTable, ranking: Ranking, guests: Guests, stalls: Stalls, learns: bool) -> None:
+    def __init__(
+        self, table: ReservationTable, ranking: Ranking, planner: Planner, guests: Guests, stalls: Stalls
+    ) -> None:
         self._stalls = stalls
         self._table = table
         self._ranking = ranking
         self._guests = guests
-        self._learns = learns
+        self._planner = planner
         self._numbers = count()
-        self.is_planning = False
         self.restored: list[ActiveReservation] = []
         self._changes_seen = -1
         self._judged_at = -1  # `ClusterView.changes` when the reservations were last ranked
         self._freed: list[int] = []  # rows in which resources were freed since the last session
         self._freed_at = -1  # the position in `freed_log` at that time
-        self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
-        self._no_nodes_at = -1  # `ClusterView.changes` at that time
-        self._nominated: dict[str, Job] | None = None  # by node name, read once in a session
         self._queue_versions: dict[Queue, object] = {}  # as of the last trials
 
     # ------------------------------------------------------------------ in each session
 
     def begin(self, ssn: Session) -> list[Job]:
         """End the reservations that are no longer needed or have lost a node, and return the jobs of the latter."""
-        self._ssn, self._shared_outlook = ssn, Outlook(ssn, self._ends_on_node)
-        self.is_planning = False
-        self.restored, self._nominated = [], None
-        self._no_nodes.clear()
+        self._ssn, self.restored = ssn, []
         self._end_needless()
         for key in ssn.cluster.departed:
             self._stalls.forget(key)
@@ -114,7 +95,7 @@ class Upkeep:
     def _rank_again(self) -> None:
         """Bring the ranks up to date, and end the reservations that their queue's share no longer pays for."""
         table, demoted = self._table, []
-        for kept in sorted(table.all.values(), key=_precedence):
+        for kept in sorted(table.all.values(), key=precedence):
             rank = self._ranking.rank(kept.job, kept.wanted, table.in_queue(kept.queue))
             if rank != kept.rank:
                 demoted += [kept] if kept.rank.is_owed and not rank.is_owed else []
@@ -124,7 +105,7 @@ class Upkeep:
     def end_started(self) -> None:
         """End the restored reservations whose gangs have started in this session. Such a gang may have fitted all
         along, and must then not delay other jobs until the next session."""
-        if self._changes_seen == self._ssn.cluster.changes or self.is_planning:
+        if self._changes_seen == self._ssn.cluster.changes or self._planner.is_planning:
             return
         for kept in self.restored:
             if kept.job.is_ready() and self._stands(kept):
@@ -138,7 +119,8 @@ class Upkeep:
         free nodes, and the jobs that have lost a reservation because they did not start although nothing was awaited.
         """
         ssn, failed = self._ssn, []
-        self.restored, self._nominated = [], None
+        self.restored = []
+        self._planner.after_actions()
         has_ended = not ssn.compat.fixed_reservations and self._end_needless()
         for kept in [kept for kept in self._table.all.values() if kept.plan.at <= ssn.now]:
             if not self._stands(kept) or not _still_waits(ssn, kept):
@@ -163,44 +145,11 @@ class Upkeep:
 
     # ------------------------------------------------------------------ making and ending
 
-    def rank_of(self, job: Job) -> Rank:
-        """Return the rank that a job has now."""
-        return self._ranking.rank(job, wanted_by(self._ssn, job), self._table.in_queue(job.queue))
-
-    def plan_for(self, job: Job) -> Plan | None:
-        """Return a job's earliest plan on the nodes that are open to it, or None. An owner spares what has been
-        drained for borrowers if it is expected to start elsewhere soon, and before them."""
-        plan = self._plan(job, None)
-        displaced = [] if plan is None else self._displaced_by(job, plan)
-        borrowers = [kept for kept in displaced if kept.rank.entitlement < OWNED and not kept.rank.is_reclaimable]
-        if borrowers and not job.partially_bound and all(_lacking(self._ssn, kept.plan) for kept in borrowers):
-            elsewhere = self._plan(job, self._unreserved_rows(job))
-            latest = min([self._ssn.now + HORIZON_S] + [kept.plan.at for kept in borrowers])
-            if elsewhere is not None and elsewhere.at <= latest:
-                return elsewhere
-        return plan
-
-    def _displaced_by(self, job: Job, plan: Plan) -> list[ActiveReservation]:
-        found = [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
-        return list({kept: None for kept in found if kept is not None and kept.job is not job})
-
-    def _unreserved_rows(self, job: Job) -> list[int]:
-        reserved = self._table.nodes.difference(() if job.reserved is None else job.reserved.nodes)
-        return [node.row for name, node in self._ssn.nodes.items() if name not in reserved]
-
-    def has_known_end(self, plan: Plan) -> bool:
-        """Return whether every pod that a plan waits for is terminating or has a known end that is still to come."""
-        now, lengths = self._ssn.now, self._ssn.cluster.lengths
-        return all(
-            task.status == RELEASING or (lengths.known_end(task, now, learned=self._learns) or now) > now
-            for task in plan.awaited()
-        )
-
     def reserve(self, job: Job, plan: Plan, number: int | None = None) -> None:
         """Give a job the nodes of a plan. The reservations that it displaces move or end. `number` is that of the
         reservation which this one replaces."""
-        table, rank = self._table, self.rank_of(job)
-        displaced = self._displaced_by(job, plan)
+        table, rank = self._table, self._planner.rank_of(job)
+        displaced = self._planner.displaced_by(job, plan)
         for kept in displaced:
             self._end(kept)
         self._add(job, plan, next(self._numbers) if number is None else number, rank)
@@ -212,19 +161,19 @@ class Upkeep:
     def _move_aside(self, kept: ActiveReservation) -> None:
         """Give a displaced reservation unreserved nodes at once, so that it keeps the others that it has drained."""
         most = budget.most_nodes(self._ssn, self._table, kept.job, kept.rank)
-        plan = self._plan(kept.job, self._unreserved_rows(kept.job)) if most >= 1 else None
+        plan = self._planner.plan(kept.job, self._planner.unreserved_rows(kept.job)) if most >= 1 else None
         if plan is not None and len(plan.parts) <= most:
             self._add(kept.job, plan, kept.number, kept.rank)
 
     def _end_over_budget(self, reservations: list[ActiveReservation]) -> None:
-        for kept in sorted(reservations, key=_precedence, reverse=True):
+        for kept in sorted(reservations, key=precedence, reverse=True):
             if len(kept.rows) > budget.most_nodes(self._ssn, self._table, kept.job, kept.rank):
                 self._end(kept)
 
     def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn
         job.reserved = Reserved(tuple(plan.parts), plan.at)
-        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._known_end, job), number, rank)
+        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_end, job), number, rank)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
         self._note_overruns(kept, strict=False)
@@ -274,7 +223,7 @@ class Upkeep:
             for kept in table.all.values()
             if not kept.was_free and ((kept.lends and kept in own) or _could_use(ssn, kept, rows, most))
         ]
-        return sorted(due, key=_precedence)[:MOVES]
+        return sorted(due, key=precedence)[:MOVES]
 
     def _try_to_move(self, kept: ActiveReservation) -> bool:
         """Look for better nodes if the session's search budget allows it, and return whether it does."""
@@ -290,7 +239,7 @@ class Upkeep:
         """Repeat a reservation's trial, and return whether its gang would still start on the reserved nodes."""
         kept.checked_at, kept.is_suspect = self._ssn.steady, False
         self._note_overruns(kept, strict=False)
-        return self._plan(kept.job, kept.rows, is_timed=False) is not None
+        return self._planner.plan(kept.job, kept.rows, is_timed=False) is not None
 
     def _plan_again(self, kept: ActiveReservation, *, renew: bool) -> None:
         """Choose a reservation's nodes again, and evict its guests if only they keep the gang from starting. Unless
@@ -298,15 +247,15 @@ class Upkeep:
         ssn, job = self._ssn, kept.job
         kept.checked_at, kept.is_suspect = ssn.steady, False
         self._note_overruns(kept, strict=kept.plan.at <= ssn.now)
-        plan = self.plan_for(job)
+        plan = self._planner.plan_for(job)
         if plan is not None and self._guests.are_allowed and self._recall(job, plan):
-            plan = self.plan_for(job)
+            plan = self._planner.plan_for(job)
         if (
             plan is not None
             and len(plan.parts) > len(kept.rows)
             and len(plan.parts) > budget.most_nodes(ssn, self._table, job, kept.rank)
         ):
-            plan = self._plan(job, kept.rows)
+            plan = self._planner.plan(job, kept.rows)
         if plan is not None and plan.parts.keys() != kept.plan.parts.keys():
             plan = self._better_of(kept, plan)
         if plan is not None and self._is_stalled(job, plan):
@@ -322,7 +271,7 @@ class Upkeep:
         """Return whether two plans differ only by a new guess of the same ends."""
         if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
             return False
-        return not new.is_free() and not (new.at < old.at and self.has_known_end(new))
+        return not new.is_free() and not (new.at < old.at and self._planner.has_known_end(new))
 
     def _better_of(self, kept: ActiveReservation, moved: Plan) -> Plan:
         """Return a plan on other nodes, or a new one on the reserved nodes if the move gives up more than it gains.
@@ -331,35 +280,26 @@ class Upkeep:
         unless recorded run times say that it is no worse, or that it halves the wait.
         """
         ssn = self._ssn
-        if ssn.compat.fixed_reservations or moved.waits_for_queue or self.has_known_end(moved):
+        if ssn.compat.fixed_reservations or moved.waits_for_queue or self._planner.has_known_end(moved):
             return moved
         has_records = bool(ssn.cluster.lengths.seen)
-        if _lacking(ssn, moved) - _lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
+        if lacking(ssn, moved) - lacking(ssn, kept.plan) < (_SAME if has_records else -_SAME):
             return moved
-        staying = self._plan(kept.job, kept.rows)
+        staying = self._planner.plan(kept.job, kept.rows)
         if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now):
             return moved
         return staying
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""
-        if self._ssn.compat.fixed_reservations or self.has_known_end(plan):
+        if self._ssn.compat.fixed_reservations or self._planner.has_known_end(plan):
             return False
         return self._stalls.gives_up(job, len(plan.awaited()), self._ssn.now, self._ssn.steady)
 
     def _recall(self, job: Job, plan: Plan) -> bool:
         """Call `Guests.recall` without the limits that reservations add."""
-        with self.planning():
+        with self._planner.planning():
             return self._guests.recall(job, plan)
-
-    @contextmanager
-    def planning(self) -> Iterator[None]:
-        """Return a context in which reservations do not apply."""
-        self.is_planning = True
-        try:
-            yield
-        finally:
-            self.is_planning = False
 
     def _note_overruns(self, kept: ActiveReservation, *, strict: bool) -> None:
         """Withdraw the credit of namespaces whose pods on the reserved nodes have outrun their estimates. With
@@ -368,146 +308,6 @@ class Upkeep:
         for name in kept.plan.parts:
             for task in ssn.nodes[name].tasks.values():
                 ssn.cluster.lengths.note_overrun(task, ssn.now, strict=strict)
-
-    # ------------------------------------------------------------------ planning
-
-    def _plan(self, job: Job, among: list[int] | None, *, is_timed: bool = True) -> Plan | None:
-        """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
-        job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
-        time. A plugin's error counts as a failed plan of this job only."""
-        ssn, queue, tasks = self._ssn, job.queue, needed_by(job)
-        if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
-            return None
-        self.is_planning = True
-        try:
-            if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
-                return None
-            taken = self._freed_for_others(job)
-            if among is None:
-                taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
-            plan = self._plan_nodes(job, tasks, taken, among, 0.0)
-            if plan is None or not is_timed:
-                return plan
-            timed = with_queue_time(ssn, queue, tasks[0], self._with_those_ahead(job, tasks), plan, self._outlook(job))
-            if timed is None or timed.at <= plan.at:
-                return timed
-            plan = self._plan_nodes(job, tasks, taken, among, timed.at)
-            return None if plan is None else timed._replace(at=plan.at, parts=plan.parts, waits_for_queue=True)
-        except FAULTS as error:
-            ssn.faults.caught(error, "the job that it fails for gets no reservation")
-        finally:
-            self.is_planning = False
-        return None
-
-    def _freed_for_others(self, job: Job) -> set[str]:
-        """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""
-        if self._nominated is None:
-            self._nominated = {
-                name: other
-                for other in self._ssn.cluster_state.untried
-                for task in other.pending.values()
-                if (name := nominated_node_name(task))
-            }
-        own = () if job.reserved is None else job.reserved.nodes
-        return {name for name, other in self._nominated.items() if other is not job and name not in own}
-
-    def _with_those_ahead(self, job: Job, tasks: list[Task]) -> dict[int, float]:
-        """Return the amounts of a gang's tasks, increased by the reservations that go first under its capability."""
-        total, own, rank = total_request(tasks), self._table.all.get(job.key), self.rank_of(job)
-        place = -job.priority, inf if own is None else own.number
-        is_capped = job.queue_name in self._ssn.diagnoser.capabilities.by_queue()
-        for kept in self._table.in_queue(job.queue) if is_capped else ():
-            if _precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept.rank)):
-                for column in total:
-                    total[column] += kept.request.get(column, 0.0)
-        return total
-
-    def _plan_nodes(
-        self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None, not_before: float
-    ) -> Plan | None:
-        """Return a plan as `make_plan` does, within the job's topology and clear of maintenance."""
-        ssn, layout = self._ssn, self._ssn.topology.layout(job)
-        while True:
-            if layout is not None and not layout.is_implied:
-                plan = plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among, not_before)
-            elif among is not None or not_before:
-                plan = make_plan(ssn, tasks, taken, self._outlook(job), among, not_before)
-            else:
-                plan = self._plan_anywhere(job, tasks, taken)
-            if plan is None or not (late := _too_late(ssn, plan)):
-                return plan
-            taken = {*taken, *late}
-
-    def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
-        """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
-        gangs, so it is cached by priority, `taken` and pod shapes until the cluster changes or the session ends."""
-        ssn = self._ssn
-        if self._no_nodes_at != ssn.cluster.changes:
-            self._no_nodes_at = ssn.cluster.changes
-            self._no_nodes.clear()
-        shapes = Counter([ssn.search.ask(task).shape for task in tasks])
-        signature = job.priority, frozenset(taken), frozenset(shapes.items())
-        if signature in self._no_nodes:
-            return None
-        plan = make_plan(ssn, tasks, taken, self._outlook(job), None, 0.0)
-        if plan is None:
-            self._no_nodes.add(signature)
-        return plan
-
-    def _outlook(self, job: Job) -> Outlook:
-        """Return the ends of pods as a job sees them. Only its own pods, its guests and a stall make a difference."""
-        if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
-            return self._shared_outlook
-        return Outlook(self._ssn, partial(self._expected_ends, job))
-
-    def _known_end(self, job: Job, task: Task, now: float) -> float | None:
-        if self._guests.is_guest_of(job, task):
-            return now
-        return self._ssn.cluster.lengths.known_end(task, now, learned=self._learns)
-
-    def _ends_on_node(self, tasks: list[Task]) -> list[float]:
-        return self._ssn.cluster.lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
-
-    def _expected_ends(self, job: Job, tasks: Collection[Task]) -> list[float]:
-        ssn, guests = self._ssn, self._guests
-        others = [task for task in tasks if not guests.is_guest_of(job, task)]
-        ends = self._ends_on_node(others)
-        for place, task in enumerate(others) if job.key not in self._table.all else ():
-            if self._stalls.has_outlasted(task, ssn.steady) and (self._known_end(job, task, ssn.now) or 0.0) <= ssn.now:
-                ends[place] = inf
-        for place, task in enumerate(others) if not job.is_all_pending() else ():
-            if task.job is job and task.status != RELEASING:
-                ends[place] = inf  # a gang's pods do not end before it is complete
-        if len(others) == len(tasks):
-            return ends
-        of_others = dict(zip(others, ends, strict=True))
-        return [of_others[task] if task in of_others else guests.end_of(task) for task in tasks]
-
-
-def _too_late(ssn: Session, plan: Plan) -> list[str]:
-    """If a plan's pods would run into a maintenance, return all nodes that go down before they would end."""
-    health = ssn.cluster.health
-    for name, part in plan.parts.items() if health.starts else ():
-        end = plan.at + max([health.needed_s(task) for task in part.tasks])
-        if ssn.nodes[name].health.is_due_by(end):
-            return [other for other, node in health.marked.items() if node.health.is_due_by(end)]
-    return []
-
-
-def _lacking(ssn: Session, plan: Plan) -> float:
-    """Return how much of a plan's amounts is not free yet, as the sum of the missing fractions of all resources."""
-    future = ssn.node_table.cells.future
-    wanted: Counter[int] = Counter()
-    missing: Counter[int] = Counter()
-    for name, part in plan.parts.items():
-        for column, amount in part.amounts.items():
-            wanted[column] += int(amount)
-            missing[column] += int(max(0.0, amount - max(0.0, future[column][ssn.nodes[name].row])))
-    return sum([missing[column] / amount for column, amount in wanted.items() if amount])
-
-
-def _precedence(kept: ActiveReservation) -> tuple[int, int]:
-    return -kept.job.priority, kept.number
 
 
 def _could_use(ssn: Session, kept: ActiveReservation, rows: list[int], most: list[float]) -> bool:

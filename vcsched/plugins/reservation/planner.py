@@ -1,0 +1,255 @@
+"""Finds the plan of a job: on which nodes that are open to it, and when, its nodes and its queue let it start."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import contextmanager
+from functools import partial
+from math import inf
+from operator import attrgetter
+from typing import TYPE_CHECKING
+
+from vcsched.cache.writes.nominations import nominated_node_name
+from vcsched.framework.faults import FAULTS
+from vcsched.framework.queues.type_filter import choices, unlimited_types
+from vcsched.model import readiness
+from vcsched.model.status import RELEASING
+from vcsched.placement.eligibility import may_be_placed
+from vcsched.plugins.reservation import budget
+from vcsched.plugins.reservation.domains import plan_in_domains
+from vcsched.plugins.reservation.kept import ActiveReservation, precedence
+from vcsched.plugins.reservation.outlook import Outlook
+from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
+from vcsched.plugins.reservation.queue_time import queue_would_allow, with_queue_time
+from vcsched.plugins.reservation.rank import HORIZON_S, OWNED, Rank, Ranking, outranks, wanted_by
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Hashable, Iterator
+
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+    from vcsched.plugins.reservation.lending import Guests
+    from vcsched.plugins.reservation.stalls import Stalls
+    from vcsched.plugins.reservation.together import ReservationTable
+
+
+class Planner:
+    """`is_planning` is True during a trial, in which reservations do not apply."""
+
+    _ssn: Session
+    _shared_outlook: Outlook
+
+    def __init__(self, table: ReservationTable, ranking: Ranking, guests: Guests, stalls: Stalls, learns: bool) -> None:
+        self._table = table
+        self._ranking = ranking
+        self._guests = guests
+        self._stalls = stalls
+        self._learns = learns
+        self.is_planning = False
+        self._no_nodes: set[Hashable] = set()  # signatures of gangs without a plan, valid until anything changes
+        self._no_nodes_at = -1  # `ClusterView.changes` at that time
+        self._nominated: dict[str, Job] | None = None  # by node name, read once in a session
+
+    def begin(self, ssn: Session) -> None:
+        """Start a session."""
+        self._ssn, self._shared_outlook = ssn, Outlook(ssn, self._ends_on_node)
+        self.is_planning, self._nominated = False, None
+        self._no_nodes.clear()
+
+    def after_actions(self) -> None:
+        """Read the nominations again, because the actions may have made some."""
+        self._nominated = None
+
+    @contextmanager
+    def planning(self) -> Iterator[None]:
+        """Return a context in which reservations do not apply."""
+        self.is_planning = True
+        try:
+            yield
+        finally:
+            self.is_planning = False
+
+    def rank_of(self, job: Job) -> Rank:
+        """Return the rank that a job has now."""
+        return self._ranking.rank(job, wanted_by(self._ssn, job), self._table.in_queue(job.queue))
+
+    def plan_for(self, job: Job) -> Plan | None:
+        """Return a job's earliest plan on the nodes that are open to it, or None. An owner spares what has been
+        drained for borrowers if it is expected to start elsewhere soon, and before them."""
+        plan = self.plan(job, None)
+        displaced = [] if plan is None else self.displaced_by(job, plan)
+        borrowers = [kept for kept in displaced if kept.rank.entitlement < OWNED and not kept.rank.is_reclaimable]
+        if borrowers and not job.partially_bound and all(lacking(self._ssn, kept.plan) for kept in borrowers):
+            elsewhere = self.plan(job, self.unreserved_rows(job))
+            latest = min([self._ssn.now + HORIZON_S] + [kept.plan.at for kept in borrowers])
+            if elsewhere is not None and elsewhere.at <= latest:
+                return elsewhere
+        return plan
+
+    def displaced_by(self, job: Job, plan: Plan) -> list[ActiveReservation]:
+        found = [self._table.at(self._ssn.nodes[name].row) for name in plan.parts]
+        return list({kept: None for kept in found if kept is not None and kept.job is not job})
+
+    def unreserved_rows(self, job: Job) -> list[int]:
+        reserved = self._table.nodes.difference(() if job.reserved is None else job.reserved.nodes)
+        return [node.row for name, node in self._ssn.nodes.items() if name not in reserved]
+
+    def has_known_end(self, plan: Plan) -> bool:
+        """Return whether every pod that a plan waits for is terminating or has a known end that is still to come."""
+        now, lengths = self._ssn.now, self._ssn.cluster.lengths
+        return all(
+            task.status == RELEASING or (lengths.known_end(task, now, learned=self._learns) or now) > now
+            for task in plan.awaited()
+        )
+
+    def plan(self, job: Job, among: list[int] | None, *, is_timed: bool = True) -> Plan | None:
+        """Return a job's plan on the nodes with these rows, or else on those that are open to it. Returns None if the
+        job may not be placed or its queue's limits rule it out. Unless the plan `is_timed`, only its nodes set its
+        time. A plugin's error counts as a failed plan of this job only."""
+        ssn, queue, tasks = self._ssn, job.queue, needed_by(job)
+        if not tasks or queue is None or readiness.counted(job.counts) + len(tasks) < job.min_available:
+            return None
+        self.is_planning = True
+        try:
+            if not may_be_placed(ssn, job) or not queue_would_allow(ssn, queue, tasks):
+                return None
+            taken = self._freed_for_others(job)
+            if among is None:
+                taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
+            plan = self._plan_nodes(job, tasks, taken, among, 0.0)
+            return self._timed(job, tasks, plan, taken, among) if plan is not None and is_timed else plan
+        except FAULTS as error:
+            ssn.faults.caught(error, "the job that it fails for gets no reservation")
+        finally:
+            self.is_planning = False
+        return None
+
+    def _timed(self, job: Job, tasks: list[Task], plan: Plan, taken: set[str], among: list[int] | None) -> Plan | None:
+        """Return a plan that also waits for the queue's limits, or an earlier one on other GPU types."""
+        ssn, wanted = self._ssn, self._with_those_ahead(job, plan.total())
+        assert job.queue is not None
+        timed = with_queue_time(ssn, job.queue, tasks[0], wanted, plan, self._outlook(job))
+        if timed is not None and timed.at <= plan.at:
+            return timed
+        limited = {column for task in tasks for column in choices(ssn, task)}.difference(unlimited_types(ssn))
+        found = []
+        if avoided := _nodes_with(ssn, limited.intersection(wanted)) - taken:
+            other = self._plan_nodes(job, tasks, taken | avoided, among, 0.0)
+            if other is not None and (other := self._timed(job, tasks, other, taken | avoided, among)) is not None:
+                found.append(other)
+        if timed is not None:
+            late = self._plan_nodes(job, tasks, taken | _nodes_with(ssn, limited.difference(wanted)), among, timed.at)
+            found += [] if late is None else [timed._replace(at=late.at, parts=late.parts, waits_for_queue=True)]
+        return min(found, key=attrgetter("at")) if found else None
+
+    def _freed_for_others(self, job: Job) -> set[str]:
+        """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""
+        if self._nominated is None:
+            self._nominated = {
+                name: other
+                for other in self._ssn.cluster.untried
+                for task in other.pending.values()
+                if (name := nominated_node_name(task))
+            }
+        own = () if job.reserved is None else job.reserved.nodes
+        return {name for name, other in self._nominated.items() if other is not job and name not in own}
+
+    def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
+        """Return a gang's amounts, increased by the reservations that go first under its capability."""
+        own, rank = self._table.all.get(job.key), self.rank_of(job)
+        place = -job.priority, inf if own is None else own.number
+        is_capped = job.queue_name in self._ssn.diagnoser.capabilities.by_queue()
+        for kept in self._table.in_queue(job.queue) if is_capped else ():
+            if precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept.rank)):
+                for column in total:
+                    total[column] += kept.request.get(column, 0.0)
+        return total
+
+    def _plan_nodes(
+        self, job: Job, tasks: list[Task], taken: Collection[str], among: list[int] | None, not_before: float
+    ) -> Plan | None:
+        """Return a plan as `make_plan` does, within the job's topology and clear of maintenance."""
+        ssn, layout = self._ssn, self._ssn.topology.layout(job)
+        while True:
+            if layout is not None and not layout.is_implied:
+                plan = plan_in_domains(ssn, layout.gang, tasks, taken, self._outlook(job), among, not_before)
+            elif among is not None or not_before:
+                plan = make_plan(ssn, tasks, taken, self._outlook(job), among, not_before)
+            else:
+                plan = self._plan_anywhere(job, tasks, taken)
+            if plan is None or not (late := _too_late(ssn, plan)):
+                return plan
+            taken = {*taken, *late}
+
+    def _plan_anywhere(self, job: Job, tasks: list[Task], taken: Collection[str]) -> Plan | None:
+        """Return a plan on any nodes but `taken`. A failure can take a pass over all pods, and a backlog has many equal
+        gangs, so it is cached by priority, `taken` and pod shapes until the cluster changes or the session ends."""
+        ssn = self._ssn
+        if self._no_nodes_at != ssn.cluster.changes:
+            self._no_nodes_at = ssn.cluster.changes
+            self._no_nodes.clear()
+        shapes = Counter([ssn.search.ask(task).shape for task in tasks])
+        signature = job.priority, frozenset(taken), frozenset(shapes.items())
+        if signature in self._no_nodes:
+            return None
+        plan = make_plan(ssn, tasks, taken, self._outlook(job), None, 0.0)
+        if plan is None:
+            self._no_nodes.add(signature)
+        return plan
+
+    def _outlook(self, job: Job) -> Outlook:
+        """Return the ends of pods as a job sees them. Only its own pods, its guests and a stall make a difference."""
+        if job.is_all_pending() and not self._guests.has_any(job) and not self._stalls.is_paused(self._ssn.steady):
+            return self._shared_outlook
+        return Outlook(self._ssn, partial(self._expected_ends, job))
+
+    def known_end(self, job: Job, task: Task, now: float) -> float | None:
+        if self._guests.is_guest_of(job, task):
+            return now
+        return self._ssn.cluster.lengths.known_end(task, now, learned=self._learns)
+
+    def _ends_on_node(self, tasks: list[Task]) -> list[float]:
+        return self._ssn.cluster.lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
+
+    def _expected_ends(self, job: Job, tasks: Collection[Task]) -> list[float]:
+        ssn, guests = self._ssn, self._guests
+        others = [task for task in tasks if not guests.is_guest_of(job, task)]
+        ends = self._ends_on_node(others)
+        for place, task in enumerate(others) if job.key not in self._table.all else ():
+            if self._stalls.has_outlasted(task, ssn.steady) and (self.known_end(job, task, ssn.now) or 0.0) <= ssn.now:
+                ends[place] = inf
+        for place, task in enumerate(others) if not job.is_all_pending() else ():
+            if task.job is job and task.status != RELEASING:
+                ends[place] = inf  # a gang's pods do not end before it is complete
+        if len(others) == len(tasks):
+            return ends
+        of_others = dict(zip(others, ends, strict=True))
+        return [of_others[task] if task in of_others else guests.end_of(task) for task in tasks]
+
+
+def _nodes_with(ssn: Session, columns: set[int]) -> set[str]:
+    alloc = ssn.node_table.cells.alloc
+    return {name for column in columns for name, node in ssn.nodes.items() if alloc[column][node.row]}
+
+
+def _too_late(ssn: Session, plan: Plan) -> list[str]:
+    """If a plan's pods would run into a maintenance, return all nodes that go down before they would end."""
+    health = ssn.cluster.health
+    for name, part in plan.parts.items() if health.starts else ():
+        end = plan.at + max([health.needed_s(task) for task in part.tasks])
+        if ssn.nodes[name].health.is_due_by(end):
+            return [other for other, node in health.marked.items() if node.health.is_due_by(end)]
+    return []
+
+
+def lacking(ssn: Session, plan: Plan) -> float:
+    """Return how much of a plan's amounts is not free yet, as the sum of the missing fractions of all resources."""
+    future = ssn.node_table.cells.future
+    wanted: Counter[int] = Counter()
+    missing: Counter[int] = Counter()
+    for name, part in plan.parts.items():
+        for column, amount in part.amounts.items():
+            wanted[column] += int(amount)
+            missing[column] += int(max(0.0, amount - max(0.0, future[column][ssn.nodes[name].row])))
+    return sum([missing[column] / amount for column, amount in wanted.items() if amount])

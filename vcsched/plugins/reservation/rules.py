@@ -140,9 +140,9 @@ class Rules:
         kinds = conflict_kinds(task)
         if not (kinds or table.has_sensitive()):
             return []
-        idle, found = ssn.node_table.cells.idle, []
+        idle, found, request = ssn.node_table.cells.idle, [], task.request.without_types()  # as the filter sees it
         for kept in table.conflicting(self.asker(self.standing(task), task.form), kinds):
-            nodes = [ssn.cluster.node_at[row] for row in kept.rows if table.leaves(idle, task.request, row)]
+            nodes = [ssn.cluster.node_at[row] for row in kept.rows if table.leaves(idle, request, row)]
             found += [(kept, node) for node in nodes if node is not None]
         return found
 

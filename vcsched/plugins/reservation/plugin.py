@@ -112,7 +112,7 @@ class Reservation(Plugin):
         ssn.allocatable.add(
             self, rules.leaves_share, why=rules.why_not, hint=rules.share_hint, alike=rules.standing, under=rules.under
         )
-        if self._guests.are_allowed:
+        if self._guests.are_allowed or any(kept.rank.is_reclaimable for kept in self._table.all.values()):
             ssn.node_order.add(self, vector=rules.score, reads="job", version=rules.score_version)
         if (regained := ssn.cluster.lengths.next_credit_at()) is not None:
             ssn.wake_at(regained)

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
 
 NAME: Final = "reservation"
 LAST_RESORT: Final = -1e9
-"""The score of a lent node for a guest. It outweighs all other scores."""
+"""The score of a reserved node for a pod that would delay or be recalled. It outweighs all other scores."""
 
 
 class Demand(NamedTuple):
@@ -209,13 +209,14 @@ class Rules:
     # ------------------------------------------------------------------ guests
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Score lent nodes so that a pod becomes a guest only if no other node takes it."""
-        is_lent = self._table.lent_to(self.asker(self.standing(ask.task), ask.form), nodes)
-        return nodes.maths.where(is_lent, LAST_RESORT, 0.0)
+        """Score the nodes whose reservations a pod may pass, so that it takes them only if no other node fits."""
+        asker = self.asker(self.standing(ask.task), ask.form)
+        is_passed = self._table.lent_to(asker, nodes) | self._table.yielded_to(asker, nodes)
+        return nodes.maths.where(is_passed, LAST_RESORT, 0.0)
 
     def score_version(self, ask: Ask) -> Hashable:
         """Return the version of `score` for a pod."""
-        return self.standing(ask.task), self._table.changes
+        return self.asker(self.standing(ask.task), ask.form), self._table.changes
 
     def mark_guest(self, task: Task) -> dict[str, str] | None:
         """Record whether a pod that is being bound is a guest, and return the annotation that says so."""

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.job import Job
+    from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
 MOST_VALUES = 10
@@ -41,7 +42,20 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
         limit = state.queue_table.cells.capability[state.space.index[name]][job.queue.row]
         if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
             return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
-    return _lack_of_nodes(state, task, pods)
+    over_types = _over_all_types(state, job.queue, task, pods) if has_capabilities else ""
+    return over_types or _lack_of_nodes(state, task, pods)
+
+
+def _over_all_types(state: ClusterState, queue: Queue, task: Task, pods: int) -> str:
+    """Return that the capabilities of the GPU types which some equal pods accept do not hold them together, or ""."""
+    names, scope = state.space.names, () if task.request.types is None else task.request.types.scope
+    for base, types in state.gpu_types.columns.of_base.items():
+        limits = {names[c]: state.queue_table.cells.capability[c][queue.row] for c in types.intersection(scope)}
+        each = task.request.get(names[base])
+        if limits and each and sum([min(limit, pods * each) // each for limit in limits.values()]) < pods:
+            allowed = ", ".join(f"{name} {human(name, limits[name])}" for name in sorted(limits))
+            return f"queue {queue.name} may use {allowed}; the job needs {pods} x {human(names[base], each)}"
+    return ""
 
 
 def _lack_of_nodes(state: ClusterState, task: Task, pods: int) -> str:

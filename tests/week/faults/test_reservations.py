@@ -147,3 +147,15 @@ def test_an_owner_leaves_a_borrower_its_nodes_while_others_are_free(cluster_of):
 
     assert cluster.starts(borrower, 31 * MINUTE), cluster.why(borrower)
     assert all(job.is_running for job in owners)
+
+
+def test_no_borrower_starts_beside_an_owner_on_a_guess_of_which_pods_end(cluster_of):
+    cluster = cluster_of("shipped", h100=1)
+    cluster.set_weight("b", 3)
+    cluster.submit_array("array", "a", [HOUR, 2 * HOUR, 3 * HOUR, DAY], gpus=2)
+    cluster.run(MINUTE)
+    cluster.submit_array("later", "a", [DAY] * 4, gpus=2)
+
+    owner = cluster.submit("owner", "b", gpus=5)
+
+    assert cluster.starts(owner, 3 * HOUR), cluster.why(owner)

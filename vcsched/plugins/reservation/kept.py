@@ -2,7 +2,7 @@
 
 Other pods may use what the gang does not need. On a node, that is the idle resources plus those of the pods that are
 expected to end in time, minus the gang's part. In the queue, it is the share that remains once those pods have ended
-and the gang runs.
+and the gang runs. For a job within its share only known ends count on nodes, because any pod may be the next to end.
 """
 
 from __future__ import annotations
@@ -88,10 +88,13 @@ class ActiveReservation:
             basis += [node.obj, node.health.is_set_aside]
             basis += [task.uid for task in node.tasks.values() if never_ends(task)]
             for task in self.leaving_from(node, ssn.now):
-                if not self.plan.ending_in_queue or self.sees_end_of(task, ssn.now):
+                is_known = task.status == RELEASING or self.sees_end_of(task, ssn.now)
+                if is_known or not self.plan.ending_in_queue:
                     leaving.append(task)
-                for column, amount in task.request.items:
+                for column, amount in task.request.items if is_known or not self.rank.is_owed else ():
                     spare[column] += amount
+            for column in part.amounts if self.rank.is_owed else ():
+                spare[column] = max(spare[column], -max(0.0, ssn.node_table.cells.idle[column][node.row]))
         self.leaving = leaving
         if self._basis is not None and basis != self._basis:
             self.is_suspect = True

@@ -315,3 +315,15 @@ def test_a_gang_that_reclaims_gets_one_type_where_one_fits(plugin, evicts, nodes
     world.submit("b", pods=2)
 
     assert (world.placed("b"), len(world.pods_by_type("b")), len(world.victims())) == (2, types, 2)
+
+
+def test_a_reclaimer_takes_the_place_of_its_victims_and_leaves_a_guaranteed_node_whole():
+    world = Mixed(h100=1, t4=1).teams()
+    world.submit("a", "h100", jobs=4, gpus=2)
+    world.add_node("h100", 1)
+    world.queue("c", guarantee={H100: 8})
+    world.submit("b", "h100", gpus=4)
+
+    world.submit("c", "h100")
+
+    assert [world.pods_by_type(team)["h100"] for team in "abc"] == [2, 1, 1]

@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, ClassVar
 import numpy as np
 
 from vcsched.columns.journal import EVICT
+from vcsched.columns.node_set import NodeSet
 from vcsched.eviction import gangs
 from vcsched.eviction.committer import EvictionCommitter
 from vcsched.eviction.cost import Loss, cheapest_on
@@ -31,7 +32,7 @@ from vcsched.eviction.dry_run import Eviction, evict_on_node, evict_within_limit
 from vcsched.eviction.failures import FailedAttempts
 from vcsched.eviction.further_pods import FurtherPods, has_parts
 from vcsched.eviction.preemptors import distinct_tasks
-from vcsched.eviction.victims import by_preference, rows_to_try
+from vcsched.eviction.victims import Unit, by_preference, rows_to_try
 from vcsched.eviction.whole_gangs.one_type import prefer_one_type
 from vcsched.eviction.whole_gangs.planner import GangPlanner
 from vcsched.framework.orders import waiting_tasks
@@ -355,7 +356,7 @@ class VictimSearch:
         while True:
             trial = ssn.statement()
             units = evict_within_limit(ctx, trial, limit)
-            node = self.free_node(ctx.ask) if units is not None else None
+            node = self._node_after(ctx.ask, units) if units is not None else None
             if units is None or node is None or trial.pipeline(ctx.ask.task, node, after_eviction=True):
                 trial.rollback()
                 return units is not None and self._cheapest(ctx, rows_to_try(ssn, ctx.ask, are_all=True), parent, limit)
@@ -368,6 +369,14 @@ class VictimSearch:
             if rival is None:
                 return self._cheapest(ctx, rows_to_try(ssn, ctx.ask, are_all=True), parent, limit, plan)
             ctx.exclude_pods_like(rival)
+
+    def _node_after(self, ask: Ask, victims: list[Unit]) -> Node | None:
+        """Return a node for a task that has evicted under a limit. Where guarantees keep nodes idle, it takes the place
+        of its victims if it can, so that those nodes stay whole."""
+        if self.ssn.set_preemptor is None or not victims:
+            return self.free_node(ask)
+        freed = NodeSet(sorted({task.node.row for unit in victims for task in unit if task.node is not None}))
+        return free_node(self.ssn, ask, within=freed) or self.free_node(ask)
 
     def _cheapest(
         self,

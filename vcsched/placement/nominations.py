@@ -126,12 +126,24 @@ def _start(job: Job, statement: Statement, work: dict[Job, deque[Task]]) -> None
         del work[job]
 
 
+def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
+    """Return whether idle nodes may be those of another queue's unused guarantee, which a move would split."""
+    if ssn.set_preemptor is None or job.queue is None:
+        return False
+    table, columns = ssn.queue_table, [column for column, amount in task.request.items if amount > 0]
+    is_unused = (table.guarantee[columns, : table.n] > table.charged[columns, : table.n]).any(axis=0)
+    is_unused[job.queue.row] = False
+    return bool(is_unused.any())
+
+
 def _move(ssn: Session, job: Job, statement: Statement) -> bool:
     """Replace a statement that pipelines a job by one that starts it now, if there is one."""
     waiting = next((op.task for op in statement.ops if op.kind == PIPELINE), None)
     if waiting is None or job in ssn.cache.successors.expected or ssn.topology.is_searched_as_in_volcano(job):
         return False
     if ssn.topology.layout(job) is None and not ssn.search.state(ssn.search.ask(waiting)).idle_ok.any():
+        return False
+    if _may_take_guaranteed(ssn, job, waiting):
         return False
     tasks, trial = deque([op.task for op in statement.ops]), ssn.trial()
     trial.absorb(statement)

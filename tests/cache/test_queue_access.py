@@ -175,6 +175,7 @@ def test_plan_puts_a_vcjob_into_its_namespaces_queue_and_knows_the_list():
     world.session()
     [denied] = planned(world, yaml.safe_dump(vcjob()))
     assert (denied["starts"], denied["queue"], denied["why"]["stage"]) == (False, "team", "queue denied")
+    assert "may not use queue team" in denied["never"]  # so `submit` refuses it
     assert planned(world, yaml.safe_dump(vcjob(queue="default")))[0]["starts"]
     allow(world, "default")
     assert planned(world, yaml.safe_dump(vcjob()))[0]["starts"]

@@ -83,7 +83,7 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
         job = cluster_state.jobs[key]
         name = names[key] or called(job)
         note = caveats.get(name, "") if found.starts and job.pending else ""
-        lasting = "" if found.starts else obstacle
+        lasting = "" if found.starts else job.denial or obstacle  # only a session checks the access
         return Planned(**structs.asdict(found), job=name, queue=job.queue_name, note=note, never=lasting)
 
     stop_after(TRIAL_S, lambda: planned + [told(key, unfinished(life, key)) for key in keys[len(planned) :]] + idle)

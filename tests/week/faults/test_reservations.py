@@ -159,3 +159,15 @@ def test_no_borrower_starts_beside_an_owner_on_a_guess_of_which_pods_end(cluster
     owner = cluster.submit("owner", "b", gpus=5)
 
     assert cluster.starts(owner, 3 * HOUR), cluster.why(owner)
+
+
+def test_a_gang_of_one_node_starts_although_an_array_keeps_filling_the_capability(cluster_of):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.set_capability("a", 8)
+    cluster.submit_array("array", "a", [HOUR + number * 10 * MINUTE for number in range(4)], gpus=2)
+    cluster.run(MINUTE)
+    cluster.submit_array("later", "a", [DAY] * 4, gpus=2)
+
+    gang = cluster.submit("gang", "a", size=2, gpus=4)
+
+    assert cluster.starts(gang, 2 * HOUR), cluster.why(gang)

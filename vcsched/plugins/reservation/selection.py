@@ -19,7 +19,7 @@ from vcsched.framework.search_budget import steps_taken
 from vcsched.model import readiness
 from vcsched.model.waiting.pause import NO_PAUSE, BackOff, Pause
 from vcsched.plugins.reservation import budget
-from vcsched.plugins.reservation.plan import needed_by
+from vcsched.plugins.reservation.plan import Plan, needed_by
 from vcsched.plugins.reservation.rank import Rank, Ranking, is_gang, minimum_of
 
 if TYPE_CHECKING:
@@ -204,7 +204,7 @@ class Selection:
         if plan is not None and plan.at - ssn.now > self._ranking.horizon_s(job, self._prospect(job).rank):
             plan, self._distant[job.uid] = None, job.queue_name
             self._note_unworthy(job, kind)
-        if plan is not None and (len(plan.parts) > 1 or self._at_any_cost(job) or self._planner.has_known_end(plan)):
+        if plan is not None and self._is_worthwhile(job, plan):
             self._back_offs.pop(job.uid, None)
             if len(plan.parts) <= most:
                 upkeep.reserve(job, plan)
@@ -218,6 +218,11 @@ class Selection:
         else:
             self._note_unworthy(job, kind)
         return True
+
+    def _is_worthwhile(self, job: Job, plan: Plan) -> bool:
+        if len(plan.parts) > 1 or (plan.awaited_in_queue and is_gang(self._ssn, job)):
+            return True
+        return self._at_any_cost(job) or self._planner.has_known_end(plan)
 
     def _note_unworthy(self, job: Job, kind: Hashable) -> None:
         if not is_gang(self._ssn, job):

@@ -39,7 +39,9 @@ if TYPE_CHECKING:
     from vcsched.model.job import Job
     from vcsched.model.waiting.notes import Why
 
-OVER_TYPE_SHARE: Final = "node(s) with {name}, of which protected pods may use only the queue's own share"
+OVER_TYPE_SHARE: Final = (
+    "node(s) with {name}, of which protected pods may use only the queue's own share (remove the protection to borrow)"
+)
 
 
 class _Units(NamedTuple):

@@ -23,7 +23,9 @@ if TYPE_CHECKING:
     from vcsched.model.queue import Queue
     from vcsched.model.task import Task
 
-OVER_TYPE_LIMIT: Final = "node(s) with {name}, of which the queue may take no more"
+OVER_TYPE_LIMIT: Final = (
+    "node(s) with {name}, of which the queue may take no more (its capability or a guarantee of others)"
+)
 
 
 def type_rules(configuration: Configuration) -> TypeRules:

@@ -17,6 +17,8 @@ from vcsched.plugins.reservation.exclusion import Domain, is_in, wide_terms
 from vcsched.plugins.reservation.rank import Rank, outranks, wanted_by
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from vcsched.columns.table import BoolArray
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
@@ -33,16 +35,17 @@ OWED: Final = 8
 
 def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> float:
     """Return how many nodes a job may reserve, in place of any that it has."""
-    ahead = ahead_of(table, job, rank)
-    if not ahead:
+    if not table.all:
         return inf
-    if not _fit_capabilities(ssn, job, ahead):
+    if not _fit_capabilities(ssn, table, job, rank):
         return 0.0
     if rank.is_owed:
-        count = sum([kept.rank.is_owed and kept.queue is job.queue for kept in ahead])
+        count = sum([kept.rank.is_owed for kept in _ahead_of(job, rank, table.in_queue(job.queue))])
         return inf if count < max(OWED, FEW * len(ssn.nodes)) else 0.0
-    usable = _usable_nodes(ssn, job)
-    rivals = [kept for kept in ahead if not kept.rank.is_owed and any(usable[row] for row in kept.rows)]
+    rivals = _ahead_of(job, rank, [kept for kept in table.all.values() if not kept.rank.is_owed])
+    if rivals:
+        usable = _usable_nodes(ssn, job)
+        rivals = [kept for kept in rivals if any(usable[row] for row in kept.rows)]
     alike = [kept for kept in rivals if kept.rank.is_gang == rank.is_gang]
     if not alike:
         return inf
@@ -52,15 +55,15 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     return (MOST if is_first else FEW) * len(ssn.nodes) - reserved
 
 
-def ahead_of(table: ReservationTable, job: Job, rank: Rank) -> list[ActiveReservation]:
+def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:
     """Return the reservations of other jobs that a job does not outrank."""
-    return [kept for kept in table.all.values() if kept.job is not job and not outranks(rank, kept.rank)]
+    return [kept for kept in among if kept.job is not job and not outranks(rank, kept.rank)]
 
 
 def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> set[str]:
     """Return the names of the nodes that a job's plan must leave out: those that are reserved, and those on which its
     pods would exclude a reserved gang."""
-    ahead = ahead_of(table, job, rank)
+    ahead = _ahead_of(job, rank, table.all.values())
     closed = {name for kept in ahead for name in kept.plan.parts}
     domains: set[Domain] = set()
     for task in distinct_tasks(job):
@@ -69,10 +72,12 @@ def closed_to(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> se
     return closed | {name for name, node in ssn.nodes.items() if is_in(node, domains)} if domains else closed
 
 
-def _fit_capabilities(ssn: Session, job: Job, ahead: list[ActiveReservation]) -> bool:
+def _fit_capabilities(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> bool:
     """Return whether the capabilities of a job's queue let it run at the same time as the jobs ahead of it."""
     for capability in ssn.diagnoser.capabilities.by_queue().get(job.queue_name, ()):
-        others = [kept.wanted for kept in ahead if kept.rank.queue in capability.members]
+        members = capability.members
+        under = [kept for kept in table.all.values() if kept.rank.queue in members]
+        others = [kept.wanted for kept in _ahead_of(job, rank, under)]
         for column, amount in wanted_by(ssn, job).items() if others else ():
             if amount + sum([each.get(column, 0.0) for each in others]) > capability.most[column]:
                 return False

@@ -157,10 +157,11 @@ class Planner:
 
     def _with_those_ahead(self, job: Job, total: dict[int, float]) -> dict[int, float]:
         """Return a gang's amounts, increased by the reservations that go first under its capability."""
+        if job.queue_name not in self._ssn.diagnoser.capabilities.by_queue():
+            return total
         own, rank = self._table.all.get(job.key), self.rank_of(job)
         place = -job.priority, inf if own is None else own.number
-        is_capped = job.queue_name in self._ssn.diagnoser.capabilities.by_queue()
-        for kept in self._table.in_queue(job.queue) if is_capped else ():
+        for kept in self._table.in_queue(job.queue):
             if precedence(kept) < place and kept is not own and (own is not None or not outranks(rank, kept.rank)):
                 for column in total:
                     total[column] += kept.request.get(column, 0.0)

@@ -59,6 +59,11 @@ def against_pods(rank: Rank) -> int:
     return FIRM if rank.is_firm else rank.entitlement
 
 
+def weighs_entitlements(rank: Rank) -> bool:
+    """Return whether a reservation may hold against a pod that borrows, and not against one that is an owner."""
+    return not rank.is_firm and (rank.entitlement > BORROWED or rank.is_reclaimable)
+
+
 def outranks(one: Rank, other: Rank) -> bool:
     """Return whether a job may take the reserved nodes of another. If neither may, the earlier reservation stands."""
     if one.queue != other.queue and one.entitlement != other.entitlement:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import numpy as np
 
+from vcsched.framework.plugin import OneNode
 from vcsched.framework.queues.borrowing import total_of
 from vcsched.model.queue import ROOT
 from vcsched.model.status import PENDING
@@ -19,8 +20,8 @@ from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals_of, wide_terms
 from vcsched.plugins.reservation.kept import PURPOSE
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
-from vcsched.plugins.reservation.rank import FIRM
-from vcsched.plugins.reservation.together import ReservationQuery
+from vcsched.plugins.reservation.rank import FIRM, OWNED
+from vcsched.plugins.reservation.together import ReservationQuery, respects
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -88,10 +89,13 @@ class Rules:
         self._learns = learns
         self._is_asking = False  # the other plugins are being asked about an enlarged request
         self._share_for: dict[str, Job] = {}  # by queue name, the gang that `why_not` names
+        self._entitlements: dict[Demand, int] = {}  # until a node's pods change or the session ends
+        self._entitlements_at = -1  # the position in `room_log`
 
     def begin(self, ssn: Session) -> None:
         """Start a session."""
         self._ssn, self._checks = ssn, PlacementChecks(ssn)
+        self._entitlements.clear()
 
     def standing(self, task: Task) -> Standing:
         """Return a pod's `Standing`. A partially bound gang ignores reservations of its own priority. A pod that
@@ -120,11 +124,23 @@ class Rules:
         made = inf if own is None else own.number
         if demand is None or not demand.queue.jobs:
             return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)
-        wanted = {column: demand.pods * amount for column, amount in total_of([demand.request]).items() if demand.pods}
-        entitlement = self._ranking.entitlement(demand.queue, wanted) if wanted else FIRM
         return ReservationQuery(
-            priority, end, made, may_be_guest, demand.queue.row, entitlement, demand.reclaims, nominated
+            priority, end, made, may_be_guest, demand.queue.row, self._entitlement(demand), demand.reclaims, nominated
         )
+
+    def _entitlement(self, demand: Demand) -> int:
+        """Return the entitlement of a job's pods. Shares are read only if some reservation depends on them."""
+        if not demand.pods or not (amounts := total_of([demand.request])):
+            return FIRM
+        if not self._table.weighs_entitlements():
+            return OWNED
+        if self._entitlements_at != (position := self._ssn.cluster.room_log.position):
+            self._entitlements_at, self._entitlements = position, {}
+        found = self._entitlements.get(demand)
+        if found is None:
+            wanted = {column: demand.pods * amount for column, amount in amounts.items()}
+            found = self._entitlements[demand] = self._ranking.entitlement(demand.queue, wanted)
+        return found
 
     # ------------------------------------------------------------------ nodes
 
@@ -134,17 +150,22 @@ class Rules:
             with self._planner.planning():
                 self._checks.examine(task, contested)
 
-    def _contested(self, task: Task) -> list[tuple[ActiveReservation, Node]]:
-        """Return the reserved nodes whose amounts allow a pod, and on which it may yet take the place of the gang."""
+    def _contested(self, task: Task, only: int | None = None) -> list[tuple[ActiveReservation, Node]]:
+        """Return the reserved nodes whose amounts allow a pod, and on which it may yet take the place of the gang.
+        `only` confines the answer to one row."""
         ssn, table = self._ssn, self._table
         kinds = conflict_kinds(task)
         if not (kinds or table.has_sensitive()):
             return []
         idle, found, request = ssn.node_table.cells.idle, [], task.request.without_types()  # as the filter sees it
-        for kept in table.conflicting(self.asker(self.standing(task), task.form), kinds):
-            nodes = [ssn.cluster.node_at[row] for row in kept.rows if table.leaves(idle, request, row)]
+        for kept in table.conflicting(kinds):
+            rows = kept.rows if only is None else [only] if table.at(only) is kept else []
+            nodes = [ssn.cluster.node_at[row] for row in rows if table.leaves(idle, request, row)]
             found += [(kept, node) for node in nodes if node is not None]
-        return found
+        if not found:
+            return []
+        asker = self.asker(self.standing(task), task.form)
+        return [(kept, node) for kept, node in found if respects(asker, kept)]
 
     def _closed_domains(self, task: Task) -> frozenset[Domain]:
         """Return the domains in which a pod would exclude a reserved gang. It does not count as a guest, because
@@ -153,22 +174,28 @@ class Rules:
         if not (terms or rivals or self._table.has_sensitive()):
             return frozenset()
         asker = self.asker(self.standing(task), task.form)._replace(is_guest=False)
-        conflicting = self._table.conflicting(asker, conflict_kinds(task) if terms or rivals else frozenset())
-        return frozenset([domain for kept in conflicting for domain in kept.exclusions.closed_to(task, terms, rivals)])
+        conflicting = self._table.conflicting(conflict_kinds(task) if terms or rivals else frozenset())
+        respected = [kept for kept in conflicting if respects(asker, kept)]
+        return frozenset([domain for kept in respected for domain in kept.exclusions.closed_to(task, terms, rivals)])
 
     def filter(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
         """Refuse the nodes on which the pod would take resources that are reserved for another gang. A pod that needs
         reserved queue share may only be a guest, because no other pod gives the share back in time."""
         if self._planner.is_planning:
             return
-        asker = self.asker(self.standing(ask.task), ask.form)
-        self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask))
-        refuse_domains(self._closed_domains(ask.task), nodes, verdict)
-        if asker.is_guest and ask.queue is not None and self._borrows_share(ask.queue, ask.task, asker):
-            self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
+        only = nodes.row if isinstance(nodes, OneNode) else None
+        if only is None or self._table.at(only) is not None:
+            asker = self.asker(self.standing(ask.task), ask.form)
+            self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask, only))
+        if domains := self._closed_domains(ask.task):
+            refuse_domains(domains, nodes, verdict)
+        if self._guests.are_allowed and ask.queue is not None:
+            asker = self.asker(self.standing(ask.task), ask.form)
+            if asker.is_guest and self._borrows_share(ask.queue, ask.task, asker):
+                self._table.refuse_unlent(asker, ask.queue, nodes, verdict)
 
-    def _closed_rows(self, ask: Ask) -> list[int]:
-        contested = self._contested(ask.task)
+    def _closed_rows(self, ask: Ask, only: int | None = None) -> list[int]:
+        contested = self._contested(ask.task, only)
         return [node.row for kept, node in contested if not self._checks.is_cleared(ask.shape, kept, node)]
 
     def reserved_against(self, ask: Ask, rows: IntArray) -> BoolArray:
@@ -202,7 +229,12 @@ class Rules:
             if told is not None and told != table.outdated:
                 return inf
             pods = openings.room()
-            return pods and pods - table.withheld(self._ssn, self.asker(standing, form), openings, request)
+            if pods and (withheld := table.withheld(self._ssn, openings, request)):
+                asker = self.asker(standing, form)
+                for kept, count in withheld.items():
+                    if respects(asker, kept):
+                        pods -= count
+            return pods
 
         return RetryHint(room, 1.0, (NAME, openings, standing, told))
 

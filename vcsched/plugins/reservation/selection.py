@@ -122,8 +122,11 @@ class Selection:
         try the job after it."""
         ssn = self._ssn
         distant = Counter(self._distant.values())
+        admits_any = gangs or self._ranking.is_shared()
 
         def accepts(job: Job) -> bool:
+            if not admits_any and job.pending_phase and not self._cannot_wait(job):
+                return False  # it is not due, and most of a backlog ends here
             if not (is_gang(ssn, job) == gangs and self._is_overdue(job) and self._is_due(job)):
                 return False
             # Otherwise a whole backlog of borrowers would be planned and admitted.
@@ -246,9 +249,10 @@ class Selection:
 
     def _at_any_cost(self, job: Job) -> bool:
         """Return whether a job gets a reservation whatever its plan costs."""
-        if job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations:
-            return True
-        return self._ranking.is_shared() and self._prospect(job).rank.is_owed
+        return self._cannot_wait(job) or (self._ranking.is_shared() and self._prospect(job).rank.is_owed)
+
+    def _cannot_wait(self, job: Job) -> bool:
+        return job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations
 
     def _is_pressing(self, job: Job) -> bool:
         return self._ranking.horizon_s(job, self._prospect(job).rank) == inf

@@ -18,7 +18,7 @@ from vcsched.framework.plugin import UNSCHEDULABLE, OneNode
 from vcsched.model.waiting.words import as_holder
 from vcsched.plugins.reservation.kept import increased, missing_in
 from vcsched.plugins.reservation.placements import ANY_POD, may_conflict
-from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods
+from vcsched.plugins.reservation.rank import OWNED, Rank, against_pods, weighs_entitlements
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -77,6 +77,7 @@ class ReservationTable:
         self._keys: dict[int, str] = {}  # by number
         self._in_queue: dict[Queue | None, list[ActiveReservation]] = {}
         self._sensitive: dict[ActiveReservation, None] = {}  # those whose pods may conflict with any other
+        self._weighs_entitlements: bool | None = None  # until the table changes
         self._in_turn: deque[ActiveReservation] = deque()
         self._at_row: dict[int, tuple[ActiveReservation, list[float]]] = {}  # with what is to spare there
         self._terms: FloatArray = np.zeros((0, 0))  # [terms, rows]
@@ -183,6 +184,7 @@ class ReservationTable:
 
     def _changed(self) -> None:
         self.changes += 1
+        self._weighs_entitlements = None
         self._missing.clear()
         self._withheld.clear()
 
@@ -192,10 +194,16 @@ class ReservationTable:
         """Return the reservations of a queue's jobs, oldest first."""
         return self._in_queue.get(queue, ())
 
+    def weighs_entitlements(self) -> bool:
+        """Return whether it matters to any reservation how far a pod is within its queue's share."""
+        if self._weighs_entitlements is None:
+            self._weighs_entitlements = any(weighs_entitlements(kept.rank) for kept in self.all.values())
+        return self._weighs_entitlements
+
     def before(self, asker: ReservationQuery, queue: Queue) -> list[ActiveReservation]:
         """Return the reservations in a queue that a task must respect. A gang that is placed is charged already."""
         in_queue = self.in_queue(queue) if asker.nominated < 0 else ()
-        return [kept for kept in in_queue if _respects(asker, kept) and not kept.job.is_pipelined()]
+        return [kept for kept in in_queue if respects(asker, kept) and not kept.job.is_pipelined()]
 
     def beside(self, ssn: Session, asker: ReservationQuery, queue: Queue, request: Request) -> Beside | None:
         """Return what the queue's share must cover for such a task to start; None if it respects no reservation."""
@@ -225,17 +233,18 @@ class ReservationTable:
         """Return whether the pods of some reservation may conflict with any other pod."""
         return bool(self._sensitive)
 
-    def conflicting(self, asker: ReservationQuery, kinds: frozenset[str]) -> list[ActiveReservation]:
-        """Return the reservations that a task must respect, and with whose pods it may conflict beyond amounts."""
+    def conflicting(self, kinds: frozenset[str]) -> list[ActiveReservation]:
+        """Return the reservations with whose pods a task may conflict beyond amounts."""
         candidates = self.all.values() if kinds else self._sensitive
-        return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds) and _respects(asker, kept)]
+        return [kept for kept in candidates if may_conflict(kinds, kept.conflict_kinds)]
 
     def leaves(self, idle: Cells, request: Request, row: int) -> bool:
         """Return whether a reserved node has the amounts of a request beside those that are reserved."""
         spare = self._at_row[row][1]
-        return all(
-            amount <= 0 or idle[column][row] + spare[column] > amount - EPSILON for column, amount in request.items
-        )
+        for column, amount in request.items:
+            if amount > 0 and idle[column][row] + spare[column] <= amount - EPSILON:
+                return False
+        return True
 
     def refuse(
         self,
@@ -249,7 +258,12 @@ class ReservationTable:
         """Fail the nodes on which the request would take reserved resources, and the reserved rows in `closed`. `nodes`
         may be many rows or one."""
         rows, terms = nodes.rows, self._terms
-        refused = self.withholds(asker, request, nodes.table.idle, rows)
+        refused: Any
+        if isinstance(nodes, OneNode):
+            kept, idle = self.at(nodes.row), nodes.table.cells.idle
+            refused = np.bool_(kept is not None and respects(asker, kept) and not self.leaves(idle, request, nodes.row))
+        else:
+            refused = self.withholds(asker, request, nodes.table.idle, rows)
         if closed:
             refused |= np.isin(np.arange(nodes.table.n)[rows], closed)
         if np.count_nonzero(refused):
@@ -274,7 +288,7 @@ class ReservationTable:
         return refused
 
     def _go_first(self, asker: ReservationQuery, rows: Any) -> Any:
-        """Return for these rows what `_goes_first` says of their reservations."""
+        """Return for these rows what `respects` says of their reservations to a task that is no guest."""
         terms = self._terms
         priority = terms[PRIORITY, rows]
         is_ahead = (priority > asker.priority) | ((priority == asker.priority) & (terms[NUMBER, rows] < asker.made))
@@ -295,7 +309,9 @@ class ReservationTable:
     def host_of(self, asker: ReservationQuery, row: int) -> ActiveReservation | None:
         """Return the reservation whose guest such a task would be on this node, if any."""
         kept = self.at(row)
-        return kept if kept is not None and asker.is_guest and kept.lends and _goes_first(asker, kept) else None
+        if kept is None or not (asker.is_guest and kept.lends):
+            return None
+        return kept if respects(asker._replace(is_guest=False), kept) else None
 
     def lent_to(self, asker: ReservationQuery, nodes: Nodes) -> Any:
         """Return for each node whether such a task would be a guest there."""
@@ -315,9 +331,8 @@ class ReservationTable:
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
-    def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
-        """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
-        task."""
+    def withheld(self, ssn: Session, openings: Openings, request: Request) -> dict[ActiveReservation, int]:
+        """Return how many of the free slots in `openings`, which must be up to date, each reservation needs."""
         log = ssn.cluster.room_log
         if self._withheld_at != log.position:
             changed, self._withheld_at = log.since(self._withheld_at, ssn.node_table.n), log.position
@@ -327,11 +342,7 @@ class ReservationTable:
         if rows is not openings.rows:
             by_gang = self._by_gang(ssn.node_table.cells.idle, openings.rows, request)
             self._withheld[openings] = openings.rows, by_gang
-        pods = 0
-        for kept, count in by_gang.items():
-            if _respects(asker, kept):
-                pods += count
-        return pods
+        return by_gang
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
         """Return for each reservation how many of the free slots in `takes` it needs.
@@ -359,13 +370,11 @@ def _fit(idle: Cells, row: int, request: Request, more: list[float]) -> int:
     return int(most)
 
 
-def _respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
-    """Return whether a task must leave a reservation's resources alone."""
-    return _goes_first(asker, kept) and not (asker.is_guest and kept.lends)
-
-
-def _goes_first(asker: ReservationQuery, kept: ActiveReservation) -> bool:
-    """Return whether a reservation has precedence over a task, and is due before the task is known to end."""
+def respects(asker: ReservationQuery, kept: ActiveReservation) -> bool:
+    """Return whether a task must leave a reservation's resources alone: the reservation has precedence, is due before
+    the task is known to end, and does not take it as a guest."""
+    if asker.is_guest and kept.lends:
+        return False
     rank = kept.rank
     if kept.plan.at >= asker.end or (asker.nominated >= 0 and asker.nominated in kept.rows):
         return False

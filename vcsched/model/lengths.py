@@ -129,6 +129,23 @@ class Lengths:
         started = _started(task)
         return (now if started is None else started) + length
 
+    def known_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> dict[Task, float]:
+        """Return `known_end` for those of these pods that have one."""
+        tasks = tasks if learned else self.declaring(tasks)
+        return {task: end for task in tasks if (end := self.known_end(task, now, learned=learned)) is not None}
+
+    def declaring(self, tasks: Collection[Task]) -> Collection[Task]:
+        """Return those of these pods that may declare a run time. Most do not, and this is faster than `said_s`."""
+        if self._estimates:
+            return tasks
+        return [
+            task
+            for task in tasks
+            if task.pod.spec.active_deadline_seconds is not None
+            or RUNNING_ESTIMATE in task.pod.metadata.annotations
+            or (task.job and task.job.obj and RUNNING_ESTIMATE in task.job.obj.metadata.annotations)
+        ]
+
     def expected_ends(self, tasks: Collection[Task], now: float, *, learned: bool) -> list[float]:
         """Return the expected end of each pod of one node as a unix time; infinity for a pod that never ends.
 
@@ -136,14 +153,14 @@ class Lengths:
         The quantile is chosen so that all pods of the node end in time with a probability of one half. A node with one
         pod is therefore expected to be free sooner than one with eight.
         """
-        endless = [never_ends(task) for task in tasks]
+        endless, known = [never_ends(task) for task in tasks], self.known_ends(tasks, now, learned=learned)
         chance, ends = 0.5 ** (1 / max(1, endless.count(False))), []
         for task, is_endless in zip(tasks, endless, strict=True):
             if is_endless or task.status == RELEASING:
                 ends.append(math.inf if is_endless else now)
                 continue
-            end = self.known_end(task, now, learned=learned)
-            ends.append(now + self.left_s(task, now, chance) if end is None or end <= now else end)
+            end = known.get(task, now)
+            ends.append(now + self.left_s(task, now, chance) if end <= now else end)
         return ends
 
     def left_s(self, task: Task, now: float, chance: float) -> float:

@@ -34,8 +34,8 @@ if TYPE_CHECKING:
 
 PURPOSE = "which has a reservation"
 
-KnownEnd = Callable[["Task", float], "float | None"]
-"""Returns when a running pod, or one that starts at the given time, is known to end; None if that is unknown."""
+KnownEnds = Callable[["list[Task]", float], "dict[Task, float]"]
+"""Returns the known ends of pods that run, or start at the given time."""
 
 
 class ActiveReservation:
@@ -49,12 +49,12 @@ class ActiveReservation:
     """
 
     def __init__(
-        self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_end: KnownEnd, number: int, rank: Rank
+        self, ssn: Session, job: Job, tasks: Sequence[Task], plan: Plan, known_ends: KnownEnds, number: int, rank: Rank
     ) -> None:
         self.job = job
         self.number = number
         self.queue = job.queue
-        self._known_end = known_end
+        self._known_ends = known_ends
         self.uid = job.uid
         self.plan = plan
         self.rank = rank
@@ -113,14 +113,15 @@ class ActiveReservation:
     def leaving_from(self, node: Node, now: float) -> list[Task]:
         """Return the pods of a reserved node that are expected to have ended when the gang starts."""
         planned = self.plan.parts[node.name].leaving
-        ending = [task for task in node.tasks.values() if not never_ends(task)]
+        tasks = list(node.tasks.values())
         if self.was_free:  # the gang starts as soon as these are gone, and recalls no further guest
-            return [task for task in ending if task.status == RELEASING]
-        return [task for task in ending if task.uid in planned or self.sees_end_of(task, now)]
+            return [task for task in tasks if task.status == RELEASING and not never_ends(task)]
+        in_time = {task for task, end in self._known_ends(tasks, now).items() if end <= self.plan.at}
+        return [task for task in tasks if (task.uid in planned or task in in_time) and not never_ends(task)]
 
     def sees_end_of(self, task: Task, now: float) -> bool:
         """Return whether a pod that runs, or starts now, is known to end before the gang is expected to start."""
-        end = self._known_end(task, now)
+        end = self._known_ends([task], now).get(task)
         return end is not None and end <= self.plan.at
 
 

@@ -205,10 +205,12 @@ class Planner:
             return self._shared_outlook
         return Outlook(self._ssn, partial(self._expected_ends, job))
 
-    def known_end(self, job: Job, task: Task, now: float) -> float | None:
-        if self._guests.is_guest_of(job, task):
-            return now
-        return self._ssn.cluster.lengths.known_end(task, now, learned=self._learns)
+    def known_ends(self, job: Job, tasks: list[Task], now: float) -> dict[Task, float]:
+        """Return the ends of those pods that have a known one. A job's guests end whenever it wants."""
+        ends = self._ssn.cluster.lengths.known_ends(tasks, now, learned=self._learns)
+        if self._guests.has_any(job):
+            ends.update({task: now for task in tasks if self._guests.is_guest_of(job, task)})
+        return ends
 
     def _ends_on_node(self, tasks: list[Task]) -> list[float]:
         return self._ssn.cluster.lengths.expected_ends(tasks, self._ssn.now, learned=self._learns)
@@ -217,8 +219,9 @@ class Planner:
         ssn, guests = self._ssn, self._guests
         others = [task for task in tasks if not guests.is_guest_of(job, task)]
         ends = self._ends_on_node(others)
+        known = self.known_ends(job, others, ssn.now)
         for place, task in enumerate(others) if job.key not in self._table.all else ():
-            if self._stalls.has_outlasted(task, ssn.steady) and (self.known_end(job, task, ssn.now) or 0.0) <= ssn.now:
+            if self._stalls.has_outlasted(task, ssn.steady) and known.get(task, 0.0) <= ssn.now:
                 ends[place] = inf
         for place, task in enumerate(others) if not job.is_all_pending() else ():
             if task.job is job and task.status != RELEASING:

@@ -173,7 +173,7 @@ class Upkeep:
     def _add(self, job: Job, plan: Plan, number: int, rank: Rank) -> None:
         ssn = self._ssn
         job.reserved = Reserved(tuple(plan.parts), plan.at)
-        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_end, job), number, rank)
+        kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
         self._note_overruns(kept, strict=False)
@@ -306,7 +306,7 @@ class Upkeep:
         `strict`, for a gang that should have started by now, there is no tolerance."""
         ssn = self._ssn
         for name in kept.plan.parts:
-            for task in ssn.nodes[name].tasks.values():
+            for task in ssn.cluster.lengths.declaring(ssn.nodes[name].tasks.values()):
                 ssn.cluster.lengths.note_overrun(task, ssn.now, strict=strict)
 
 

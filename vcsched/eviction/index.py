@@ -76,7 +76,7 @@ class VictimIndex:
         self._steps: list[int] = []
         self._sums: FloatArray = np.zeros((3, 0, 0, 0))  # [_ALL.., level, resource, place]
         self._least: FloatArray = np.zeros((2, 0))  # [priority, size of a gang; place]
-        self._fits: dict[tuple[Shape, int], bool] = {}
+        self._fits: dict[tuple[Shape, int], IntArray] = {}
         self._fits_at = -1
 
     # ------------------------------------------------------------------ supplied by a subclass
@@ -139,6 +139,7 @@ class VictimIndex:
                 self._lay_out()
 
     def _read(self, rows: list[int]) -> None:
+        self._fits.clear()
         self._outdated[rows] = False
         self._work.forget(rows)
         nodes = self._state.node_at
@@ -224,7 +225,12 @@ class VictimIndex:
         return not any(self._groups.values())
 
     def could_fit(self, ssn: Session, ask: Ask, kinds: int) -> bool:
-        """Return whether the task could fit a node if the victims of the first kinds were evicted from it.
+        """Return whether the task could fit a node if the victims of the first kinds were evicted from it."""
+        return len(self.possible_rows(ssn, ask, kinds)) > 0
+
+    def possible_rows(self, ssn: Session, ask: Ask, kinds: int) -> IntArray:
+        """Return the rows that the task could fit without the victims of the first kinds. If there is one, the rows
+        that have not been read yet are included.
 
         The answer is cached by shape until a row of the index or the cluster state changes.
         """
@@ -239,7 +245,7 @@ class VictimIndex:
                 allowed = self._mask(ssn.search.openable(ask))
                 places, outdated = places[allowed[self._rows[places]]], outdated[allowed[outdated]]
             if len(places) or not len(outdated):
-                fits = self._fits[ask.shape, kinds] = len(places) > 0
+                fits = self._fits[ask.shape, kinds] = np.concatenate((self._rows[places], outdated))
             else:
                 self._read(outdated[:batch].tolist())
                 batch *= 4

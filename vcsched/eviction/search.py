@@ -265,8 +265,8 @@ class VictimSearch:
         ssn, rules = self.ssn, self.rules
         ask = ssn.search.ask(task)
         index, kinds = rules.index(ask)
-        if index.could_fit(ssn, ask, kinds):
-            return True
+        if len(rows := index.possible_rows(ssn, ask, kinds)):
+            return not self._finds_all_reserved(ask, rows)
         if not rules.holds_free_resources and index.is_empty():
             return False
         if not len(self.free_rows(ask)):
@@ -274,6 +274,15 @@ class VictimSearch:
         if rules.limit_victims(ask) is not None or self._is_limited_by_node(task):
             return True
         return rules.holds_free_resources and not ssn.search.full.is_kept_from(ask)
+
+    def _finds_all_reserved(self, ask: Ask, rows: IntArray) -> bool:
+        """Return whether a job's only pod lacks nothing but a node, and these rows and the free ones are reserved."""
+        reserved_against, job = self.ssn.reserved_against, ask.task.job
+        if reserved_against is None or job is None or len(job.tasks) > 1:
+            return False
+        if not reserved_against(ask, np.concatenate((rows, self.free_rows(ask)))).all():
+            return False
+        return self.rules.limit_victims(ask) is None and not self._is_limited_by_node(ask.task)
 
     def place(self, task: Task, parent: Statement, *, remember: bool = True) -> bool:
         """Pipeline a task on a node, with evictions if necessary. The operations are added to `parent`."""

@@ -242,8 +242,12 @@ class Rules:
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
         """Score the nodes whose reservations a pod may pass, so that it takes them only if no other node fits."""
+        if isinstance(nodes, OneNode) and self._table.at(nodes.row) is None:
+            return 0.0
         asker = self.asker(self.standing(ask.task), ask.form)
-        is_passed = self._table.lent_to(asker, nodes) | self._table.yielded_to(asker, nodes)
+        is_passed = self._table.yielded_to(asker, nodes)
+        if asker.is_guest:
+            is_passed |= self._table.lent_to(asker, nodes)
         return nodes.maths.where(is_passed, LAST_RESORT, 0.0)
 
     def score_version(self, ask: Ask) -> Hashable:

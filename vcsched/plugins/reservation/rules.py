@@ -21,7 +21,7 @@ from vcsched.plugins.reservation.exclusion import Domain, refuse_domains, rivals
 from vcsched.plugins.reservation.kept import PURPOSE
 from vcsched.plugins.reservation.placements import PlacementChecks, conflict_kinds
 from vcsched.plugins.reservation.rank import FIRM, OWNED
-from vcsched.plugins.reservation.together import ReservationQuery, respects
+from vcsched.plugins.reservation.together import ANY_OTHER, ReservationQuery, respects
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -124,8 +124,9 @@ class Rules:
         made = inf if own is None else own.number
         if demand is None or not demand.queue.jobs:
             return ReservationQuery(priority, end, made, may_be_guest, nominated=nominated)
+        queue = demand.queue.row if self._table.in_queue(demand.queue) else ANY_OTHER
         return ReservationQuery(
-            priority, end, made, may_be_guest, demand.queue.row, self._entitlement(demand), demand.reclaims, nominated
+            priority, end, made, may_be_guest, queue, self._entitlement(demand), demand.reclaims, nominated
         )
 
     def _entitlement(self, demand: Demand) -> int:
@@ -216,7 +217,7 @@ class Rules:
             self._upkeep.end_started()
         standing = self.standing(ask.task)
         of_share = (ask.queue, self._ssn.uid) if standing.may_be_guest else None
-        of_pod = standing, self._closed_domains(ask.task), of_share
+        of_pod = self.asker(standing, ask.form), self._closed_domains(ask.task), of_share
         return of_pod, self._table.changes, self._ssn.cluster.room_log.position, self._checks.version
 
     def nodes_hint(self, ask: Ask, openings: Openings) -> RetryHint:

@@ -37,6 +37,9 @@ PRIORITY, AT, NUMBER, LENDS, QUEUE, ENTITLEMENT, RECLAIMABLE, SPARE = range(8)
 """Indexes into a node's column of the table. From `SPARE` on there is one entry for each resource. All entries are
 infinity for a node that is not reserved."""
 
+ANY_OTHER = 1 << 30
+"""Stands for the row of a queue without reservations, so that the pods of all such queues share answers."""
+
 REVIEWED = 4
 """The number of unchanged reservations that each session refreshes in turn, because no event announces new run
 times."""
@@ -49,7 +52,7 @@ class ReservationQuery(NamedTuple):
     end: float  # its known end; reservations that start then or later do not apply
     made: float  # the number of its job's reservation; that one and later ones of equal priority do not apply
     is_guest: bool  # reservations that lend their nodes do not apply
-    queue: int = -1  # the row of its queue, or -1 if shares do not matter to it
+    queue: int = -1  # the row of its queue or `ANY_OTHER`; -1 if shares do not matter to it
     entitlement: int = OWNED  # reservations of other queues with a higher one apply whatever their priority is
     reclaims: bool = False  # those with a lower one do not apply if they are reclaimable
     nominated: int = -1  # the row of the node that was freed for it, on which no reservation applies

@@ -9,12 +9,12 @@ from math import inf
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
-from vcsched.cache.writes.nominations import nominated_node_name
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.queues.type_filter import choices, unlimited_types
 from vcsched.model import readiness
 from vcsched.model.status import RELEASING
 from vcsched.placement.eligibility import may_be_placed
+from vcsched.placement.fit import nominated_node
 from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.domains import plan_in_domains
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
@@ -147,10 +147,10 @@ class Planner:
         """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""
         if self._nominated is None:
             self._nominated = {
-                name: other
+                node.name: other
                 for other in self._ssn.cluster.untried
                 for task in other.pending.values()
-                if (name := nominated_node_name(task))
+                if (node := nominated_node(self._ssn, task)) is not None
             }
         own = () if job.reserved is None else job.reserved.nodes
         return {name for name, other in self._nominated.items() if other is not job and name not in own}

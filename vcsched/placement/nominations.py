@@ -131,8 +131,8 @@ def _may_take_guaranteed(ssn: Session, job: Job, task: Task) -> bool:
     if ssn.set_preemptor is None or job.queue is None:
         return False
     table, columns = ssn.queue_table, [column for column, amount in task.request.items if amount > 0]
-    is_unused = (table.guarantee[columns, : table.n] > table.charged[columns, : table.n]).any(axis=0)
-    is_unused[job.queue.row] = False
+    is_unused = table.guarantee[columns, : table.n] > table.charged[columns, : table.n]
+    is_unused[:, job.queue.row] = False
     return bool(is_unused.any())
 
 

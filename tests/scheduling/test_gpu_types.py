@@ -201,6 +201,48 @@ def test_protected_jobs_stay_within_the_share_of_each_type(plugin, types, gets):
     assert (world.pods_by_type("a"), world.placed("b"), world.victims()) == (gets, 1, [])
 
 
+# ---------------------------------------------------------------- CPUs and memory beside the GPUs
+
+
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+@pytest.mark.parametrize("gpus", [0, 1])
+@pytest.mark.parametrize("quarter", [{"cpu": 16}, {"memory": "16Gi"}])
+@pytest.mark.parametrize(("form", "gets"), [({}, 1), ({"pods": 3}, 3), ({"pods": 6, "min_member": 1}, 4)])
+def test_a_team_reclaims_its_part_of_the_cpus_and_memory_beside_idle_gpus(evicts, gpus, quarter, form, gets):
+    world = Mixed(evicts=evicts, t4=4).teams()
+    for number in range(2):
+        world.add_node("h100", number, memory="64Gi")
+    world.submit("a", "h100", gpus=gpus, jobs=8, **quarter)
+
+    world.submit("b", "h100", gpus=2, **quarter, **form)
+    world.restart()
+    world.wait()
+
+    assert world.placed("b") == len(world.victims()) == gets
+
+
+def test_a_gang_beyond_its_part_of_the_cpus_evicts_nothing_and_does_not_hold_up_a_smaller_job():
+    world = Mixed(h100=2, t4=4).teams()
+    world.submit("a", "h100", gpus=0, cpu=32, pods=4)
+    world.submit("b-gang", "h100", gpus=1, cpu=32, pods=3)
+    assert world.victims() == []
+
+    world.submit("b-one", "h100", gpus=1, cpu=32)
+
+    assert world.placed("b-one") == 1
+
+
+@pytest.mark.parametrize("spec", [{"weight": 6}, {"guarantee": {"cpu": 96}}, {"reclaimable": False}])
+def test_a_team_keeps_the_cpus_beside_idle_gpus_that_are_its_own(spec):
+    world = Mixed(h100=2, t4=4).teams("a", **spec).teams("bc")
+    world.submit("c", "h100", gpus=0, cpu=32, annotations={keys.PREEMPTABLE: "false"})
+    world.submit("a", "h100", gpus=0, cpu=32, jobs=3)
+
+    world.submit("b", "h100")
+
+    assert world.victims() == []
+
+
 # ---------------------------------------------------------------- amounts in a Queue
 
 

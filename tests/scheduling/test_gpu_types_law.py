@@ -66,3 +66,29 @@ def test_no_queue_exceeds_a_capability_while_jobs_and_nodes_arrive(number):
         for team, (gpu_type, nodes, pods) in limits.items():
             assert world.pods_by_type(team)[gpu_type] <= nodes
             assert world.pods_by_type(team).total() <= pods
+
+
+@pytest.mark.seeded
+@NUMBERS
+def test_evictions_end_whatever_pods_request_and_queues_state(number):
+    rng = random.Random(f"{SEED}/{number}")
+    plugin, evicts = (
+        rng.choice(["proportion", "proportion", "capacity", TREE]),
+        rng.choice(["reclaim,", "gangreclaim,"]),
+    )
+    world = Mixed(plugin, evicts, h100=2, a100=2, t4=rng.randint(1, 4))
+    world.node("cpu-0", cpu=rng.choice([1, 1000]))
+    for team in TEAMS:
+        deserved, capped = rng.choice([GPU, GPU, f"{GPU}:h100"]), f"{GPU}:{rng.choice(CHOICES[:3])}"
+        world.teams(team, deserved={deserved: rng.choice([8, 16])}, capability=rng.choice([None, {capped: 4}]))
+    for step in range(8):
+        size = {"gpus": rng.choice([0, 1, 4, 8]), "cpu": rng.choice([4, 16, 32]), "pods": rng.choice([1, 1, 2])}
+        world.submit(f"{rng.choice(TEAMS)}{step}-", rng.choice(CHOICES), jobs=rng.randint(1, 4), **size)
+
+    evictions = []
+    for _ in range(5):
+        world.restart()  # which ends every back-off
+        world.wait()
+        evictions.append(len(world.victims()))
+
+    assert evictions[2] == evictions[-1]

@@ -160,6 +160,8 @@ class BetweenQueues(VictimRules):
 
     def index(self, ask: Ask) -> tuple[OverShare, int]:
         self._index.refresh_for(ask.queue)
+        if ask.task.request.types is not None:
+            self._index.add_crowded(ask)
         return self._index, self._index.kinds_for(ask)
 
     def context(self, ask: Ask) -> PreemptionContext:

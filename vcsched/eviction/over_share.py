@@ -50,6 +50,8 @@ class OverShare(VictimIndex):
         self._usage: dict[Queue, list[float]] = {}
         self._unchecked: dict[Queue, None] = {}  # have gained resources since their kinds were compared
         self._unlogged: dict[Queue, None] = {}  # the same since their rows were added to `log`
+        self._crowded: dict[Queue, set[int]] = {}  # by `Spares.crowded`, until shares change
+        self._asked: set[tuple[Queue | None, Request]] = set()  # for these, in this session
         self._shares: list[object] = []
         self._voters: list[str] = []
         self._version = 0
@@ -60,6 +62,7 @@ class OverShare(VictimIndex):
         self._ssn = ssn
         self._rules = ssn.reclaimable.spares if ssn.eviction_policy.protects else []
         self._predictors = predictors(ssn)
+        self._asked.clear()
         self.follow_nodes()
         changed, voters = self._jobs.at_start(ssn), [entry.plugin for entry in ssn.reclaimable.registered]
         is_known = changed is not None and voters == self._voters
@@ -72,6 +75,7 @@ class OverShare(VictimIndex):
             self._indexed = {queue: known for queue, known in self._indexed.items() if queue.jobs}
             self._current, self._usage, self._unlogged = {}, {}, {}
             self._unchecked = dict.fromkeys(self._indexed)
+            self._crowded.clear()
         self._follow_queues()
 
     def refresh_for(self, queue: Queue | None) -> None:
@@ -84,6 +88,17 @@ class OverShare(VictimIndex):
             del self._unchecked[other]
             self._check(other)
         self.follow_nodes()
+
+    def add_crowded(self, ask: Ask) -> None:
+        """Index as OWED the pods that a task may take only because of the nodes that they run on."""
+        if (ask.queue, ask.task.request) in self._asked:
+            return
+        self._asked.add((ask.queue, ask.task.request))
+        for rule in self._rules:
+            for queue, rows in rule.crowded(ask.task) if rule.crowded is not None else ():
+                if queue.reclaimable and (new := rows - self._crowded.setdefault(queue, set())):
+                    self._crowded[queue] |= new
+                    self.invalidate(new)
 
     def kinds_for(self, ask: Ask) -> int:
         """Return how many kinds the task may take. OWED pods do not go to a queue that would exceed its share."""
@@ -106,6 +121,8 @@ class OverShare(VictimIndex):
             kind, highest = (known and known.get(task.request)) or self._verdict(job.queue, task.request)
             if kind != KEPT and job.priority <= highest:
                 victims.append((task, kind))
+            elif self._crowded and node.row in self._crowded.get(job.queue, ()):
+                victims.append((task, OWED))
         return victims
 
     def version(self) -> Hashable:

@@ -290,7 +290,8 @@ class VictimSearch:
         assert job is not None
         key = None
         if remember and not parent:  # what the job has evicted so far may still be undone
-            key = standing(job) if self.rules.voters.judges_alike else job, task_signature(ssn, task)
+            size = 0 if task.request.types is None else job.min_available  # a part of a GPU type must cover the gang
+            key = standing(job) if self.rules.voters.judges_alike else job, size, task_signature(ssn, task)
             if self._failed.stands(ssn, key):
                 return False
         if not self.pre_filters_pass(task):

@@ -109,7 +109,8 @@ class Spares(NamedTuple):
     `could(queue, request)`: whether the queue can spare such a pod now, whoever asks. The answer depends only on the
     queue's usage as long as `since` is the same object. `under(queue, task)`: the limit that holds the task back, if
     any. `wants(queue)`: whether the queue may reclaim for any pod at all. `most(queue, request)`: the highest priority
-    of a job in the queue that could lose such a pod; None if priorities do not matter.
+    of a job in the queue that could lose such a pod; None if priorities do not matter. `crowded(task)`: queues
+    and node rows where this task may take pods although `could` says no.
     """
 
     could: Callable[[Queue, Request], object]
@@ -117,6 +118,7 @@ class Spares(NamedTuple):
     under: Callable[[Queue, Task], Limit | None]
     wants: Callable[[Queue], object]
     most: Callable[[Queue, Request], float] | None = None
+    crowded: Callable[[Task], list[tuple[Queue, set[int]]]] | None = None
 
 
 class TakesBack(NamedTuple):

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from vcsched.columns.space import PODS
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.status import PIPELINED
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.model.queue import Queue
-    from vcsched.model.task import Request
+    from vcsched.model.task import Request, Task
 
 
 def borrows(ssn: Session, job: Job) -> bool:
@@ -33,6 +34,15 @@ def borrows(ssn: Session, job: Job) -> bool:
     else:
         wanted = total_of([task.request for task in islice(job.pending.values(), max(1, job.missing_pods()))])
     return ssn.exceeds_share(job.queue, wanted)
+
+
+def still_needed(task: Task) -> dict[int, float]:
+    """Return what a pod adds to its queue together with the others that its gang lacks; nothing once it is placed."""
+    if task.job is None or task.status == PIPELINED:
+        return {}
+    pods = max(1, task.job.missing_pods())
+    others = [each.request for each in islice(task.job.pending.values(), pods) if each is not task]
+    return total_of([task.request, *others][:pods])
 
 
 def is_own(ssn: Session, queue: Queue, wanted: dict[int, float], *, are_held: bool = False) -> bool:

@@ -13,6 +13,7 @@ from vcsched.framework.rule_points import Limit, TakesBack
 
 if TYPE_CHECKING:
     from vcsched.columns.table import Cells
+    from vcsched.framework.queues.crowding import Crowding
     from vcsched.framework.queues.rivals import Rivals
     from vcsched.model.queue import Queue
     from vcsched.model.task import Request, Task
@@ -26,7 +27,7 @@ class Surplus:
     back. With `asked_for`, a pod is a victim only if it requests a resource of which its queue holds too much.
 
     With `rivals`, a job that requests devices is judged by those alone. `contested` are the columns of which queues
-    request more than there is.
+    request more than there is. `crowding` adds the pods that keep GPUs idle.
     """
 
     def __init__(
@@ -40,8 +41,9 @@ class Surplus:
         asked_for: bool,
         rivals: Rivals | None = None,
         contested: Collection[int] = (),
+        crowding: Crowding | None = None,
     ) -> None:
-        self._rivals, self._contested = rivals, contested
+        self._rivals, self._contested, self._crowding = rivals, contested, crowding
         self._charged = charged
         self._terms = terms
         self._lasting = lasting
@@ -62,7 +64,7 @@ class Surplus:
     def victims(self, reclaimer: Task, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """Return the candidates whose queue still holds more than it deserves after the earlier victims are gone."""
         left: dict[int, list[float]] = {}
-        victims = []
+        victims: list[Task] = []
         for task in candidates:
             job = task.job
             if job is None or job.queue is None:
@@ -71,7 +73,7 @@ class Surplus:
             held = left.get(row)
             if held is None:
                 held = left[row] = [charged[row] for charged in self._charged]
-            if not self._gives_way(reclaimer, task.request, held, row):
+            if not (self._gives_way(reclaimer, task.request, held, row) or self._crowds(reclaimer, task, victims)):
                 continue
             for column, amount in task.request.items:
                 held[column] -= amount
@@ -142,6 +144,14 @@ class Surplus:
             return False
         others = total_of([victim.without_types()]).keys() - {rivals.columns.base_of(column) for column in common}
         return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)
+
+    def _crowds(self, reclaimer: Task, victim: Task, earlier: list[Task]) -> bool:
+        """Return whether a pod keeps GPUs from the reclaimer, and could not evict it in turn by the other rules."""
+        home = reclaimer.job.queue if reclaimer.job is not None else None
+        if home is None or self._crowding is None or not self._crowding.gives_way(reclaimer, victim, earlier):
+            return False
+        request, held = self._crowding.in_place_of(reclaimer, home, victim)
+        return not self._gives_way(victim, request, held, home.row)
 
     def _is_over(self, column: int, row: int, held: float) -> bool:
         _, deserved, least = self._terms[column]

@@ -16,6 +16,7 @@ import numpy as np
 from vcsched.columns.space import MEMORY, PODS
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.queues.charge_filter import ChargeFilter
+from vcsched.framework.queues.crowding import Crowding
 from vcsched.framework.queues.divided import excess_by_divided_charges
 from vcsched.framework.queues.gauges import QueueGauges
 from vcsched.framework.queues.guarantees import Guarantees
@@ -84,6 +85,7 @@ class Proportion(Plugin):
         self._own_version = -1  # and when a Queue changes
         self._with_all_pods: FloatArray | None = None  # see `shares`; ends with the session
         self._guarantees = Guarantees()
+        self._crowding = Crowding()
         self._gauges = QueueGauges()
         self._charge_filter, self._type_filter = ChargeFilter(), TypeFilter()
         self._contested: list[int] = []  # the columns of which queues request more than there is
@@ -121,6 +123,7 @@ class Proportion(Plugin):
         most = self._bounds[0], self._lasting_bound
         protects = ssn.eviction_policy.protects
         rivals = Rivals(ssn) if protects and not ssn.compat.shares_are_limits else None
+        crowding = self._crowding if rivals is not None and self._types.typed else None
         surplus = Surplus(
             self._charged,
             terms,
@@ -130,10 +133,14 @@ class Proportion(Plugin):
             asked_for=protects,
             rivals=rivals,
             contested=self._contested,
+            crowding=crowding,
         )
         ssn.preemptive.add(self, surplus.may_reclaim)
         ssn.would_reclaim = self.would_reclaim
         spares = Spares(surplus.could_spare, lasting, partial(self._under_limit, surplus), self.wants)
+        if crowding is not None:
+            crowding.begin(ssn)
+            spares = spares._replace(crowded=crowding.crowded)
         ssn.reclaimable.add(self, surplus.victims, VictimPolicyTraits.of_shares(spares, surplus.takes_back))
         ssn.job_enqueueable.add(self, self.vote, on_shortage=True)
         ssn.job_enqueued.add(self, self.admitted)

@@ -307,6 +307,29 @@ def test_a_queue_deserves_of_unnamed_types_only_the_rest_of_its_amount(deserved,
     assert world.pods_by_type("b").total() == gets
 
 
+@pytest.mark.parametrize("plugin", ["capacity", TREE])
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+@pytest.mark.parametrize(("deserved", "gets"), [({H100: 16}, 4), ({H100: 4}, 1), ({GPU: 16}, 2), ({GPU: 8}, 1)])
+def test_a_queue_reclaims_its_part_of_a_type_from_one_within_its_plain_amount(plugin, evicts, deserved, gets):
+    world = Mixed(plugin, evicts, h100=2, t4=2).teams("a", deserved={GPU: 16}).teams("b", deserved=deserved)
+    world.submit("a", "h100", gpus=4, jobs=4)
+
+    world.submit("b", "h100", gpus=4, jobs=4)
+    world.restart()
+    world.wait()
+
+    assert world.pods_by_type("b").total() == len(world.victims()) == gets
+
+
+def test_children_that_name_no_type_divide_what_their_parent_deserves_of_it():
+    world = Mixed(TREE, h100=3, t4=4).teams("p", deserved={GPU: 48, H100: 16}).teams(parent="p", deserved={GPU: 24})
+    world.submit("a", "h100", gpus=4, jobs=6)
+
+    world.submit("b", "h100", gpus=4, jobs=6)
+
+    assert world.pods_by_type("b") == {"h100": 2}
+
+
 @PLUGINS
 def test_the_product_name_of_a_device_is_its_type(plugin):
     world = Mixed(plugin).teams(capability={f"deviceclass/{DRIVER}:NVIDIA-H100": 1})

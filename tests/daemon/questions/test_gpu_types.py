@@ -5,7 +5,7 @@ import pytest
 
 from tests.daemon.trials.test_helps import helps
 from tests.daemon.trials.test_when import ask
-from tests.scheduling.mixed import H100, T4, Mixed
+from tests.scheduling.mixed import GPU, H100, T4, Mixed
 from vcsched.cli.queues import lines
 from vcsched.daemon.questions.queues import queues
 
@@ -23,6 +23,18 @@ def test_queues_shows_who_borrows_each_type(plugin):
     assert h100.startswith(f"{H100}: 16 in the cluster")
     assert "a 16 8 - - borrowed 8 b 0 8 - - unused 8" in h100
     assert "a 0 - - 0" in t4
+
+
+def test_queues_and_the_reason_agree_about_a_borrower_that_names_no_type(plugin):
+    world = Mixed(plugin, evicts="", h100=2, t4=2).teams("a", deserved={GPU: 16}).teams("b", deserved={H100: 16})
+    world.submit("a", "h100", jobs=2)
+    world.submit("b", "h100")
+
+    answer = msgspec.to_builtins(queues(world.cache, world.scheduler, {}))
+
+    borrowed = 16 if plugin == "capacity" else 8
+    assert f"borrowed {borrowed}" in "\n".join(lines(answer))
+    assert f"borrowed: {borrowed} by queue a" in world.why("b")
 
 
 @pytest.mark.parametrize(("limit", "amount", "types"), [(H100, 8, "h100"), (H100, 8, ""), ("pods", 1, "")])

@@ -83,6 +83,9 @@ def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
         return resources.amounts(queue.obj.spec.deserved or {}).get(name)
     column = scheduler.cache.cluster_state.space.index[name]
     due = float(dealt[column]) if column < len(dealt) else 0.0
+    base = scheduler.cache.cluster_state.gpu_types.columns.base_of(column)
+    if due == 0 and base < len(dealt) and dealt[base] > 0:
+        return 0.0  # its share consists of other GPU types, so it borrows all that it has of this one
     return due if 0 < due < math.inf else None
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from vcsched.framework.queues.borrowing import total_of
+from vcsched.framework.queues.borrowing import still_needed, total_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from vcsched.framework.session import Session
-    from vcsched.model.task import Request
+    from vcsched.model.task import Request, Task
 
 
 class Rivals:
@@ -40,3 +40,9 @@ class Rivals:
         columns, base = self.columns, self.columns.base_of(column)
         own = [each for each in self.main(victim) if columns.base_of(each) == base]
         return is_over(column) and all(columns.members(column) <= columns.members(c) or is_over(c) for c in own)
+
+    def wins(self, reclaimer: Task, victim: Request, column: int, owed: float, is_over: Callable[[int], bool]) -> bool:
+        """Return whether a pod goes for a gang whose queue is still `owed` so much of the types in this column."""
+        if not self.gives_way(victim, column, is_over):
+            return False
+        return still_needed(reclaimer).get(self.columns.base_of(column), 0.0) <= owed

@@ -134,6 +134,26 @@ def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tup
     return types.with_sums(deserved), named
 
 
+def with_parts(ssn: Session, tree: Tree, limits: Limits) -> FloatArray:
+    """Return `limits.deserved`, or on a cluster of several GPU types a copy in which every queue has a part of each.
+    Siblings that name no type divide what the others leave of it, in proportion to their plain amounts."""
+    types, n = ssn.type_columns, ssn.queue_table.n
+    if not any(np.count_nonzero(ssn.total[list(members)]) > 1 for members in types.of_base.values()):
+        return limits.deserved
+    parts, alive = limits.deserved.copy(), np.flatnonzero(ssn.queue_table.alive[:n])
+    for depth, (rows, parents) in enumerate(tree.levels or [(alive, np.zeros_like(alive))]):
+        for base, members in types.of_base.items():
+            for column in members:
+                whole = parts[column, parents] if depth else ssn.total[column]
+                rest = np.maximum(whole - np.bincount(parents, parts[column, rows])[parents], 0.0)
+                plain = parts[base, rows] * ~limits.named[column, rows]
+                together = np.maximum(np.bincount(parents, plain)[parents], 1.0)
+                parts[column, rows] += np.minimum(rest * plain / together, plain)
+    for column, (_, members) in types.typed.items():
+        parts[column] = parts[list(members)].sum(axis=0)
+    return parts
+
+
 def _named(space: Space, queues: Iterable[Queue], n: int) -> BoolArray:
     """bool[C, n]: the resources that a queue's deserved amount or guarantee names."""
     named = np.zeros((space.width, n), dtype=np.bool_)

@@ -38,7 +38,7 @@ from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
-from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits
+from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits, with_parts
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
@@ -69,6 +69,7 @@ class Capacity(Plugin):
     _tree: Tree
     _written: Limits
     _limits: Limits
+    _parts: FloatArray  # see `with_parts`
     _tolerance: FloatArray
     _limit_cells: LimitCells
     _books: Books
@@ -116,7 +117,7 @@ class Capacity(Plugin):
 
     def _register(self, ssn: Session, books: Books) -> None:
         order = QueueOrder(books)
-        reclaim = Reclaim(ssn, books, self._level)
+        reclaim = Reclaim(ssn, books, self._level, self._parts)
         if not ssn.configuration.is_hierarchical(self.name):
             ssn.queue_order.add(self, order.first, key=order.key)
         elif not self._stopped:
@@ -131,7 +132,7 @@ class Capacity(Plugin):
         ssn.within_limit, ssn.own_shares = self.fits, lambda: self._limits.deserved
         if not ssn.compat.shares_are_limits:
             ssn.exceeds_share, ssn.within_capability = self.exceeds_share, self.is_within_capability
-            ssn.shares = ssn.own_shares
+            ssn.shares = lambda: self._parts
             ssn.is_at_share = self.is_at_share
         self._charge_filter.register(self, ssn)
         self._type_filter.register(self, ssn, self._limits.most, self.is_allocatable)
@@ -183,7 +184,7 @@ class Capacity(Plugin):
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
         self._left = left
         self._limits = self._written.within(np.array(left), ssn.total, top)
-        self.deserved = self._limits.deserved
+        self.deserved = self._parts = with_parts(ssn, self._tree, self._limits)
         self._limit_cells = LimitCells.of(self._limits)
         if self._held is not None:
             self._held.forget_shares()

@@ -18,6 +18,7 @@ from vcsched.framework.rule_points import Limit
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
+    from vcsched.columns.table import FloatArray
     from vcsched.framework.points import EvictionContext
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
@@ -29,10 +30,12 @@ Rest = list[float]  # what a queue still holds after the victims so far, one amo
 
 
 class Reclaim:
-    """Judges candidates in one session. `level` is the number of ancestors that are considered."""
+    """Judges candidates in one session. `level` is the number of ancestors that are considered. `parts` are those
+    of `limits.with_parts`: what a queue holds beyond its part of a GPU type goes to one that stays within its own."""
 
-    def __init__(self, ssn: Session, books: Books, level: int) -> None:
-        self._ssn = ssn
+    def __init__(self, ssn: Session, books: Books, level: int, parts: FloatArray) -> None:
+        self._ssn, self._parts = ssn, parts
+        self._has_parts = parts is not books.limits.deserved
         self._books, self._rivals = books, Rivals(ssn)
         self._level = level if books.tree.levels else 0
         root = books.tree.paths.get(ROOT)
@@ -66,9 +69,12 @@ class Reclaim:
             if self._is_undeserved(task.request, queue.row):
                 if self._spares_relatives(reclaimer, home, queue):
                     continue
-            elif not self._gives_way(reclaimer.request, task.request, queue.row, rest):
+            elif not (
+                self._gives_way(reclaimer.request, task.request, queue.row, rest)
+                or self._loses_type(reclaimer, home, task.request, queue.row, rest)
+            ):
                 continue
-            above = self._ancestors(rests, task, queue, home)
+            above = self._ancestors(rests, reclaimer, task, queue, home)
             if above is None:
                 continue
             for each in (rest, *above):
@@ -92,7 +98,7 @@ class Reclaim:
             row, rest = queue.row, self._rest(rests, queue.row)
             if not self._keeps_guarantee(task.request, row, rest):
                 continue
-            if self._is_undeserved(task.request, row) or self._exceeds(task.request, row, rest):
+            if self._has_surplus(task.request, row, rest):
                 _take(rest, task)
                 chosen.append(task)
         return chosen, PERMIT
@@ -105,7 +111,7 @@ class Reclaim:
         rest = self._books.copy_of(row)
         if not self._keeps_guarantee(request, row, rest):
             return False
-        return self._is_undeserved(request, row) or self._exceeds(request, row, rest)
+        return self._has_surplus(request, row, rest)
 
     def owes(self, queue: Queue, request: Request) -> bool:
         """Whether a queue could lose such a pod if it held one more. That the other asks for some of the same is known:
@@ -170,6 +176,26 @@ class Reclaim:
             return self._exceeds(victim, row, rest)
         return any(rivals.gives_way(victim, column, lambda c: rest[c] > books.deserved[c][row]) for column in common)
 
+    def _loses_type(self, reclaimer: Task, home: Queue, victim: Request, row: int, rest: Rest) -> bool:
+        """Whether the queue exceeds its part of the reclaimer's GPU types, and `home` stays within its own."""
+        if not self._has_parts:
+            return False
+        rivals, parts, held = self._rivals, self._parts, self._books.held
+        columns = [column for column in rivals.common(reclaimer.request, victim) if column in rivals.columns.typed]
+        for column in columns:
+            owed = float(parts[column, home.row]) - held[column][home.row]
+            if rivals.wins(reclaimer, victim, column, owed, lambda c: bool(rest[c] > parts[c, row])):
+                return True
+        return False
+
+    def _has_surplus(self, request: Request, row: int, rest: Rest) -> bool:
+        """Whether the queue could lose such a task to some reclaimer."""
+        if self._is_undeserved(request, row) or self._exceeds(request, row, rest):
+            return True
+        if not (self._has_parts and self._ssn.eviction_policy.protects):  # only then is `victims` always asked, too
+            return False
+        return any(c in self._rivals.columns.typed and rest[c] > float(self._parts[c, row]) for c, _ in request.items)
+
     def _exceeds(self, request: Request, row: int, rest: Rest) -> bool:
         """Whether the queue holds more than it deserves of some resource that the task requests."""
         deserved, named = self._books.deserved, self._books.named
@@ -187,7 +213,9 @@ class Reclaim:
         shared = set(near(home, self._level)).intersection(near(queue, self._level))
         return bool(shared) and self._is_undeserved(reclaimer.request, home.row)
 
-    def _ancestors(self, rests: dict[int, Rest], task: Task, queue: Queue, home: Queue) -> list[Rest] | None:
+    def _ancestors(
+        self, rests: dict[int, Rest], reclaimer: Task, task: Task, queue: Queue, home: Queue
+    ) -> list[Rest] | None:
         """What the considered ancestors still hold; None if one of them holds no more than it deserves."""
         asked: list[Rest] = []
         tree = self._books.tree
@@ -196,7 +224,8 @@ class Reclaim:
             if row is None or row == self._root or row == tree.ancestor(home, level):
                 continue
             rest = self._rest(rests, row)
-            if not self._is_undeserved(task.request, row) and not self._exceeds(task.request, row, rest):
+            is_over = self._is_undeserved(task.request, row) or self._exceeds(task.request, row, rest)
+            if not is_over and not self._loses_type(reclaimer, home, task.request, row, rest):
                 return None
             asked.append(rest)
         return asked

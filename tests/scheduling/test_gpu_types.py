@@ -274,6 +274,24 @@ def test_a_job_at_the_capability_of_a_type_starts_when_another_ends_or_is_preemp
     assert (world.placed("a-urgent"), world.placed("a1")) == (1, 0)
 
 
+@PLUGINS
+@pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"])
+@pytest.mark.parametrize(("used", "gpus", "pods"), [(4, 4, 1), (4, 4, 2), (0, 8, 1), (0, 4, 2)])
+def test_a_job_that_a_capability_keeps_off_the_idle_type_reclaims_another(plugin, evicts, used, gpus, pods):
+    world = Mixed(plugin, evicts, h100=2, t4=2).teams("a", deserved={GPU: 16})
+    world.teams("b", deserved={GPU: 16}, capability={T4: 4})
+    world.submit("a", "h100", gpus=4, jobs=4)
+    world.submit("b-small", "t4", gpus=used)
+
+    world.submit("b-any", gpus=gpus, pods=pods)
+    assert world.placed("b-any") == pods
+
+    world.submit("b-more", gpus=4, jobs=3)
+    world.restart()
+    world.wait()
+    assert world.pods_by_type("a").total() == len(world.victims()) == 2
+
+
 def test_the_capability_of_a_parent_limits_a_type_for_all_its_children():
     world = Mixed(TREE, h100=3, t4=1).teams("p", capability={H100: 8}).teams(parent="p")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING
 
 from vcsched.framework.queues.borrowing import still_needed, total_of
@@ -33,6 +34,17 @@ class Rivals:
         names = self._names
         found = [c if victim.get(names[c]) else self.columns.base_of(c) for c in self.main(reclaimer)]
         return [column for column in found if "/" in names[column] and victim.get(names[column])]
+
+    def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
+        """Return the victim's types that the reclaimer accepts, if its queue's `headroom` of another is too small for
+        its gang. It may reclaim these as if it named them."""
+        types, names = reclaimer.request.types, self._names
+        if types is None:
+            return []
+        limited = [column for column in types.scope if not victim.get(names[column]) and headroom(column) < inf]
+        if any(headroom(c) < still_needed(reclaimer).get(self.columns.base_of(c), 0.0) for c in limited):
+            return [column for column in types.scope if victim.get(names[column])]
+        return []
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
         """Return whether a pod goes for a job that is judged in this column. A pod with fewer types to choose from must

@@ -140,7 +140,13 @@ class Surplus:
         if any(rivals.gives_way(victim, column, is_over) for column in common):
             return True
         home = reclaimer.job.queue if reclaimer.job is not None else None
-        if home is None or any(column in self._contested for column in common):
+        if home is None:
+            return False
+        own = home.row
+        for column in rivals.remaining(reclaimer, victim, lambda c: self._most[0][c][own] - self._charged[c][own]):
+            if rivals.wins(reclaimer, victim, column, self._lasting[column][own] - self._charged[column][own], is_over):
+                return True
+        if any(column in self._contested for column in common):
             return False
         others = total_of([victim.without_types()]).keys() - {rivals.columns.base_of(column) for column in common}
         return any(is_over(c) and self._charged[c][home.row] < self._lasting[c][home.row] for c in others)

@@ -182,6 +182,8 @@ class Reclaim:
             return False
         rivals, parts, held = self._rivals, self._parts, self._books.held
         columns = [column for column in rivals.common(reclaimer.request, victim) if column in rivals.columns.typed]
+        way, most = self._books.ways[home.name], self._books.most
+        columns += rivals.remaining(reclaimer, victim, lambda c: min([most[c][r] - held[c][r] for r in way]))
         for column in columns:
             owed = float(parts[column, home.row]) - held[column][home.row]
             if rivals.wins(reclaimer, victim, column, owed, lambda c: bool(rest[c] > parts[c, row])):

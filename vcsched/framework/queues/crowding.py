@@ -86,7 +86,7 @@ class Crowding:
             self._short[request] = []
             for gpu_type in request.types.scope:
                 gpus = asked.get(ssn.type_columns.base_of(gpu_type), 0.0)
-                for column in _RESOURCES if 0 < gpus <= free[gpu_type].sum() else ():
+                for column in _RESOURCES if 0 < gpus <= float(free[gpu_type].sum()) else ():
                     is_short = np.ceil(free[gpu_type] / gpus) * asked[column] > np.maximum(free[column], 0.0)
                     if is_short.any():
                         self._short[request].append((gpu_type, column, is_short))

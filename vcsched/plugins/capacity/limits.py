@@ -138,7 +138,7 @@ def with_parts(ssn: Session, tree: Tree, limits: Limits) -> FloatArray:
     """Return `limits.deserved`, or on a cluster of several GPU types a copy in which every queue has a part of each.
     Siblings that name no type divide what the others leave of it, in proportion to their plain amounts."""
     types, n = ssn.type_columns, ssn.queue_table.n
-    if not any(np.count_nonzero(ssn.total[list(members)]) > 1 for members in types.of_base.values()):
+    if not any(int(np.count_nonzero(ssn.total[list(members)])) > 1 for members in types.of_base.values()):
         return limits.deserved
     parts, alive = limits.deserved.copy(), np.flatnonzero(ssn.queue_table.alive[:n])
     for depth, (rows, parents) in enumerate(tree.levels or [(alive, np.zeros_like(alive))]):

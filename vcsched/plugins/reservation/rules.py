@@ -230,12 +230,7 @@ class Rules:
             if told is not None and told != table.outdated:
                 return inf
             pods = openings.room()
-            if pods and (withheld := table.withheld(self._ssn, openings, request)):
-                asker = self.asker(standing, form)
-                for kept, count in withheld.items():
-                    if respects(asker, kept):
-                        pods -= count
-            return pods
+            return pods and pods - table.withheld(self._ssn, self.asker(standing, form), openings, request)
 
         return RetryHint(room, 1.0, (NAME, openings, standing, told))
 

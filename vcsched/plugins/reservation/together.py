@@ -92,6 +92,8 @@ class ReservationTable:
         # With the `Openings.rows` that were counted. It is cleared when the table or a reserved node changes.
         self._withheld: dict[Openings, tuple[object, dict[ActiveReservation, int]]] = {}
         self._withheld_at = -1  # the position in `room_log`
+        # This session's results of `withheld`, each with the counts that it was summed from.
+        self._sums: dict[tuple[Openings, ReservationQuery], tuple[object, int]] = {}
 
     # ------------------------------------------------------------------ upkeep
 
@@ -113,6 +115,7 @@ class ReservationTable:
         else:
             due = self._due(rows.tolist() + changed.tolist())
         self.changes += 1  # the time has advanced
+        self._sums.clear()
         self._missing.clear()
         return [kept.job.key for kept in due if not self._refresh(ssn, kept)]
 
@@ -334,8 +337,9 @@ class ReservationTable:
         refused = np.logical_not(is_own & self.lent_to(asker, nodes))
         verdict.fail(refused, "node(s) not lent by the gang for which the queue's share is kept", UNSCHEDULABLE)
 
-    def withheld(self, ssn: Session, openings: Openings, request: Request) -> dict[ActiveReservation, int]:
-        """Return how many of the free slots in `openings`, which must be up to date, each reservation needs."""
+    def withheld(self, ssn: Session, asker: ReservationQuery, openings: Openings, request: Request) -> int:
+        """Return how many of the free slots in `openings`, which must be up to date, are reserved against such a
+        task."""
         log = ssn.cluster.room_log
         if self._withheld_at != log.position:
             changed, self._withheld_at = log.since(self._withheld_at, ssn.node_table.n), log.position
@@ -345,7 +349,11 @@ class ReservationTable:
         if rows is not openings.rows:
             by_gang = self._by_gang(ssn.node_table.cells.idle, openings.rows, request)
             self._withheld[openings] = openings.rows, by_gang
-        return by_gang
+        summed, pods = self._sums.get((openings, asker), (None, 0))
+        if summed is not by_gang:
+            pods = sum([count for kept, count in by_gang.items() if respects(asker, kept)])
+            self._sums[openings, asker] = by_gang, pods
+        return pods
 
     def _by_gang(self, idle: Cells, takes: Mapping[int, int], request: Request) -> dict[ActiveReservation, int]:
         """Return for each reservation how many of the free slots in `takes` it needs.

@@ -118,6 +118,8 @@ class Ranking:
         if rank.is_owed or job.partially_bound or job.keeps_place or not self.is_shared() or not self._has_owners():
             return inf
         waited_s = self._ssn.now - job.created
+        if rank.is_reclaimable:  # owners keep taking its nodes, so a long drain rarely starts it
+            waited_s /= 2
         return HORIZON_S * pow(2, waited_s / self._starving_s) if waited_s < _DOUBLINGS * self._starving_s else inf
 
     def _has_owners(self) -> bool:
@@ -158,7 +160,7 @@ class Ranking:
             is_gang(self._ssn, job),
             is_owed,
             entitlement == OWNED and self.is_shared() and not job.partially_bound,
-            job.keeps_place or self.is_starving(job),
+            job.keeps_place or (self.is_starving(job) and not is_owed),
             is_reclaimable,
         )
 

@@ -131,7 +131,7 @@ class Rules:
 
     def _entitlement(self, demand: Demand) -> int:
         """Return the entitlement of a job's pods. Shares are read only if some reservation depends on them."""
-        if not demand.pods or not (amounts := total_of([demand.request])):
+        if not demand.pods or demand.request.best_effort:
             return FIRM
         if not self._table.weighs_entitlements():
             return OWNED
@@ -139,7 +139,7 @@ class Rules:
             self._entitlements_at, self._entitlements = position, {}
         found = self._entitlements.get(demand)
         if found is None:
-            wanted = {column: demand.pods * amount for column, amount in amounts.items()}
+            wanted = {column: demand.pods * amount for column, amount in total_of([demand.request]).items()}
             found = self._entitlements[demand] = self._ranking.entitlement(demand.queue, wanted)
         return found
 

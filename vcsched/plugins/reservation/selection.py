@@ -179,8 +179,9 @@ class Selection:
                     if failures[name] + 1 < TRIES:
                         going_on[name] = failures[name] + 1
                 elif job.key in self._table.all:
-                    self._upkeep.restored.append(self._table.all[job.key])
-                    going_on[name] = failures[name]
+                    self._upkeep.restored.append(kept := self._table.all[job.key])
+                    if kept.rank.is_gang or not kept.was_free:  # else the queue's pods find free nodes anyway
+                        going_on[name] = failures[name]
             failures = going_on
 
     def _admit(self, job: Job) -> bool:

@@ -293,7 +293,8 @@ class _Planner:
 
     def _slots(self, rows: IntArray, request: Request, tasks: int, pods: float = math.inf) -> list[Slot]:
         """Return a heap of the first slots of the candidates among these nodes, for so many tasks. Nodes that never
-        have a slot are left out, and so are the last candidates once the others have `pods` pods that will end."""
+        have a slot are left out, and so are the last candidates once the others have `pods` pods that will end, or
+        enough of them are free."""
         ssn, count = self._ssn, max(LOOKED_AT, 2 * tasks)
         if self._among is not None:
             rows = rows[np.isin(rows, self._among)]
@@ -302,13 +303,15 @@ class _Planner:
         slots: list[Slot] = []
         self._outlook.refresh()
         self._has_more = False
+        stops_early = False
         if len(rows) > count or ssn.node_table.view_pods[rows].sum() > pods:
-            rows = _nearest_first(ssn, rows, request)
+            rows, stops_early = _nearest_first(ssn, rows, request), pods < math.inf and not self._not_before
         for row in rows.tolist():
             node = ssn.cluster.node_at[row]
             if node is None or node.name in self._taken or not self._outlook.could_hold(node, request):
                 continue
-            if pods < 0 and len(slots) >= 2 * tasks:
+            are_enough_free = stops_early and len(slots) > tasks and slots[tasks - 1][0] <= ssn.now < slots[-1][0]
+            if are_enough_free or (pods < 0 and len(slots) >= 2 * tasks):
                 self._has_more = True
                 break
             timeline = self._timeline_of(node)

@@ -21,7 +21,7 @@ from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.outlook import Outlook
 from vcsched.plugins.reservation.plan import Plan, make_plan, needed_by
 from vcsched.plugins.reservation.queue_time import queue_would_allow, with_queue_time
-from vcsched.plugins.reservation.rank import HORIZON_S, OWNED, Rank, Ranking, outranks, wanted_by
+from vcsched.plugins.reservation.rank import HORIZON_S, Rank, Ranking, must_be_displaced, outranks, wanted_by
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Iterator
@@ -79,7 +79,7 @@ class Planner:
         drained for borrowers if it is expected to start elsewhere soon, and before them."""
         plan = self.plan(job, None)
         displaced = [] if plan is None else self.displaced_by(job, plan)
-        borrowers = [kept for kept in displaced if kept.rank.entitlement < OWNED and not kept.rank.is_reclaimable]
+        borrowers = [kept for kept in displaced if must_be_displaced(kept.rank)]
         if borrowers and not job.partially_bound and all(lacking(self._ssn, kept.plan) for kept in borrowers):
             elsewhere = self.plan(job, self.unreserved_rows(job))
             latest = min([self._ssn.now + HORIZON_S] + [kept.plan.at for kept in borrowers])

@@ -64,6 +64,11 @@ def weighs_entitlements(rank: Rank) -> bool:
     return not rank.is_firm and (rank.entitlement > BORROWED or rank.is_reclaimable)
 
 
+def must_be_displaced(rank: Rank) -> bool:
+    """Return whether a reservation is a borrower's, whose nodes an owner gets only by reserving them."""
+    return rank.entitlement < OWNED and not rank.is_reclaimable
+
+
 def outranks(one: Rank, other: Rank) -> bool:
     """Return whether a job may take the reserved nodes of another. If neither may, the earlier reservation stands."""
     if one.queue != other.queue and one.entitlement != other.entitlement:

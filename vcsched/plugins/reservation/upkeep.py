@@ -17,7 +17,7 @@ from vcsched.plugins.reservation import budget
 from vcsched.plugins.reservation.kept import ActiveReservation, precedence
 from vcsched.plugins.reservation.plan import Plan, needed_by
 from vcsched.plugins.reservation.planner import Planner, lacking
-from vcsched.plugins.reservation.rank import OWNED, Rank, Ranking, outranks
+from vcsched.plugins.reservation.rank import Rank, Ranking, must_be_displaced, outranks
 from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
@@ -210,18 +210,20 @@ class Upkeep:
         return suspect, sorted(old, key=lambda kept: kept.checked_at)[:CHECKS]
 
     def _due_for_move(self) -> list[ActiveReservation]:
-        """Return the first `MOVES` reservations for which freed resources matter: a node that no owner has reserved now
+        """Return the first `MOVES` reservations for which freed resources matter: a node that is open to it now
         has enough for one of the gang's pods, or a pod has left a node that the gang lends."""
         ssn, table = self._ssn, self._table
         if not self._freed:
             return []
-        rows = [row for row in self._freed if (kept := table.at(row)) is None or kept.rank.entitlement < OWNED]
+        rows = [row for row in self._freed if table.at(row) is None]
+        for_owners = rows + [row for row in self._freed if (kept := table.at(row)) and must_be_displaced(kept.rank)]
         own = {table.at(row) for row in self._freed}
-        most = ssn.node_table.future[:, rows].max(axis=1, initial=0.0).tolist()
+        most = ssn.node_table.future[:, for_owners].max(axis=1, initial=0.0).tolist()
         due = [
             kept
             for kept in table.all.values()
-            if not kept.was_free and ((kept.lends and kept in own) or _could_use(ssn, kept, rows, most))
+            if not kept.was_free
+            and ((kept.lends and kept in own) or _could_use(ssn, kept, for_owners if kept.rank.is_owed else rows, most))
         ]
         return sorted(due, key=precedence)[:MOVES]
 

@@ -1,22 +1,22 @@
 # Written by `make week-bounds`; see README.md.
 shipped:
   GPUs:
-    working, %: 61.0
-    idle beside a job that fits, %: 7.1
-    GPU-hours held by broken gangs: 4
-    longest time that a gang was broken, h: 0.5
+    working, %: 62.7
+    idle beside a job that fits, %: 2.1
+    GPU-hours held by broken gangs: 1
+    longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 130
-    median wait, h: 1.9
-    p90 wait, h: 18.9
-    longest wait, h: 55.2
-    waits over 24 h: 9
-    waits for a borrowed share: 15
-    median wait for a share, h: 1.1
-    p90 wait for a share, h: 2.2
-    longest wait for a share, h: 5.8
-    team-hours of those waits: 16
-    further team-hours, with shares by GPU type: 1
+    waits of 10 minutes or more: 134
+    median wait, h: 2.9
+    p90 wait, h: 9.2
+    longest wait, h: 55.4
+    waits over 24 h: 5
+    waits for a borrowed share: 17
+    median wait for a share, h: 2.2
+    p90 wait for a share, h: 2.8
+    longest wait for a share, h: 3.6
+    team-hours of those waits: 17
+    further team-hours, with shares by GPU type: 0
   Evictions:
     jobs evicted: 0
     'needless: the preemptor fitted without it': 0
@@ -31,43 +31,43 @@ shipped:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 88.1
+    has numbers that the judge checks, %: 90.5
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 21.1
+    has numbers that the judge checks, %: 54.4
   Advice in helps:
-    starts the job: 2
+    starts the job: 6
     does not start it: 0
   Advice to raise a capability:
-    starts the job: 0
+    starts the job: 1
     does not start it: 0
   Log:
     errors: 0
 sharing:
   GPUs:
-    working, %: 59.1
-    idle beside a job that fits, %: 6.3
-    GPU-hours held by broken gangs: 4
-    longest time that a gang was broken, h: 0.5
+    working, %: 62.1
+    idle beside a job that fits, %: 1.2
+    GPU-hours held by broken gangs: 1
+    longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 123
-    median wait, h: 3.7
-    p90 wait, h: 19.7
+    waits of 10 minutes or more: 121
+    median wait, h: 2.9
+    p90 wait, h: 9.2
     longest wait, h: 58.0
-    waits over 24 h: 9
-    waits for a borrowed share: 7
-    median wait for a share, h: 0.5
-    p90 wait for a share, h: 1.9
-    longest wait for a share, h: 3.7
-    team-hours of those waits: 7
-    further team-hours, with shares by GPU type: 2
+    waits over 24 h: 5
+    waits for a borrowed share: 17
+    median wait for a share, h: 2.2
+    p90 wait for a share, h: 2.6
+    longest wait for a share, h: 2.7
+    team-hours of those waits: 15
+    further team-hours, with shares by GPU type: 0
   Evictions:
-    jobs evicted: 24
+    jobs evicted: 8
     'needless: the preemptor fitted without it': 0
     'useless: the preemptor did not start in 5 minutes': 0
-    the preemptor fitted on nodes reserved for others: 7
+    the preemptor fitted on nodes reserved for others: 0
     its team was within its GPU share: 0
     it had evicted others within the hour: 0
     a part of the gang was left: 0
@@ -77,17 +77,17 @@ sharing:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 85.5
+    has numbers that the judge checks, %: 88.6
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 20.9
+    has numbers that the judge checks, %: 56.4
   Advice in helps:
-    starts the job: 5
+    starts the job: 4
     does not start it: 0
   Advice to raise a capability:
-    starts the job: 0
+    starts the job: 1
     does not start it: 0
   Log:
     errors: 0

@@ -38,12 +38,6 @@ def whole_seconds(text: str) -> int:
     return math.ceil(seconds)
 
 
-def duration_text(seconds: int) -> str:
-    """Return whole seconds exactly and with units, such as `1d30m`."""
-    parts = (seconds // 86400, "d"), (seconds // 3600 % 24, "h"), (seconds // 60 % 60, "m"), (seconds % 60, "s")
-    return "".join(f"{count}{unit}" for count, unit in parts if count) or "0s"
-
-
 class Seconds(click.FloatRange):
     """The type of an option that takes a number of seconds or a duration."""
 

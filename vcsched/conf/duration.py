@@ -57,8 +57,11 @@ def format_duration(seconds: float) -> str:
     return f"{sign}{minutes}m{text}" if minutes else f"{sign}{text}"
 
 
-def short_duration(seconds: float) -> str:
-    """Return `format_duration` without the units that are 0: `24m`, `1h5s`."""
+def short_duration(seconds: float, *, with_days: bool = False) -> str:
+    """Return `format_duration` without the units that are 0: `24m`, `1h5s`, and `with_days` also `1d30m`."""
+    if with_days and seconds >= 86400:
+        days, rest_s = divmod(seconds, 86400)
+        return f"{int(days)}d{short_duration(rest_s) if rest_s else ''}"
     return re.sub(r"(?<=[hm])0[ms]", "", format_duration(seconds))
 
 

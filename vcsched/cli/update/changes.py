@@ -8,9 +8,10 @@ from typing import NamedTuple
 
 import click
 
-from vcsched.cli.durations import duration_text, whole_seconds
+from vcsched.cli.durations import whole_seconds
 from vcsched.cli.pod_groups import POD_GROUPS
 from vcsched.cli.workloads import VCJOB, Found
+from vcsched.conf.duration import short_duration
 from vcsched.kube import keys
 from vcsched.kube.workloads.kinds import JOB
 from vcsched.kube.workloads.outline import Obj, at, items, mapping
@@ -32,13 +33,14 @@ class TimeChange(NamedTuple):
         """Return the new limit. Raises `click.ClickException`."""
         if not self.sign:
             return self.seconds
-        change = self.sign + duration_text(self.seconds)
+        change = self.sign + short_duration(self.seconds, with_days=True)
         if not limit_s:
             raise click.ClickException(f"it has no time limit to change by {change}; give --time without a sign")
         new_s = limit_s + self.seconds if self.sign == "+" else limit_s - self.seconds
         if new_s <= 0:
             raise click.ClickException(
-                f"its time limit is {duration_text(limit_s)}, so {change} leaves no time; subtract less"
+                f"its time limit is {short_duration(limit_s, with_days=True)}, "
+                f"so {change} leaves no time; subtract less"
             )
         return new_s
 
@@ -80,7 +82,7 @@ def _settings(found: Found, job: Obj) -> dict[str, str | None]:
         own, of_pods = (mapping(each, "metadata.annotations").get(keys.QUEUE_NAME) for each in (job, spec["template"]))
         queue, priority = of_pods or own, pods[0].get("priorityClassName")
     limits = [each.get(_LIMIT) or spec.get(_LIMIT) for each in pods]
-    times = dict.fromkeys(duration_text(each) if each else "unset" for each in limits)
+    times = dict.fromkeys(short_duration(each, with_days=True) if each else "unset" for each in limits)
     return {"queue": queue, "priority class": priority, "time limit": "/".join(times)}
 
 

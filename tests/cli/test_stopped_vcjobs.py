@@ -42,6 +42,7 @@ def run(tmp_path_factory):
         *vcjob("paused", ABORTED, "Succeeded"),
         *vcjob("aborted", BY_ITS_POLICY),
         *vcjob("halfway", BY_ITS_POLICY, "Succeeded"),
+        *vcjob("terminated", BY_ITS_POLICY | {"state": {"phase": "Terminated"}}, "Failed"),
         *vcjob("again", BY_ITS_POLICY),
         made("batch/v1", "Job", "held", indexed(1) | {"suspend": True, "template": ANNS}),
     ]
@@ -70,6 +71,7 @@ def test_the_phase_of_a_vcjob_comes_before_the_pods_that_it_has_left(run, comman
     assert "until `vcsched resume vcjob/paused`" in run(f"{command}paused")
     assert "it has failed" in run(f"{command}aborted")
     assert "it has failed" in run(f"{command}halfway")
+    assert "it has failed" in run(f"{command}terminated")
 
 
 def test_a_failed_vcjob_whose_pod_is_left_has_a_timeline(run):
@@ -79,6 +81,7 @@ def test_a_failed_vcjob_whose_pod_is_left_has_a_timeline(run):
 
 def test_a_vcjob_that_its_policy_aborted_can_be_resumed(run):
     assert "cannot be resumed" in run("resume vcjob/crashed")
+    assert "cannot be resumed" in run("resume vcjob/terminated")
 
     assert run("resume vcjob/again") == "vcjob/again resumed\n"
 

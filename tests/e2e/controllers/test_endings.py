@@ -9,6 +9,7 @@ from tests.e2e.controllers.process import wait
 from tests.e2e.controllers.test_disruptions import crash, disrupt, replaced
 from vcsched.controllers import kinds
 from vcsched.controllers.objects import timestamp
+from vcsched.kube.workloads import status
 
 pytestmark = pytest.mark.controlplane
 
@@ -75,3 +76,30 @@ def test_a_flow_says_that_it_waits_for_an_aborted_step_until_that_is_terminated(
     user.command("TerminateJob", name="f-a")
 
     wait(lambda: user.field(kinds.JOB_FLOW, "f", "status", "state", "phase"), "Failed")
+
+
+@pytest.mark.parametrize("action", ["TerminateJob", "AbortJob", "RestartJob"])
+def test_a_pod_that_is_reported_after_its_peer_keeps_its_log_and_the_job_has_failed(user, action):
+    workers = task(replicas=2, pod=pod_spec(nodeName="n"), policies=[on("PodFailed", "CompleteJob")])
+    peer = task("x", policies=[on("PodFailed", action)])
+    user.start(job(workers, peer, minAvailable=1, maxRetry=1))
+
+    user.set_pod("j-x-0", "Failed", 1)
+    time.sleep(0.5)
+    crash(user, "j-w-0")
+
+    wait(lambda: user.field(kinds.POD, "j-w-1", "metadata", "deletionTimestamp"))
+    assert "deletionTimestamp" not in user.field(kinds.POD, "j-w-0", "metadata")
+    user.delete(kinds.POD, "j-w-1", gracePeriodSeconds="0")
+    wait(lambda: status.vcjob(user.get(kinds.JOB, "j")).has_ended)
+    assert status.vcjob(user.get(kinds.JOB, "j")).state == "Failed"
+
+
+def test_a_job_that_is_terminated_without_a_failure_is_cancelled(user):
+    for name in "jk":
+        user.start(job(task(), task("b"), name=name, policies=[on("TaskCompleted", "TerminateJob")]))
+
+    user.command("TerminateJob")
+    user.set_pod("k-w-0", "Succeeded")
+
+    assert [status.vcjob({"status": user.until("Terminated", name)}).state for name in "jk"] == ["Cancelled"] * 2

@@ -17,7 +17,16 @@ from vcsched.controllers import kinds, metrics
 from vcsched.controllers.cluster import LONGEST_MESSAGE, Cluster, decode, encode, typed
 from vcsched.controllers.commands import Commands
 from vcsched.controllers.heartbeats import POLL_S, Heartbeats
-from vcsched.controllers.job import dead_ends, disruptions, finished, lifecycle, manifests, policies, validation
+from vcsched.controllers.job import (
+    dead_ends,
+    disruptions,
+    finished,
+    last_reports,
+    lifecycle,
+    manifests,
+    policies,
+    validation,
+)
 from vcsched.controllers.job.defaults import write_defaults
 from vcsched.controllers.job.lifecycle import ACTIVE, RESTARTING, Step, phase_of
 from vcsched.controllers.job.plugins import plugins_of
@@ -70,6 +79,8 @@ class _Memory:
     provisioned: bool = False  # claims, plugin objects and PodGroup are those of this generation
     departed: dict[str, JobPod] = field(default_factory=dict)  # pods that others deleted, until they are replaced
     noticed: dict[tuple[str, str], float] = field(default_factory=dict)
+    ending: str = ""  # the action that waits for `last_reports`
+    failing_since_s: float = 0.0
     refusal: Note | None = None  # why the API server refuses to create something for the job
     tolerated: bool = False  # the refusal never ends the job: it is a quota's, or the job has its minimum
     refusals: int = 0
@@ -156,10 +167,14 @@ class JobController:
             self._work.add(key, pause_s)
             return
         waiting = await self._follow_policies(memory, pods, departed, now)
-        if waiting is not None:
-            await self._sync(memory, pods, departed, waiting)
-            if not waiting and not memory.flaw and phase_of(obj) in ACTIVE and phase_of(memory.job.obj) in ACTIVE:
-                await self._fail_at_dead_end(memory.job, pods, now)
+        if waiting is None:
+            return
+        await self._sync(memory, pods, departed, waiting)
+        is_active = phase_of(obj) in ACTIVE and phase_of(memory.job.obj) in ACTIVE
+        if not waiting and not memory.flaw and is_active and (why := dead_ends.reason(memory.job, pods)):
+            await self._fail_at_dead_end(memory, why, pods, now)
+        else:
+            memory.ending, memory.failing_since_s = "", 0.0
 
     def _recall(self, key: str, obj: Obj) -> _Memory:
         """Return the memory of a job, with its spec read and checked once for each generation."""
@@ -235,16 +250,21 @@ class JobController:
             if found:
                 self._work.add(key_of(job.obj), found[0].due_s - now)
             return found
-        await self._act(job, due, [*pods, *departed.values()], now)
+        await self._act(memory, due, [*pods, *departed.values()], now)
         return None
 
-    async def _act(self, job: Job, due: list[policies.Trigger], pods: list[JobPod], now: float) -> None:
+    async def _act(self, memory: _Memory, due: list[policies.Trigger], pods: list[JobPod], now: float) -> None:
         """Apply the first action that is due. A gang's restart waits until it is known whether a node has died."""
+        job = memory.job
+        due = [trigger for trigger in due if trigger.action == memory.ending] or due  # peers do not change the action
         first = next((trigger for trigger in due if not trigger.target), due[0])
         targets = {trigger.target for trigger in due} if first.target else set()
         why, disrupted_s = first.cause.text, disruptions.latest_s(job, pods)
         if first.action not in policies.RESTARTS or not disruptions.excuses(disrupted_s, first):
             disrupted_s = 0
+        if not disrupted_s and last_reports.are_needed(job, first) and self._awaits_reports(memory, pods, now):
+            memory.ending = first.action
+            return
         if disrupted_s:
             why += "; a disruption uses no retry"
         elif disruptions.may_follow_a_lost_node(job, first):
@@ -256,15 +276,24 @@ class JobController:
                 return
         status = lifecycle.apply_action(job, first.action, why, now, targets, disrupted_s=disrupted_s)
         if status is not None:
-            if first.action == policies.ABORT:
+            is_success = first.cause.event == policies.TASK_COMPLETED
+            if first.action == policies.ABORT or (first.action == policies.TERMINATE and not is_success):
                 lifecycle.set_resource(status, BY_POLICY, "true")
             await self._write_status(job, status)
             self._record(job, Note("ExecuteAction", f"Start to execute action {first.action} ", NORMAL))
 
-    async def _fail_at_dead_end(self, job: Job, pods: list[JobPod], now: float) -> None:
+    def _awaits_reports(self, memory: _Memory, pods: list[JobPod], now: float) -> bool:
+        """Return whether the end of a failed job must wait for `last_reports`, and plan the next look if so."""
+        memory.failing_since_s = memory.failing_since_s or now
+        if (left_s := memory.failing_since_s + last_reports.patience_s(pods) - now) > 0:
+            self._work.add(key_of(memory.job.obj), left_s)
+        return left_s > 0
+
+    async def _fail_at_dead_end(self, memory: _Memory, why: str, pods: list[JobPod], now: float) -> None:
         """Fail a job that can never end, unless a dead node may be the cause: its failed pods are then replaced."""
-        if not (why := dead_ends.reason(job, pods)):
+        if self._awaits_reports(memory, pods, now):
             return
+        job = memory.job
         nodes = await self._heartbeats.of({pod.node for pod in pods if pod.node and not pod.finished})
         if nodes.lost or max(pod.finished_s for pod in pods if pod.finished) > nodes.until_s:
             self._work.add(key_of(job.obj), _LOST_NODE_S if nodes.lost else POLL_S)
@@ -386,6 +415,7 @@ class JobController:
 
     async def _give_up(self, job: Job, refusal: Note) -> None:
         if status := lifecycle.apply_action(job, policies.TERMINATE, refusal.message, time.time()):
+            lifecycle.set_resource(status, BY_POLICY, "true")
             await self._write_status(job, status)
             self._record(job, Note("ExecuteAction", "Job failed on action SyncJob for retry limit reached"))
 

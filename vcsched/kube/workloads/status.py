@@ -13,7 +13,7 @@ from vcsched.kube.workloads.outline import Obj, items, mapping, text
 
 SUSPENDED, COMPLETED, FAILED, CANCELLED = "Suspended", "Completed", "Failed", "Cancelled"
 BY_POLICY = "aborted-by-policy"
-"""The entry of a vcjob's `status.controlledResources` that tells a policy's abort from a Command's."""
+"""The entry of a vcjob's `status.controlledResources` that marks an abort or termination as a failure."""
 
 _CONDITIONS = {"Failed": FAILED, "Complete": COMPLETED, "Completed": COMPLETED, "Succeeded": COMPLETED}
 _EARLY_CONDITIONS = {"FailureTarget": FAILED, "SuccessCriteriaMet": COMPLETED}
@@ -56,14 +56,15 @@ def by_convention(obj: Obj) -> Status:
 
 
 def vcjob(obj: Obj) -> Status:
-    """Read a vcjob. An abort by a Command is a suspension, and one by its own policy is a failure."""
+    """Read a vcjob. A Command suspends it by an abort and cancels it by a termination; its own policy fails it."""
     said = mapping(obj, "status.state")
     phase = text(said, "phase")
-    if phase not in ("Aborting", "Aborted"):
-        return _with_details(_PHASES.get(phase, ""), said)
-    if text(obj, f"status.controlledResources.{BY_POLICY}"):
-        return _with_details(FAILED, said)._replace(is_aborted=True, is_early=phase == "Aborting")
-    return _with_details(SUSPENDED, said)._replace(is_aborted=True)
+    is_aborted = phase in ("Aborting", "Aborted")
+    if (is_aborted or phase in ("Terminating", "Terminated")) and text(obj, f"status.controlledResources.{BY_POLICY}"):
+        return _with_details(FAILED, said)._replace(
+            is_aborted=is_aborted, is_early=phase in ("Aborting", "Terminating")
+        )
+    return _with_details(SUSPENDED if is_aborted else _PHASES.get(phase, ""), said)._replace(is_aborted=is_aborted)
 
 
 def ray_job(obj: Obj) -> Status:

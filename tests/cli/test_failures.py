@@ -4,10 +4,10 @@ import pytest
 
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.cli.test_logs import ended, run  # noqa: F401
-from vcsched.cli import arrays
 from vcsched.cli.explain import command as explain
 from vcsched.cli.logs import progress
 from vcsched.kube import keys
+from vcsched.kube.workloads import arrays
 
 # ruff: noqa: F811
 
@@ -43,11 +43,15 @@ def blames(request, monkeypatch):
         if request.param == "history":
             record = {"state": "Failed", "kind": "Job", "namespace": "default", "name": "t", "uid": "u"}
             record |= {"queue": "q", "priority": 0, "gpuHours": 0, "cpuHours": 0}
-            entries = [{"at": 0, "what": "ended", "message": f"Failed: pod {pod} failed (exit code 1)"}]
+            said = f"pod {pod} failed (exit code 1)"
+            entries = [
+                {"at": 0, "what": "ended", "message": f"Failed: {said}", "failedPods": [pod], "failureText": said}
+            ]
             monkeypatch.setattr(explain, "find_timeline", lambda *_: {"job": record, "entries": entries, "runs": []})
             monkeypatch.setattr("vcsched.cli.explain.timeline.warn_of_gaps", lambda _: None)
             return "explain t --history"
-        trouble = {"sentence": f"it has failed; pod {pod}: Error, exit code 1", "pod": pod}
+        said = f"pod {pod}: Error, exit code 1"
+        trouble = {"sentence": f"it has failed; {said}", "pod": pod, "failedPods": [pod], "failureText": said}
         answer = {"state": "Failed", "kind": "Job", "name": "default/t", "trouble": trouble, "why": None, "gang": {}}
         monkeypatch.setattr(explain, "answer_about", lambda *_: answer)
         monkeypatch.setattr(explain.podgroup, "lines", lambda each, *_: explain.podgroup.words.trouble(each))
@@ -70,7 +74,7 @@ def test_all_commands_name_the_rank_that_failed_first(run, blames, indexes, pods
 
     submitted, logs, explained = (run(each, (job(indexes), *pods), log=logs_ending_at(*seconds)) for each in lines)
 
-    said = f"job/t failed: rank 2 exited with code {code}\n"
+    said = f"job/t failed: rank 2 failed (exit code {code})\n"
     assert (submitted.exit_code, submitted.stderr.endswith(said), logs.stderr) == (code, True, said)
     assert f"rank 2 failed (exit code {code})" in explained.output
     assert explained.output.endswith("last lines of rank 2:\n  end of t-2\n")
@@ -83,7 +87,7 @@ def test_ranks_that_cannot_be_ordered_are_said_to_have_failed_together(run, blam
 
     submitted, explained = run("submit --image a --name t -f", step, log=log), run(blames("t-1"), step, log=log)
 
-    assert submitted.stderr.endswith("job/t failed: ranks 0-2 exited with code 1 in the same second\n")
+    assert submitted.stderr.endswith("job/t failed: ranks 0-2 failed (exit code 1) in the same second\n")
     assert "ranks 0-2 failed (exit code 1) in the same second" in explained.output
     assert all(f"last lines of rank {n}:\n  end of t-{n}\n" in explained.output for n in range(3))
 
@@ -111,7 +115,7 @@ def test_the_members_of_an_array_are_tasks_with_their_numbers(run, blames):
 
     submitted, explained = run("submit --image a --name t -f", step), run(blames("t-2"), step).output
 
-    assert submitted.stderr.endswith("job/t failed: task 2 exited with code 1\n")
+    assert submitted.stderr.endswith("job/t failed: task 2 failed (exit code 1)\n")
     assert ("task 2 failed (exit code 1)" in explained, "last lines of task 2:" in explained) == (True, True)
     assert "rank" not in explained
 

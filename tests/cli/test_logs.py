@@ -106,7 +106,7 @@ def test_a_shell_in_a_failed_job_without_ranks_names_the_pod(run, monkeypatch):
         "status": {"conditions": [{"type": "Failed", "status": "True"}]},
     }
 
-    assert "job/t failed: pod t-0 exited with code 3" in run("shell job/t", (failed, ended(3))).stderr
+    assert "job/t failed: pod t-0 failed (exit code 3)" in run("shell job/t", (failed, ended(3))).stderr
 
 
 def test_a_log_cannot_move_the_cursor(run):
@@ -119,8 +119,17 @@ def test_a_log_cannot_move_the_cursor(run):
     ("last", "status", "said"),
     [
         (("Complete", ended(0)), 0, "completed"),
-        (("Failed", ended(0), ended(7)), 7, "failed: rank 1 exited with code 7"),
-        (("Failed", ended(137, reason="DeadlineExceeded")), 137, "failed: rank 0 reached its time limit"),
+        (("Failed", ended(0), ended(7)), 7, "failed: rank 1 failed (exit code 7)"),
+        (
+            ("Failed", ended(137, reason="DeadlineExceeded")),
+            137,
+            "failed: rank 0 reached its time limit (exit code 137)",
+        ),
+        (
+            ("Failed", ended(137, reason="Evicted", message="no disk")),
+            137,
+            "failed: rank 0 was evicted (exit code 137): no disk",
+        ),
     ],
 )
 def test_submit_follows_a_job_and_ends_with_its_status(run, last, status, said):
@@ -173,7 +182,7 @@ def test_a_refusal_is_said_once_although_each_attempt_has_another_name(run):
 @pytest.mark.parametrize(
     ("phase", "end"),
     [
-        ("Failed", "failed: pod t-w-1 exited with code 1; a pod that is gone may have failed earlier"),
+        ("Failed", "failed: pod t-w-1 failed (exit code 1); a pod that is gone may have failed earlier"),
         ("Terminated", "was cancelled: pod t-w-1 has failed"),
     ],
 )

@@ -121,7 +121,7 @@ def test_a_gang_ends_when_one_rank_has_used_its_retries(user):
     done = user.run(f"submit {POD} --name bad --pods 2 --gpus 1 --retries 1 -f python -uc", program)
 
     assert (done.returncode, done.stdout.count("[1] up")) == (7, 2), done
-    assert "job/bad failed: rank 1 exited with code 7" in done.stderr
+    assert "job/bad failed: rank 1 failed (exit code 7)" in done.stderr
     assert not running("bad")
 
 

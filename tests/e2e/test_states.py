@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 from collections.abc import Iterator
 from contextlib import closing
 
@@ -13,6 +14,7 @@ from tests.operators import manifests as m
 from tests.operators.environment import Environment, environment
 from tests.operators.user import User
 from vcsched.kube.keys import AFTER, AFTER_PROGRESS, GROUP_MIN_MEMBER, QUEUE_NAME
+from vcsched.kube.workloads import arrays
 
 pytestmark = pytest.mark.controlplane
 
@@ -96,6 +98,21 @@ def test_a_crashed_rank_is_named_with_its_exit_code(user: User, is_annotated: bo
     report(user, "Failed", state={"terminated": {"exitCode": 3}})
 
     expect(user, "jobs -o wide", "job/a default Failing 1/2", "pod a-0", "exit code 3")
+
+
+def test_a_crashed_task_of_an_array_is_named_by_its_number(user: User) -> None:
+    array = job("a", 1, backoffLimit=0)
+    array["spec"]["completions"] = 2
+    array["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": arrays.VARIABLE, "value": "5-6"}]
+    user.apply(array)
+    user.expect_running("a", 1)
+    pod = user.pods()[0]["metadata"]["name"]
+
+    report(user, "Failed", state={"terminated": {"exitCode": 3}})
+
+    expect(user, "explain job/a", "Failed", "task 5: Error, exit code 3")
+    trouble = json.loads(said(user, "explain job/a -o json"))["trouble"]
+    assert (trouble["task"], trouble["failedPods"], trouble["failureText"]) == (5, [pod], "task 5: Error, exit code 3")
 
 
 @EACH_GANG

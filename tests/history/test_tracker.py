@@ -14,6 +14,7 @@ from vcsched.cli.explain.timeline import _lines
 from vcsched.history.collect.jobs import FIRST_NOTES, LAST_NOTES
 from vcsched.history.store.writes import tracked
 from vcsched.kube import keys
+from vcsched.kube.workloads import arrays
 from vcsched.model.job_names import kind_and_name
 from vcsched.simulator.minting import owner_reference
 from vcsched.simulator.storage.registry import stamp_of
@@ -385,6 +386,30 @@ def test_an_array_runs_until_its_job_ends_and_all_its_tasks_are_counted(world):
     world.delete(job)
 
     assert "Failed: 4 of 5 tasks succeeded, 1 failed; pod train-4 failed (exit code 9)\n5 pods used" in timeline(world)
+
+
+@pytest.mark.parametrize(("listed", "task"), [("", 2), ("7,10-30:10", 20)])
+def test_the_failures_of_an_array_name_its_tasks_and_carry_its_pods(world, listed, task):
+    spec = operators.indexed(1) | {"completions": 4}
+    spec["template"]["spec"]["containers"][0]["env"] = [{"name": arrays.VARIABLE, "value": listed}] * bool(listed)
+    world.create(job := operators.made("batch/v1", "Job", "train", spec))
+    template = operators.template() | {"metadata": {"annotations": {keys.COMPLETION_INDEX: "2"}}}
+    for name in ("first", "retry"):
+        world.create(pod := operators.pod(name, template, job))
+        world.now += HOUR
+        world.exit(pod, 9)
+        world.delete(pod)
+    world.set_status(job, conditions=true("Failed"), failedIndexes="2")
+    world.delete(job)
+
+    found = world.ask("job", namespace="default", name="train")
+
+    assert world.only_job().message.endswith(f"; task {task} failed (exit code 9)")
+    assert [run.task for run in found.runs] == [task, task]
+    assert {each.failed_pods: each.failure_text for each in found.entries if each.failed_pods} == {
+        ("first",): f"task {task} on {found.runs[0].node} failed (exit code 9)",
+        ("retry",): f"task {task} failed (exit code 9)",
+    }
 
 
 def test_an_image_that_cannot_be_pulled_is_in_the_timeline_once(world):

@@ -87,9 +87,10 @@ class JobPage(Answer, kw_only=True):
 
 class Run(Part, kw_only=True):
     """One pod's time on a node. `reason` is "" while it runs, and then Completed, Evicted, Deleted, Unknown or the
-    kubelet's, such as OOMKilled."""
+    kubelet's, such as OOMKilled. `task` is its number in an array."""
 
     pod: str
+    task: int | None = None
     role: str
     node: str
     started: float
@@ -104,7 +105,8 @@ class Entry(Part, kw_only=True):
     """One step of a timeline: `what` is submitted, waiting, started, failure, evicted, disrupted, suspended or ended.
 
     `message` says all of it and can be printed after `what`. An eviction has its cause in `reason`, and in
-    `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job.
+    `beneficiary` "namespace/name", "another job" if the caller may not see it, or "" if it was for no job. A failure,
+    and the end that one causes, has those that failed first in `failed_pods`, and its words on them in `failure_text`.
     """
 
     at: float
@@ -112,6 +114,8 @@ class Entry(Part, kw_only=True):
     reason: str = ""
     message: str = ""
     beneficiary: str = ""
+    failed_pods: tuple[str, ...] = ()
+    failure_text: str = ""
 
 
 class Timeline(Answer, kw_only=True):

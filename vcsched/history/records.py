@@ -2,26 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 import msgspec
 
 from vcsched.history.answers import PENDING, Entry, Gap, Role
-from vcsched.kube.workloads.failures import Exit, by_kind
+from vcsched.kube.workloads.failures import Exit, failed_first
 
 OPEN = 1e12
 """The end of what has not ended. Unlike NULL, it lets one range of an index find all that overlaps a period."""
 
 EVICTED, DELETED, DEADLINE = "Evicted", "Deleted", "DeadlineExceeded"
 """Reasons of runs."""
-_NAMED_KINDS = 4
-_FAILURES = {
-    "OOMKilled": "ran out of memory",
-    DEADLINE: "reached its time limit",
-    "Error": "failed",
-    EVICTED: "was evicted because its node ran out of memory",
-}
 
 
 class RunRecord(msgspec.Struct, kw_only=True):
@@ -34,6 +26,7 @@ class RunRecord(msgspec.Struct, kw_only=True):
     job: str
     namespace: str
     pod: str
+    task: int | None = None  # its number in an array
     role: str = ""
     node: str
     started: float
@@ -50,22 +43,6 @@ class RunRecord(msgspec.Struct, kw_only=True):
     is_tracked: bool = False
 
 
-def failure_text(subject: str, reason: str, exit_code: int | None = None) -> str:
-    """Return the sentence for a pod or job that has failed with a kubelet's reason."""
-    code = f" (exit code {exit_code})" if exit_code else ""
-    return f"{subject} {_FAILURES.get(reason, f'failed with {reason}')}{code}"
-
-
-def failures_text(first: list[Exit], subject: Callable[[list[Exit]], str] | None = None) -> str:
-    """Return the sentence for the result of `failed_first`. `subject` names pods that have failed alike."""
-    texts = [failure_text((subject or _first_pod)(alike), *alike[0].kind) for alike in by_kind(first)]
-    return " and ".join(texts[:_NAMED_KINDS]) + " in the same second" * (len(first) > 1)
-
-
-def _first_pod(alike: list[Exit]) -> str:
-    return f"pod {alike[0].pod}" + " and others" * (len(alike) > 1)
-
-
 class Failure(msgspec.Struct, frozen=True):
     """A pod that failed by itself."""
 
@@ -74,14 +51,16 @@ class Failure(msgspec.Struct, frozen=True):
     at: float
     reason: str
     exit_code: int | None
+    task: int | None = None
 
     @property
     def exit(self) -> Exit:
-        return Exit(self.pod, self.at, self.reason, self.exit_code)
+        cause = "its node ran out of memory" if self.reason == EVICTED else ""  # no other eviction is a failure
+        return Exit(self.pod, self.at, self.reason, self.exit_code, task=self.task, cause=cause)
 
 
 class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
-    """What the collector needs to go on with a job after a restart."""
+    """What the collector needs to go on with a job after a restart. Only the failures outlast the job's objects."""
 
     key: str = ""  # this and the next two: see `Identity`
     owner: str = ""
@@ -97,6 +76,10 @@ class Progress(msgspec.Struct, kw_only=True, omit_defaults=True):
     checkpoint: float = 0.0
     exit_code: int | None = None  # see `Summary`
     driver_reason: str = ""  # why its Spark driver has ended
+
+    def first_failures(self) -> list[Exit]:
+        """Return `failed_first` of the latest attempt."""
+        return failed_first(each.exit for each in (self.failure, *self.peers) if each is not None)
 
 
 class JobRecord(msgspec.Struct, kw_only=True):

@@ -82,7 +82,7 @@ def _explain_one(about: Target, word: str, namespace: str, daemon: str, token: s
     is_failing = is_whole and job.get("state") in ("Failed", "Failing")
     failed = _failed_job(job["kind"], job["name"], "", daemon, output) if is_failing else None
     if failed and job.get("trouble"):
-        failed.restate_trouble(job["trouble"])
+        failed.restate(job["trouble"], "sentence")
     show(answer, output, podgroup.lines if "gang" in answer else _SHOWN.get(about.kind, podgroup.lines))
     if failed:
         failed.show_last_lines()
@@ -95,9 +95,8 @@ def _show_timeline(timeline: Any, daemon: str, output: str) -> None:
     job, failed = timeline["job"], None
     if job["state"] == "Failed":
         failed = _failed_job(job["kind"], f"{job['namespace']}/{job['name']}", job["uid"], daemon, output)
-    if failed:
-        for entry in timeline.get("entries", ()):
-            entry["message"] = (failed.restated if entry["what"] == "ended" else failed.with_tasks)(entry["message"])
+    if failed and timeline.get("entries"):
+        failed.restate(timeline["entries"][-1], "message")
     show_timeline(timeline, output)
     if failed:
         failed.show_last_lines()

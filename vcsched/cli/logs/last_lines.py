@@ -1,11 +1,10 @@
 """The pods that made a job fail and the ends of their logs, for `explain`. They are read with the user's own rights.
 
-The scheduler and the history read no logs and know no task numbers, so their answers are restated from here.
+The scheduler and the history read no logs, which can tell who failed first, so their answers are restated from here.
 """
 
 from __future__ import annotations
 
-import re
 from contextlib import suppress
 
 import click
@@ -14,7 +13,6 @@ from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.logs.progress import Progress, crashed_container, say, start_error
 from vcsched.cli.logs.streams import echo
 from vcsched.cli.workloads import find_one, served_kinds
-from vcsched.history.records import failures_text
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.printable import printable
@@ -24,8 +22,6 @@ from vcsched.kube.workloads.status import FAILED
 LINES = 15
 MOST_PODS = 3
 """Of so many pods that failed together the last lines are shown."""
-_BLAME = re.compile(r"(?<=[:;] )pod ([a-z0-9][a-z0-9.-]*)")
-_POD = re.compile(r"\bpod ([a-z0-9][a-z0-9.-]*)")
 
 
 class FailedJob:
@@ -40,31 +36,18 @@ class FailedJob:
             end.pod: self._read(cluster, job.pod_of(end)) for end in self._first[:MOST_PODS] if self._has_failed
         }
 
-    def restated(self, sentence: str) -> str:
-        """Return a sentence that ends with a pod's failure so that it blames the pods whose lines are shown. A pod
+    def restate(self, part: Obj, field: str) -> None:
+        """Make the sentence in a field of a trouble or a timeline's end blame the pods whose lines are shown. A pod
         that is gone, or that has not failed, keeps the blame."""
-        if not (found := _BLAME.search(sentence)) or not self._first:
-            return sentence
-        if gone := [name for name in _POD.findall(sentence, found.start()) if name not in self._pods]:
-            self._deleted = gone[0]
-            return sentence
-        is_same = [found[1]] == [end.pod for end in self._first] and not self._job.is_array
-        if is_same or at(self._pods[found[1]], "status.phase") != "Failed":
-            return sentence
-        blame = failures_text(self._first, lambda alike: self._job.called(*map(self._job.pod_of, alike)))
-        return sentence[: found.start()] + blame
-
-    def restate_trouble(self, trouble: Obj) -> None:
-        """Restate the `trouble` of the scheduler's answer, in place."""
-        if self._first and at(self._pods.get(trouble["pod"]), "status.phase") == "Failed":
-            trouble |= {"sentence": self.restated(trouble["sentence"]), "pod": self._first[0].pod}
-        else:
-            trouble["sentence"] = self.with_tasks(self.restated(trouble["sentence"]))
-
-    def with_tasks(self, sentence: str) -> str:
-        """Return a sentence in which the pods of an array are called by their task numbers."""
-        pods = self._pods if self._job.is_array else {}
-        return _POD.sub(lambda found: self._job.called(pods[found[1]]) if found[1] in pods else found[0], sentence)
+        if not (blamed := part.get("failedPods")) or not self._first:
+            return
+        self._deleted = next((name for name in blamed if name not in self._pods), "")
+        is_same = len(blamed) == 1 and blamed == [end.pod for end in self._first]
+        if self._deleted or is_same or at(self._pods[blamed[0]], "status.phase") != "Failed":
+            return
+        part[field] = part[field].removesuffix(part["failureText"]) + self._job.blame(self._first)
+        if "pod" in part:
+            part["pod"] = self._first[0].pod
 
     def show_last_lines(self) -> None:
         """Print the ends of the logs. Of a job that is still retried, print only a start error."""

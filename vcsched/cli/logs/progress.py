@@ -15,7 +15,7 @@ from typing import Any
 import click
 import msgspec
 
-from vcsched.cli import arrays, deferral
+from vcsched.cli import deferral
 from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
@@ -25,9 +25,9 @@ from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, ObjectMeta, Pod
 from vcsched.kube.printable import printable
-from vcsched.kube.workloads import deferred, kinds, status
+from vcsched.kube.workloads import arrays, deferred, kinds, status
 from vcsched.kube.workloads.after import REPLACEMENT_S
-from vcsched.kube.workloads.failures import Exit, by_kind, failed_first
+from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.waiting.dependencies import AWAITS_QUOTA, NOT_RESUMED
@@ -40,7 +40,6 @@ OUTAGE_S = 120.0
 LOG_FILE = "VCSCHED_LOG_FILE"
 """The variable in which `submit` notes where the pods keep their output."""
 _ENDS = {status.COMPLETED: "completed", status.FAILED: "failed", status.CANCELLED: "was cancelled"}
-_CAUSES = {"DeadlineExceeded": "reached its time limit", "OOMKilled": "ran out of memory", "Evicted": "was evicted"}
 _UNPREPARED = 126  # the exit code of a container that `submit` could not prepare, or whose command cannot be run
 _MOST_STATED = 100_000  # pods of one task; a vcjob may ask for any number
 _REFUSAL = re.compile(r'.*Error creating: pods "[^"]*" is forbidden')  # each attempt has another name
@@ -266,14 +265,17 @@ class Progress:
             return int(self.end != "completed"), said
         if not (first := self.first_failures()):
             return 1, said
-        causes = [f"{self.called(*map(self.pod_of, alike))} {_cause(alike[0])}" for alike in by_kind(first)]
-        said += f": {' and '.join(causes[:4])}" + " in the same second" * (len(first) > 1)
+        said += f": {self.blame(first)}"
         pod = self.pod_of(first[0])
         detail = text(pod, "status.message").strip() if first[0].reason == "Evicted" else _crash(pod).get("message")
         said += f": {detail}" if detail else ""
         if len(self.pods) < len(self.stated_pods()):  # the controller deletes pods whose end is not yet reported
             said += "; a pod that is gone may have failed earlier"
         return first[0].code or 1, said
+
+    def blame(self, first: list[Exit]) -> str:
+        """Return the sentence for `first_failures`, with ranks or task numbers."""
+        return failures_text(first, lambda alike: self.called(*map(self.pod_of, alike)))
 
     def pod_of(self, end: Exit) -> Obj:
         """Return the pod of one of `first_failures`."""
@@ -318,10 +320,6 @@ class Progress:
         ended = _time(end, "finishedAt") or max([_time(pod, "metadata.creationTimestamp"), *changes])
         reason = text(pod, "status.reason") or text(end, "reason") or "Error"
         return Exit(name, ended, reason, end.get("exitCode"), self._last_lines.get(name, 0.0))
-
-
-def _cause(end: Exit) -> str:
-    return _CAUSES.get(end.reason, f"exited with code {end.code}" if end.code else f"was stopped ({end.reason})")
 
 
 def _time(obj: Obj, path: str) -> float:

@@ -18,6 +18,8 @@ from msgspec.structs import replace
 from vcsched.daemon.questions.schema import AboutPod, AboutPodGroup, Trouble
 from vcsched.daemon.questions.states import ENDED, FAILING, RUNNING
 from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads.arrays import task_of, tasks_in
+from vcsched.kube.workloads.failures import pod_text
 from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
 
 if TYPE_CHECKING:
@@ -58,7 +60,7 @@ def _complete_rows(read: Read, rows: list[Obj]) -> None:
     for row in [row for row in rows if at(row, "trouble.pod")][:MOST_PODS]:
         if time.monotonic() < until:
             row["state"], trouble = _completed(
-                read, row["namespace"], row["state"], Trouble(**row["trouble"]), row.get("progress", "")
+                read, row["namespace"], row["state"], msgspec.convert(row["trouble"], Trouble), row.get("progress", "")
             )
             row["trouble"] = msgspec.to_builtins(trouble)
 
@@ -72,9 +74,12 @@ def _completed(read: Read, namespace: str, state: str, trouble: Trouble, progres
     has_ended = has_crashed and text(pod, "spec.restartPolicy") == "Never"
     if progress and has_ended and state not in (FAILING, *ENDED):
         return RUNNING, None  # a task of an array has just failed, and the phase of its pod lags behind
+    trouble = replace(trouble, task=task_of(mapping(pod, "metadata.annotations"), tasks_in(pod, bool(progress))))
     if reason:
-        said = f"pod {trouble.pod}: {reason}" + (f", {detail[:_LONGEST_MESSAGE]}" if detail else "")
-        trouble = Trouble(reason, f"{trouble.sentence}; {said}", trouble.pod)
+        said = f"{pod_text(trouble.pod, trouble.task)}: {reason}" + (f", {detail[:_LONGEST_MESSAGE]}" if detail else "")
+        trouble = replace(trouble, stage=reason, sentence=f"{trouble.sentence}; {said}")
+        if text(pod, "status.phase") == "Failed":
+            trouble = replace(trouble, failed_pods=(trouble.pod,), failure_text=said)
     return FAILING if has_crashed and state not in ENDED else state, trouble
 
 

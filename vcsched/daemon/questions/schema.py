@@ -31,11 +31,15 @@ class Reason(Answer):
 
 
 class Trouble(Answer):
-    """Why a job does not do its work, where the cause is not the scheduler's. `pod` is one that shows it."""
+    """Why a job does not do its work, where the cause is not the scheduler's. `pod` is one that shows it, and `task`
+    its number in an array. If the sentence ends with the failure of `failed_pods`, that part is `failure_text`."""
 
     stage: str
     sentence: str
     pod: str = ""
+    task: int | None = None
+    failed_pods: tuple[str, ...] = ()
+    failure_text: str = ""
 
 
 class Gang(Answer):

@@ -19,11 +19,11 @@ from vcsched.history.answers import (
 )
 from vcsched.history.collect.catalogue import Catalogue
 from vcsched.history.collect.pods import TrackedPod, as_text
-from vcsched.history.records import DEADLINE, DELETED, EVICTED, OPEN, JobRecord, failure_text, failures_text
+from vcsched.history.records import DEADLINE, DELETED, EVICTED, OPEN, JobRecord
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition, PodGroup, PodGroupCondition
 from vcsched.kube.objects.workload import Summary
-from vcsched.kube.workloads.failures import failed_first
+from vcsched.kube.workloads.failures import failures_text
 from vcsched.model.amounts.resources import quantities
 from vcsched.model.waiting.texts import is_news
 from vcsched.model.work import unix_time
@@ -106,7 +106,7 @@ def _state(job: JobRecord, pods: Collection[TrackedPod], summary: Summary | None
 
 
 def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
-    progress, failure = job.progress, job.progress.failure
+    progress = job.progress
     stated = max(min(now, unix_time(summary.ended)), progress.last_end)
     job.state, job.ended = state, max(job.submitted, stated or min(now, job.ended))
     job.reason, job.message, job.exit_code = "", _ENDINGS.get(state, ""), 0 if state == COMPLETED else None
@@ -115,9 +115,8 @@ def _end(job: JobRecord, state: str, summary: Summary, now: float) -> None:
     if state != FAILED:
         return
     if summary.reason == DEADLINE:
-        job.reason, job.message = DEADLINE, failure_text("it", DEADLINE)
-    elif failure is not None:
-        first = failed_first(each.exit for each in (failure, *progress.peers))
+        job.reason, job.message = DEADLINE, "it reached its time limit"
+    elif first := progress.first_failures():
         job.reason, job.exit_code, job.message = first[0].reason, first[0].code, failures_text(first)
     elif EVICTED in (progress.last_reason, progress.driver_reason):
         job.reason, job.message = EVICTED, "it was evicted and not restarted"

@@ -13,6 +13,7 @@ from vcsched.history.records import DELETED, EVICTED, OPEN, Failure, JobRecord, 
 from vcsched.kube import keys
 from vcsched.kube.objects import PodCondition
 from vcsched.kube.printable import printable
+from vcsched.kube.workloads.arrays import task_of
 from vcsched.kube.workloads.failures import by_kind
 from vcsched.kube.workloads.status import is_driver
 from vcsched.model import podflags
@@ -74,6 +75,8 @@ class TrackedPod:
         self._measure(pod, known)
         if (run := self.run) is None or not self.is_running:
             return
+        if run.task is None and (summary := known.summary(self.job.progress.owner)) is not None and summary.tasks:
+            run.task = task_of(pod.metadata.annotations, summary.tasks)
         self.is_safe_to_delete = pod.metadata.annotations.get(keys.SAFE_TO_FORCE_DELETE) == "true"
         self._note_eviction(run, pod, job_of, now, was_stopped)
         if (self._is_stopped or run.cause) and (down := known.down_nodes.get(run.node)) is not None:
@@ -172,7 +175,8 @@ class TrackedPod:
 
     def _note_failure(self, run: RunRecord, at: float, reason: str, exit_code: int | None) -> None:
         """Keep of the latest attempt what `failed_first` needs: the two earliest failures of each kind."""
-        progress, new = self.job.progress, Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code)
+        progress = self.job.progress
+        new = Failure(run.pod, run.started, at, as_text(reason or "Error"), exit_code, run.task)
         if (old := progress.failure) is None or old.started < run.started >= old.at:
             progress.failure, progress.peers = new, []
             return

@@ -189,7 +189,8 @@ class Tracker:
                 log.exception("the state of job %s/%s could not be recorded", job.namespace, job.name)
             job.is_tracked = bool(self._members[key] or job.progress.anchors)
             if not job.is_tracked:
-                self._batch.jobs[job.uid] = replace(job, progress=Progress())
+                failures = Progress(failure=job.progress.failure, peers=job.progress.peers)
+                self._batch.jobs[job.uid] = replace(job, progress=failures)
                 self._forget(key)
             elif job != self._written.get(key):
                 self._batch.jobs[job.uid] = self._written[key] = _snapshot(job)

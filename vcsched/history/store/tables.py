@@ -32,6 +32,7 @@ runs = Table(
     Column("exit_code", BigInteger),
     Column("is_tracked", Boolean, index=True),
     Column("gpu_type", Text),
+    Column("task", BigInteger),
     Index("runs_by_end", "ended"),
     Index("runs_by_namespace", "namespace", "ended"),
 )
@@ -47,4 +48,4 @@ namespaces = Table("namespaces", SCHEMA, Column("name", Text, primary_key=True))
 coverage = Table("coverage", SCHEMA, Column("since", Double), Column("seen", Double))
 """One row: the period that was recorded and is retained."""
 
-OPTIONAL = (runs.c.gpu_type,)
+OPTIONAL = (runs.c.gpu_type, runs.c.task)

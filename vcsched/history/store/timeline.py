@@ -9,13 +9,13 @@ from msgspec.structs import replace
 from sqlalchemy import func, select
 
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
-from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord, failures_text
+from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API, REASON_NODE_LOST, REASON_PREEMPTION
-from vcsched.kube.workloads.failures import Exit, failed_first
+from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
 from vcsched.model.waiting.words import wait_text
 from vcsched.model.work import hours_text
 
@@ -50,10 +50,21 @@ def timeline(query: Query) -> Timeline:
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state
-        entries.append(Entry(at=job.ended, what="ended", reason=job.reason, message=message))
+        end = Entry(at=job.ended, what="ended", reason=job.reason, message=message)
+        entries.append(_with_failures(end, job.progress.first_failures()))
     count = query.db.execute(select(func.count()).where(own)).scalar_one()
     covered = query.coverage(job.submitted, job.ended)
     return Timeline(job=shown, labels=job.labels, entries=entries, runs=first, run_count=count, **covered)
+
+
+def _with_failures(entry: Entry, first: list[Exit]) -> Entry:
+    """Return an entry with the pods that its message blames. A job may have ended for another reason than these."""
+    said = failures_text(first)
+    return (
+        replace(entry, failed_pods=tuple(end.pod for end in first), failure_text=said)
+        if said in entry.message
+        else entry
+    )
 
 
 def _order(entry: Entry) -> tuple[float, bool]:
@@ -90,10 +101,12 @@ def _attempts(by_start: list[Run], job: JobRecord, events: list[Entry]) -> Itera
             message = f"pod {run.pod} on {run.node}{others} exited with an error when the gang lost a pod"
             yield Entry(at=at, what="disrupted", reason=run.reason, message=message)
         elif job.state != FAILED or (at <= by_start[-1].started and by_start[-1] is not group[-1]):
-            first = failed_first(Exit(f"{e.pod} on {e.node}", ended, e.reason, e.exit_code) for ended, e in failed)
+            first = failed_first(
+                Exit(e.pod, ended, e.reason, e.exit_code, task=e.task, node=e.node) for ended, e in failed
+            )
             message = failures_text(first)
             message += f"; {_pods(len(failed))} of this start failed" if len(failed) > 1 else ""
-            yield Entry(at=at, what="failure", reason=first[0].reason, message=message)
+            yield _with_failures(Entry(at=at, what="failure", reason=first[0].reason, message=message), first)
 
 
 def _started_together(by_start: list[Run]) -> list[list[Run]]:

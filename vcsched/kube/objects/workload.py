@@ -52,6 +52,7 @@ class Summary(Wire, frozen=True, kw_only=True):
     reason: str = ""  # of its failure
     ended: str = ""  # a time, as it is written
     progress: str = ""  # of an array, such as "2 of 6 tasks succeeded"
+    tasks: str = ""  # of an array: their numbers, for `arrays.task_of`
     later_tasks: int = 0  # of an array: those that get a pod only when others have ended
     retries_per_index: int | None = None  # a Job's `backoffLimitPerIndex`
     exit_code: int | None = None  # of a shell that has ended; its pod runs until the Job is deleted

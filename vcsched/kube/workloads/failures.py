@@ -1,28 +1,38 @@
 """Which pod of a gang failed first. When one rank fails, the others follow with errors of their own.
 
-The commands and the history both decide that here. The history reads no logs, so it may name several pods where a
-command names one of them.
+The commands and the history both decide and word that here. The history reads no logs, so it may name several pods
+where a command names one of them.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 _LAST_WORDS_S = 2.0  # an older line says nothing about the time of the failure
 _CLOCKS_S = 0.05  # by how much the clocks of two nodes may differ
+_NAMED_KINDS = 4
+_VERBS = {
+    "OOMKilled": "ran out of memory",
+    "DeadlineExceeded": "reached its time limit",
+    "Error": "failed",
+    "Evicted": "was evicted",
+}
 
 
 class Exit(NamedTuple):
     """The end of a failed pod. `at` is a Unix time in the kubelet's whole seconds, and `last_line` the exact time of
-    the last line of its log, or 0."""
+    the last line of its log, or 0. `task` is its number in an array, and `cause` a clause that explains `reason`."""
 
     pod: str
     at: float
     reason: str
     code: int | None
     last_line: float = 0.0
+    task: int | None = None
+    node: str = ""
+    cause: str = ""
 
     @property
     def kind(self) -> tuple[str, int | None]:
@@ -50,3 +60,24 @@ def by_kind(exits: Iterable[Exit]) -> list[list[Exit]]:
     for each in exits:
         groups.setdefault(each.kind, []).append(each)
     return list(groups.values())
+
+
+def pod_text(pod: str, task: int | None) -> str:
+    """Return how a sentence names a pod: in an array by its task, and otherwise by its name."""
+    return f"pod {pod}" if task is None else f"task {task}"
+
+
+def failures_text(first: list[Exit], subject: Callable[[list[Exit]], str] | None = None) -> str:
+    """Return the sentence for the result of `failed_first`. `subject` names pods that have failed alike."""
+    texts = [f"{(subject or _first_pod)(alike)} {_how(alike[0])}" for alike in by_kind(first)]
+    return " and ".join(texts[:_NAMED_KINDS]) + " in the same second" * (len(first) > 1)
+
+
+def _first_pod(alike: list[Exit]) -> str:
+    end = alike[0]
+    return pod_text(end.pod, end.task) + (f" on {end.node}" if end.node else "") + " and others" * (len(alike) > 1)
+
+
+def _how(end: Exit) -> str:
+    verb = _VERBS.get(end.reason, f"failed with {end.reason}")
+    return verb + (f" because {end.cause}" if end.cause else "") + (f" (exit code {end.code})" if end.code else "")

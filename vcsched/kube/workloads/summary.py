@@ -6,6 +6,7 @@ import re
 
 from vcsched.kube import keys
 from vcsched.kube.objects.workload import Summary
+from vcsched.kube.workloads.arrays import tasks_in
 from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, count, mapping, number_in, text
 from vcsched.kube.workloads.status import CANCELLED, FAILED, Status
 
@@ -27,6 +28,7 @@ def summary_of(obj: Obj, status: Status, suspend: str, pod_sets: list[PodSet]) -
         reason=failure.reason[:_LONGEST_MESSAGE],
         ended=status.ended,
         progress=progress,
+        tasks=tasks_in(template, bool(progress)),
         later_tasks=later_tasks,
         retries_per_index=retries if type(retries) is int else None,
         exit_code=number_in(mapping(obj, "metadata.annotations").get(keys.EXIT_CODE)),

@@ -1,0 +1,61 @@
+"""The task numbers of an array. A Job's indexes begin at 0, so index N stands for the Nth of these numbers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from vcsched.kube import keys
+from vcsched.kube.workloads.outline import Obj, items, number_in, text
+
+VARIABLE = "VCSCHED_ARRAY"
+"""The variable of the pods that lists the task numbers, if they differ from the indexes."""
+MOST_TASKS = 100_000
+_LONGEST_LIST = 4096  # characters; it is read again for each pod
+_SPAN = re.compile(r"([0-9]{1,9})(?:-([0-9]{1,9})(?::([1-9][0-9]{0,8}))?)?")
+
+
+class Array(NamedTuple):
+    """`text` lists the task numbers, as in `1-9:2,20`."""
+
+    text: str
+    numbers: list[int]
+    at_once: int
+
+    @property
+    def is_renumbered(self) -> bool:
+        return self.numbers != list(range(len(self.numbers)))
+
+
+def spans_of(listed: str) -> list[range]:
+    """Return the parts of a list of task numbers. One that cannot be read is empty."""
+    found = map(_SPAN.fullmatch, listed.split(","))
+    return [range(int(m[1]), int(m[2] or m[1]) + 1, int(m[3] or 1)) if m else range(0) for m in found]
+
+
+def numbers_of(listed: str) -> list[int]:
+    """Return the task numbers of a list, or none if it is invalid, too long, or has a number twice."""
+    spans = spans_of(listed)
+    if not all(spans) or sum(map(len, spans)) > MOST_TASKS:
+        return []
+    numbers = [number for span in spans for number in span]
+    return numbers if len(set(numbers)) == len(numbers) else []
+
+
+def tasks_in(pod: Obj, is_array: bool) -> str:
+    """Return the list for `task_of` from a pod or a pod template. It is "" if the pods are to go by their names."""
+    variables = (each for container in items(pod, "spec.containers") for each in items(container, "env"))
+    indexes = f"0-{MOST_TASKS - 1}" if is_array else ""
+    listed = next((text(each, "value") for each in variables if each.get("name") == VARIABLE), indexes)
+    return listed if len(listed) <= _LONGEST_LIST else ""
+
+
+def task_of(annotations: Mapping[str, str], listed: str) -> int | None:
+    """Return the task number of the pod that has these annotations, or None."""
+    if (index := number_in(annotations.get(keys.COMPLETION_INDEX))) is not None:
+        for span in spans_of(listed):
+            if 0 <= index < len(span):
+                return span[index]
+            index -= len(span)
+    return None

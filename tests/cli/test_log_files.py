@@ -31,7 +31,7 @@ def test_each_run_is_appended_whole_and_keeps_its_exit_code(logged, tmp_path, sh
 @pytest.mark.parametrize("sent", [signal.SIGTERM, signal.SIGINT, signal.SIGUSR1])
 def test_the_command_gets_a_signal_and_its_last_words_are_kept(logged, tmp_path, shell, sent):
     job = logged(
-        f"trap 'sleep 0.05; echo saved; exit 3' {sent.value}; echo up; for n in $(seq 999); do sleep 0.02; done"
+        f"trap 'sleep 0.05; echo saved; exit 3' {sent.value}; echo up; for n in $(seq 999); do sleep 0.02 & wait; done"
     )
     before = signal.signal(sent, signal.SIG_DFL)  # pytest may have been started in the background
     with job.start(0, shell) as process:

@@ -64,3 +64,17 @@ def test_the_group_of_a_volume_changes_only_with_the_option_that_the_error_names
         "fsGroup": 0,
         "fsGroupChangePolicy": "OnRootMismatch",
     }
+
+
+def test_a_script_can_write_where_it_starts_and_still_finds_the_files_of_the_image(as_user, tmp_path):
+    write("t.sh", "#!/bin/sh\ncat 'a b/c' .d >result && cat result")
+    write("../image/a b/c", "1")
+    write("../image/.d", "2")
+    shell = "sh" if os.getuid() else "setpriv --bounding-set=-dac_override --inh-caps=-all sh"
+    image = tmp_path / "image"
+
+    image.chmod(0o555)
+    assert (as_user("t.sh").run(0, shell), (image / "result").exists()) == (("12", 0), False)
+    assert "Permission denied" in as_user(f"--workdir {image} t.sh").run(0, shell)[0]
+    image.chmod(0o755)
+    assert (as_user("t.sh").run(0, shell), (image / "result").exists()) == (("12", 0), True)

@@ -4,12 +4,14 @@
 
 import random
 import subprocess
+import time
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
-from tests.cluster.kubectl import JOBS, SLEEP, VCSCHED, apply, get, kubectl, name_of, running, wait
+from tests.cluster.kubectl import JOBS, SLEEP, VCSCHED, apply, container, get, kubectl, name_of, running, wait
+from tests.cluster.test_helm import phase, vcjob
 from tests.cluster.test_user import POD, user  # noqa: F401
 
 SWEEP = """#!/bin/bash
@@ -25,6 +27,24 @@ while not os.path.exists("/dev/shm/crash"):
     time.sleep(0.2)
 print("out of luck", file=sys.stderr)
 sys.exit(7)
+"""
+WITHOUT_EXEC = """#!/bin/bash
+set -e
+cat >train.py <<END
+import signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: (time.sleep(3), print("saved"), sys.exit(0)))
+print("up")
+time.sleep(600)
+END
+python -u train.py | tee train.log
+echo next step
+"""
+FAIL_IN_TURN = """
+import os, time
+rank = int(os.environ["RANK"])
+time.sleep({at} + (0.3, 600, 0)[rank] - time.time())
+print("the cause" if rank else "lost a peer", flush=True)
+os._exit(7 if rank else 1)
 """
 
 
@@ -64,13 +84,38 @@ def test_a_slurm_script_runs_with_its_files_in_a_restricted_namespace_with_limit
     done = user.run(f"submit {POD} --cpu-limit 1 --file src -f ./sweep.sh")
 
     assert sorted(done.stdout.splitlines()[1:]) == [f"[{n}] {n} 1000 250000" for n in (1, 2, 3)], done
-    assert "failed: task 3 exited with code 1" in done.stderr
-    wait(lambda: "2 of 3 tasks succeeded, 1 failed" in user.run("jobs --all").stdout)
+    assert "failed: task 3 failed (exit code 1)" in done.stderr
+    wait(lambda: "2 of 3 tasks succeeded, 1 failed; task 3 failed" in user.run("jobs --all").stdout)
     assert user.run(f"shell {POD} --cpu 200m --run-as 1234 id -u").stdout == "1234\n"
     undisturbed = user.run(f"submit {POD} --cpu 200m --name calm -f -- sh", given="echo piped; sleep 3")
     assert "[0] piped\n" in undisturbed.stdout
     assert "Warning" not in undisturbed.stderr + user.run("logs calm").stderr, undisturbed
     assert "allows only limits.memory 1Gi" in user.run(f"submit {POD} --pods 2 --memory 600Mi true").stderr
+
+
+@pytest.mark.usefixtures("_restricted")
+def test_a_restricted_script_writes_where_it_starts_and_its_program_saves_at_the_time_limit(user):
+    done = user.run(f"submit {POD} --cpu-limit 1 --time 15s -f -", given=WITHOUT_EXEC)
+
+    assert (done.stdout.splitlines()[1:], done.returncode) == (["[0] up", "[0] saved"], 143), done
+
+
+def test_a_vcjob_that_its_policy_terminates_has_failed_with_the_last_lines_of_the_first_pod(user):
+    names, start = [f"crash{n}" for n in range(6)], time.time() + 60
+    for number, name in enumerate(names):  # each at another point of the kubelets' periods
+        job = vcjob(name, container(FAIL_IN_TURN.format(at=start + 2.17 * number)))
+        job["spec"]["policies"] = [{"event": "PodFailed", "action": "TerminateJob"}]
+        job["spec"]["tasks"][1]["template"]["spec"]["terminationGracePeriodSeconds"] = 1
+        apply(job)
+    time.sleep(max(0, start - time.time()))
+    wait(lambda: all(phase(name) == "Terminated" for name in names))
+    wait(lambda: user.run("jobs --state failed").stdout.count("vcjob/crash") == len(names))
+
+    for name in names:
+        said = user.run(f"explain {name}").stdout
+        assert f"Failed: pod {name}-worker-1 failed (exit code 7)\n" in said, said
+        assert said.endswith(f"last lines of pod {name}-worker-1:\n  the cause\n"), said
+        user.run(f"cancel {name}")
 
 
 def test_a_job_whose_pods_an_unreadable_rule_denies_is_withdrawn(user):

@@ -11,10 +11,10 @@ import re
 import shlex
 from collections.abc import Iterator
 
-from vcsched.cli import arrays
 from vcsched.cli.logs.progress import LOG_FILE, Progress
 from vcsched.cli.submit.files import FOLDER
 from vcsched.cli.submit.script import Script
+from vcsched.kube.workloads import arrays
 from vcsched.kube.workloads.outline import Obj
 
 TASK_ID = "SLURM_ARRAY_TASK_ID"
@@ -35,27 +35,62 @@ _NUMBER_JOB = f"SLURM_JOB_ID=$(({_ARRAY_ID} + JOB_COMPLETION_INDEX)); SLURM_JOBI
 """Gives each task of an array its own job ID, as Slurm does; scripts name their results after it."""
 _PART = 100_000  # Linux limits a variable to 128 KiB
 _FAIL = 'fail() { printf "vcsched: %s\\n" "$1" >&2; exit 126; }'
-_TEE = """\
-mkdir -p "${_log%/*}" && echo "vcsched: $(uname -n) starts at $(date -u +%FT%TZ)" >>"$_log" ||
+_SHELL = re.compile(r"(.*/)?(ba|da|a|z|k)?sh|.*\.(ba)?sh")
+_SIGNALS = "HUP INT QUIT TERM USR1 USR2"
+_WRITABLE_DIRECTORY = f"""\
+if [ ! -w . ] && mkdir -p {FOLDER}/.work; then
+  for _entry in * .[!.]*; do [ ! -e "$_entry" ] || ln -s "${{PWD%/}}/$_entry" {FOLDER}/.work; done
+  cd {FOLDER}/.work
+fi"""
+"""Leaves a working directory that the user cannot write to. Links keep relative paths to the image's files valid."""
+_TERMINATE = """\
+_is_alive() { read -r _stat <"/proc/$1/stat" && set -- ${_stat##*) } && _parent=$2 && [ "$1" != Z ]; }
+_terminate() {
+  case $(readlink /proc/$!/exe) in *sh|*/busybox) ;; *) kill -TERM $!; return;; esac
+  _found= _targets= _more=1
+  while [ -n "$_more" ]; do
+    _more=
+    for _pid in /proc/[0-9]*; do
+      _pid=${_pid#/proc/}; [ $_pid != "$_tee" ] && _is_alive $_pid || continue
+      case " $$$_found " in *" $_pid "*) continue;; *" $_parent "*) _found="$_found $_pid" _more=1;; *) continue;; esac
+      case $_stat in *"(tee)"*) ;; *) _targets="$_targets $_pid";; esac
+    done
+  done
+  _awaited="$_awaited$_found"; kill -TERM $_targets
+}"""
+"""Defines `_terminate`, which sends SIGTERM to the command or, if that is a shell, to all descendants, as Slurm does.
+
+A process group would miss what `timeout` or `setsid` starts. Parents come first, so that no shell goes on to its next
+line. A `tee` is spared, since it ends with its input, and a program that lost it would die at its next line of output.
+"""
+_SUPERVISE = f"""\
+{_TERMINATE}
+env --default-signal=INT true 2>/dev/null && set -- env --default-signal=INT,QUIT sh -c 'exec "$@"' vcsched "$@"
+for _signal in {_SIGNALS}; do trap "_again=1; kill -$_signal \\$! 2>/dev/null" $_signal; done
+trap '_again=1; _terminate 2>/dev/null' TERM
+(trap - INT QUIT; exec "$@" >&3 2>&4 3>&- 4>&-) & _child=$!
+exec 3>&- 4>&- 2>/dev/null
+while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
+trap '' {_SIGNALS}
+for _pid in $_awaited; do while _is_alive $_pid; do sleep 0.1 || sleep 1; done; done"""
+"""Runs the command with its output on the descriptors 3 and 4, forwards signals, and leaves its status in `_status`.
+
+A container ends with its first process, so that waits for all that got SIGTERM, or they would lose their grace period.
+A shell starts background commands with INT and QUIT ignored, and not every shell can undo that; GNU `env` can.
+"""
+_TEE = f"""\
+mkdir -p "${{_log%/*}}" && echo "vcsched: $(uname -n) starts at $(date -u +%FT%TZ)" >>"$_log" ||
   fail "cannot write $_log as user $(id -u); on a new volume, --fs-group $(id -g) gives all its files to your group"
 mkfifo "$_pipe" && command -v tee >/dev/null || fail "keeping the output needs mkfifo and tee in the image"
-_signals="HUP INT QUIT TERM USR1 USR2"
-(trap '' $_signals; exec tee -a "$_log" <"$_pipe") & _tee=$!
-exec 3>"$_pipe"; rm "$_pipe"
-env --default-signal=INT true 2>/dev/null && set -- env --default-signal=INT,QUIT sh -c 'exec "$@"' vcsched "$@"
-for _signal in $_signals; do trap "_again=1; kill -$_signal \\$! 2>/dev/null" $_signal; done
-(trap - INT QUIT; exec "$@" >&3 2>&3 3>&-) & _child=$!
-exec 3>&- 2>/dev/null
-while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
-trap '' $_signals
+(trap '' {_SIGNALS}; exec tee -a "$_log" <"$_pipe") & _tee=$!
+exec 3>"$_pipe" 4>&3; rm "$_pipe"
+{_SUPERVISE}
 (sleep 5; kill -KILL $_tee) >/dev/null &
 wait $_tee; kill -KILL $!
 exit $_status"""
 """Runs the command with a copy of its output in a file.
 
-A container ends with its first process, so that must outlive `tee`, or the last lines are lost. It therefore forwards
-signals, and exits with the command's status. A shell starts background commands with INT and QUIT ignored, and not
-every shell can undo that; GNU `env` can. The wait for `tee` is bounded, as a process left behind keeps the pipe open.
+It outlives `tee`, or the last lines would be lost. That wait is bounded, as a process left behind keeps the pipe open.
 """
 
 
@@ -64,11 +99,10 @@ def command(wanted: Obj) -> list[str]:
     script, array = wanted["script"], wanted["array"]
     lines = [_NUMBER_JOB] if script and _ARRAY_ID in wanted["env"] else []
     lines += _renumber(array.text if array and array.is_renumbered else "")
-    lines += [*_unpack(wanted), *(_write(script) if script else ())]
+    lines += [*_unpack(wanted), *(_write(script, wanted["workdir"]) if script else ())]
     if not (lines or wanted["log_file"]):
         return list(wanted["command"])
-    start = _logged(wanted["log_file"]) if wanted["log_file"] else 'exec "$@"'
-    program = "\n".join([_FAIL, OWN_HOME, *lines, start])
+    program = "\n".join([_FAIL, OWN_HOME, *lines, _start(wanted)])
     return ["sh", "-c", program, "vcsched", *([script.text] if script else []), *wanted["command"]]
 
 
@@ -87,6 +121,15 @@ def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
     has_ids = job.is_submitted and job.variable(_ARRAY_ID) and job.variable("SLURM_JOB_ID")
     lines = [*([_NUMBER_JOB] if has_ids else ()), *_renumber(job.variable(arrays.VARIABLE))]
     return ("sh", "-c", "\n".join([*lines, 'exec "$@"']), "vcsched", *words) if lines else words
+
+
+def _start(wanted: Obj) -> str:
+    """Return the lines that run the command. One that may be a shell is supervised, as that passes on no signal."""
+    if wanted["log_file"]:
+        return _logged(wanted["log_file"])
+    script = wanted["script"]
+    may_be_shell = not script.is_python if script else any(map(_SHELL.fullmatch, wanted["command"]))
+    return f"exec 3>&1 4>&2\n{_SUPERVISE}\nexit $_status" if may_be_shell else 'exec "$@"'
 
 
 def _logged(path: str) -> str:
@@ -122,7 +165,7 @@ def _unpack(wanted: Obj) -> Iterator[str]:
         yield f"unset {' '.join(names)}"
 
 
-def _write(script: Script) -> Iterator[str]:
+def _write(script: Script, workdir: str) -> Iterator[str]:
     """Write the first argument to the script's file, and put the words that run it in its place."""
     path = posixpath.join(FOLDER, script.path)
     file, folder = shlex.quote(path), shlex.quote(posixpath.dirname(path))
@@ -138,5 +181,7 @@ def _write(script: Script) -> Iterator[str]:
         lack = f"the image has no {program} to run {script.path}; change the script's first line, or the image"
         yield f"command -v {shlex.quote(program)} >/dev/null || fail {shlex.quote(lack)}"
     yield f'set -- {shlex.join([*script.interpreter, path])} "$@"'
+    if not workdir:
+        yield _WRITABLE_DIRECTORY
     if script.word:
         yield "fi"

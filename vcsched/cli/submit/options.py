@@ -12,13 +12,13 @@ from typing import NamedTuple
 import click
 
 from vcsched.cli import suggestions
-from vcsched.cli.arrays import MOST_TASKS, Array, numbers_of
 from vcsched.cli.asking import SCHEDULER, ask
 from vcsched.cli.durations import whole_seconds
 from vcsched.cli.options import NAMESPACE, checked_name, default_namespace, together
 from vcsched.cli.submit import files, launcher
 from vcsched.kube import keys
 from vcsched.kube.workloads.after import dependencies_in
+from vcsched.kube.workloads.arrays import MOST_TASKS, Array, numbers_of
 from vcsched.kube.workloads.outline import FieldError, Obj
 from vcsched.model.amounts.quantity import QuantityError, exact
 

@@ -95,6 +95,19 @@ def test_a_pod_that_is_reported_after_its_peer_keeps_its_log_and_the_job_has_fai
     assert status.vcjob(user.get(kinds.JOB, "j")).state == "Failed"
 
 
+def test_the_end_waits_longer_for_a_crashed_pod_whose_phase_is_late(user):
+    pod = pod_spec(nodeName="n", restartPolicy="Never")
+    user.start(job(task(replicas=2, pod=pod), policies=[on("PodFailed", "TerminateJob")]))
+    crashed = {"name": pod["containers"][0]["name"], "image": "busybox", "state": {"terminated": {"exitCode": 7}}}
+    user.patch(kinds.POD, "j-w-0", {"status": {"containerStatuses": [crashed]}}, "status")
+
+    user.set_pod("j-w-1", "Failed", 1)
+    time.sleep(3.5)
+    user.set_pod("j-w-0", "Failed", 7)
+
+    assert user.until("Terminated")["failed"] == 2
+
+
 def test_a_job_that_is_terminated_without_a_failure_is_cancelled(user):
     for name in "jk":
         user.start(job(task(), task("b"), name=name, policies=[on("TaskCompleted", "TerminateJob")]))

@@ -59,12 +59,9 @@ def timeline(query: Query) -> Timeline:
 
 def _with_failures(entry: Entry, first: list[Exit]) -> Entry:
     """Return an entry with the pods that its message blames. A job may have ended for another reason than these."""
-    said = failures_text(first)
-    return (
-        replace(entry, failed_pods=tuple(end.pod for end in first), failure_text=said)
-        if said in entry.message
-        else entry
-    )
+    if (said := failures_text(first)) not in entry.message:
+        return entry
+    return replace(entry, failed_pods=tuple(end.pod for end in first), failure_text=said)
 
 
 def _order(entry: Entry) -> tuple[float, bool]:

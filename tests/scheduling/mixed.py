@@ -3,6 +3,7 @@
 from collections import Counter
 
 from tests.actions.playing import LiveWorld
+from tests.week.cluster.scheduler import CONFIGURATIONS
 from vcsched.kube import keys
 
 GPU = keys.NVIDIA_GPU
@@ -13,14 +14,16 @@ tiers:
 - plugins: [{{name: priority}}, {{name: gang, enablePreemptable: false, enableReclaimable: false}}]
 - plugins: [{{name: overcommit}}, {{name: predicates}}, {{name: {plugin}}}, {{name: nodeorder}}]
 """
+GUIDE = CONFIGURATIONS["sharing"].replace("proportion", "{plugin}").replace("reclaim,", "{evicts}")
+"""The configuration of docs/tasks/share-a-cluster.md."""
 TREE = "capacity, enableHierarchy: true"
 
 
 class Mixed(LiveWorld):
     """Nodes of 8 GPUs that are named after their type, such as `h100-0`."""
 
-    def __init__(self, plugin="proportion", evicts="preempt, reclaim,", **types):
-        super().__init__(CONF.format(plugin=plugin, evicts=evicts))
+    def __init__(self, plugin="proportion", evicts="preempt, reclaim,", conf=CONF, **types):
+        super().__init__(conf.format(plugin=plugin, evicts=evicts))
         self.priority_class("high", 100)
         if plugin == TREE:
             self.queue("root")

@@ -24,6 +24,7 @@ from vcsched.eviction.rules import Cost, VictimRules
 from vcsched.eviction.search import VictimSearch
 from vcsched.eviction.shares import is_claimed_back, may_take, predictors, under_limit
 from vcsched.eviction.victims import PreemptionContext
+from vcsched.eviction.whole_gangs.own_types import OwnTypes
 from vcsched.framework.orders import queue_of_queues
 from vcsched.framework.queues.crowding import may_have_pool
 from vcsched.model import readiness
@@ -101,6 +102,7 @@ class BetweenQueues(VictimRules):
         super().__init__(ssn, action, voters)
         self._index = index
         self._limit_victims: dict[Hashable, LimitVictims] = {}
+        self._own_types: OwnTypes | None = None
         self._avoids_cycles = ssn.eviction_policy.reclaim_spares
         self._predictors = predictors(ssn) if self._avoids_cycles else []
         # Of the plugins that entitle a queue to reclaim; None for one that has to be asked about each task.
@@ -184,6 +186,11 @@ class BetweenQueues(VictimRules):
         if not self._avoids_cycles or (self._predictors and len(eviction.victims) == 1):
             return None
         return next((victim for victim in eviction.victims if is_claimed_back(self.ssn, ctx.ask.task, victim)), None)
+
+    def revise(self, job: Job, statement: Statement) -> None:
+        if self._avoids_cycles and self.ssn.type_columns.typed and self.ssn.shares is not None:
+            self._own_types = self._own_types or OwnTypes(self)
+            self._own_types.revise(job, statement)
 
     def limit_victims(self, ask: Ask) -> Iterable[Task] | None:
         """Only a limit that queues share, such as their parent's, can be relieved by reclaiming. Its queues share one

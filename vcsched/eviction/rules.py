@@ -76,6 +76,9 @@ class VictimRules:
         """Return a victim that must not be evicted after all. It is asked while the dry run is in effect."""
         return None
 
+    def revise(self, job: Job, statement: Statement) -> None:
+        """Replace or undo the evictions with which a job could start, if the action objects to them as a whole."""
+
     def deferral(self, job: Job, statement: Statement) -> Deferral | None:
         """Return why a job waits instead of making these evictions, with which it could start; None if it does not."""
         return None

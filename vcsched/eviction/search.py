@@ -246,6 +246,9 @@ class VictimSearch:
         """Return the statement of a plan, or None if the job waits. It is made again if idle holds give way."""
         statement = plan()
         while statement.has_evictions and self.ssn.job_pipelined(job):
+            self.rules.revise(job, statement)
+            if not statement.has_evictions:
+                break
             if self._is_deferred(job, statement, signature):
                 return None
             if self._idle_holds is None or not self._idle_holds.give_way(job, statement):

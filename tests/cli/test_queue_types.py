@@ -22,6 +22,7 @@ H100 = "NVIDIA-H100"
 def run(request, tmp_path_factory):
     world = World()
     world.nodes(2, cpu=8, resources={NVIDIA_GPU: 4}, labels={GPU_PRODUCT: [H100, request.param]})
+    world.namespace("research")
     with ApiServer(world.objects()) as server:
         kubeconfig = server.write_kubeconfig(tmp_path_factory.mktemp("types") / "kubeconfig")
         with as_installed(kubeconfig) as daemon:
@@ -120,6 +121,14 @@ def test_a_job_starts_once_its_namespace_is_allowed(run):
 
     assert allowed("set private --allowed-namespaces vision") == ["vision"]
     wait(lambda: "queue denied" in run("jobs -q private").stdout)
+
+
+@pytest.mark.parametrize("command", ["create typo", "set default"])
+def test_an_allowed_namespace_that_does_not_exist_gets_a_warning(run, command):
+    done = run(f"queue {command} --dry-run --allowed-namespaces research,reserch,*")
+
+    assert (done.exit_code, done.stderr.count("Warning")) == (0, 1), done.output
+    assert "there is no namespace reserch" in done.stderr
 
 
 @pytest.mark.parametrize("text", ["''", "Vision", "a,,b", "a.b", "a,-"])

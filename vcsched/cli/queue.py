@@ -20,8 +20,9 @@ from vcsched.cli.options import CLUSTER, checked_name, together
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import COMMAND, send_command
 from vcsched.controllers.admission.queues import Tree
+from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, PODS, PROTECTION_LIMIT
-from vcsched.kube.objects import KINDS, Queue
+from vcsched.kube.objects import KINDS, Namespace, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
 from vcsched.model.amounts import resources
@@ -141,7 +142,7 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
-        _warn(_tree_flaws(cluster, made, spec))
+        _warn([*_tree_flaws(cluster, made, spec), *_missing_namespaces(cluster, spec)])
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
 
 
@@ -155,7 +156,7 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
         deserved = at(_existing(cluster, name), "spec.deserved") or {}
         patch = {"metadata": metadata, "spec": _covering_guarantee(spec, deserved)}
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
-        _warn(_tree_flaws(cluster, made, spec))
+        _warn([*_tree_flaws(cluster, made, spec), *_missing_namespaces(cluster, spec)])
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
 
@@ -237,13 +238,21 @@ def _tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
     webhook refuses the same, but it is optional. The depth is left to the controllers, which have its limit."""
     queues: dict[str, Obj] = {}
     if changed.keys() & {"parent", "capability", "deserved", "guarantee"}:
-        with suppress(click.ClickException):  # the queue is written, even if the caller may not list the others
+        with suppress(ApiError):  # the queue is written, even if the caller may not list the others
             listed = items(cluster.request("GET", QUEUE.path()), "items")
             queues = {each["metadata"]["name"]: each for each in (*listed, made)}
     children: dict[str, list[Obj]] = defaultdict(list)
     for each in queues.values():
         children[at(each, "spec.parent")].append(each)
     return Tree(queues, lambda name: list(children[name])).flaws(made, sys.maxsize) if queues else []
+
+
+def _missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
+    """Yield a warning for each allowed namespace that does not exist. It is no error, since it may be created later."""
+    for name in spec.get("allowedNamespaces", []):
+        with suppress(ApiError):  # the caller may not be allowed to read namespaces
+            if name != "*" and cluster.find(KINDS[Namespace].path(name=name)) is None:
+                yield f"--allowed-namespaces: there is no namespace {name}; create it, or correct the list"
 
 
 def _not_offered(name: str, offered: list[str], groups: list[Obj]) -> str:

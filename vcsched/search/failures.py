@@ -81,7 +81,8 @@ def record(cluster_state: ClusterState, state: ShapeState, *, room: bool, rows: 
         found.excluded = Excluded(state.node.refused, position, cluster_state.epoch, list(excluding))
     if refusing and state.live.of_job:
         refused = examined & ~short & ~passing
-        _refusing([column for column in state.filters if column.filter.reads != "job"], refused)
+        others = _refusing([column for column in state.filters if column.filter.reads != "job"], refused)
+        found.job_reasons = frozenset(refusing.keys() - others.keys())
         found.closed_to_job = frozenset(np.flatnonzero(refused).tolist())
     found.decisive = _most_first(refusing) | _lacking(cluster_state, items[::-1], short) | _most_first(excluding)
     return found

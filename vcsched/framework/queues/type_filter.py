@@ -69,6 +69,7 @@ def refuse_types(
             verdict.fail(nodes.alloc[name] > 0, reason.format(name=name), UNSCHEDULABLE)
 
     ssn.predicate.add(plugin, vector=refuse, reads="job", applies=applies, version=refused)
+    ssn.refusals.node_limits.append(refuse)
     ssn.limited_by_node.append(lambda task: bool(refused(ssn.search.ask(task))))
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from math import inf
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.framework.reporting.domains import in_best_domain
 from vcsched.framework.reporting.limits import held_for_admitted
 from vcsched.model.waiting import messages
@@ -36,6 +38,8 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
             needed = entries[[row in closed for row in table.rows[entries].tolist()]]
         else:
             continue
+        if kind.fit is not None and kind.fit.at_limit:  # the end of a hold would not open these nodes
+            needed = needed[~np.isin(table.rows[needed], list(kind.fit.at_limit))]
         if len(needed) and (node := state.node_at[table.rows[needed[0]]]) is not None:
             hold = table.holds[table.of[needed[0]]]
             message = messages.DOMAIN_HELD if domain is not None and left.total >= kind.count else messages.NODE_HELD

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from vcsched.framework.faults import FAULTS
 from vcsched.framework.reporting.needs import needs_of
 from vcsched.framework.reporting.reasons import OF_RESOURCES
@@ -17,6 +19,8 @@ from vcsched.model.status import Fit
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.fit_errors import FitRecord, everywhere
 from vcsched.model.waiting.notes import Why
+from vcsched.search.nodes import Nodes
+from vcsched.search.rules import Ask, Verdict
 
 if TYPE_CHECKING:
     from vcsched.framework.session import Session
@@ -30,6 +34,7 @@ class Refusals:
     def __init__(self, ssn: Session) -> None:
         self._ssn = ssn
         self.fits: dict[str, FitRecord] = {}  # by pod uid: what this session found
+        self.node_limits: list[Callable[[Ask, Nodes, Verdict], None]] = []  # the job filters that enforce queue limits
         self._unmet: dict[str, Why] = {}  # by Volcano's text
         self._refused: dict[str, Job] = {}
         self._whys: dict[str, Callable[[], Why | str | None]] = {}  # by job key: the refusing plugin's explanation
@@ -120,9 +125,29 @@ class Refusals:
             return
         if refusal is not None and refusal.stage not in OF_RESOURCES:
             return
+        if self.node_limits:
+            self._find_limited_nodes(job)
         said: Why | str | None = self._ssn.limited.of_plugins(job, needs_of(job)) if self._ssn.limited else None
         if said is None and refusal is not None and (why := self._whys.get(job.key)) is not None:
             said = why()
         if said:
             job.refusal = said if isinstance(said, Why) else Why(codes.LIMIT, str(said))
             job.refusal.text = refusal.text if refusal is not None else ""
+
+    def _find_limited_nodes(self, job: Job) -> None:
+        """Record which free nodes a job's queue may not use. The search names only the first filter that refuses a
+        node, which may be a reservation. That one's retry hint would also outlast the limit."""
+        ssn, revised = self._ssn, {}
+        for fit, uid in {fit: uid for uid, fit in job.fit_errors.items() if uid in job.pending}.items():
+            if rows := sorted(fit.closed_to_job):
+                ask, verdict = ssn.search.ask(job.pending[uid]), Verdict(len(rows), [])
+                for refuse in self.node_limits:
+                    refuse(ask, Nodes(ssn.cluster_state, np.array(rows), len(rows)), verdict)
+                if verdict.texts:
+                    numbers = zip(rows, verdict.reasons.tolist(), strict=True)
+                    revised[fit] = fit.with_limits({row: verdict.texts[n - 1] for row, n in numbers if n})
+        if revised:
+            job.fit_errors = {uid: revised.get(fit, fit) for uid, fit in job.fit_errors.items()}
+            if (blocked := job.blocked) is not None:
+                conditions = list(dict.fromkeys([*blocked.conditions, ssn.blocked_jobs.anything_freed()]))
+                ssn.blocked_jobs.block(job, blocked.action, conditions, may_be_bad_luck=blocked.may_be_bad_luck)

@@ -6,6 +6,7 @@ The texts of a record are built on first use.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any, NamedTuple
 
 from vcsched.columns.table import BoolArray
@@ -34,13 +35,14 @@ class FitRecord:
     `unresolvable[row]` marks nodes where eviction cannot help.
 
     In `decisive`, a node that is `excluded` counts under that reason even if it is also full, and the reasons of the
-    other nodes come first. `closed_to_job` are the rows that only a job filter refused, such as a reservation.
+    other nodes come first. `closed_to_job` are the rows that only a job filter refused, such as a reservation, for
+    `job_reasons`. `at_limit` are those of them that a limit of the queue refuses, whatever else does.
     `unmet` is what a pre-filter found wrong with the pod, whatever the node is.
     """
 
     __slots__ = (
-        "_summary", "_text", "base", "closed_to_job", "counts", "decisive", "excluded", "hypernode", "is_for_room", "n",
-        "unmet", "unresolvable",
+        "_summary", "_text", "at_limit", "base", "closed_to_job", "counts", "decisive", "excluded", "hypernode",
+        "is_for_room", "job_reasons", "n", "unmet", "unresolvable",
     )  # fmt: skip
 
     def __init__(
@@ -62,6 +64,8 @@ class FitRecord:
         self.decisive = self.counts
         self.excluded: Excluded | None = None
         self.closed_to_job: frozenset[int] = frozenset()
+        self.job_reasons: frozenset[str] = frozenset()
+        self.at_limit: frozenset[int] = frozenset()
         self.unmet: Why | None = None
         self._summary: tuple[str, str] | None = None
         self._text: str | None = None
@@ -102,10 +106,20 @@ class FitRecord:
         """Return a copy whose text names the HyperNode that was searched."""
         return self._copy(self.n, {}, hypernode)
 
+    def with_limits(self, reasons: dict[int, str]) -> FitRecord:
+        """Return a copy in which limits refuse these rows. If that leaves none to other job filters, it drops their
+        reasons."""
+        copy = self._copy(self.n, {}, self.hypernode)
+        copy.at_limit = frozenset(reasons)
+        if copy.at_limit == self.closed_to_job:
+            others = {reason: count for reason, count in self.decisive.items() if reason not in self.job_reasons}
+            copy.decisive = dict(Counter(reasons.values())) | others
+        return copy
+
     def _copy(self, n: int, more: dict[str, int], hypernode: str) -> FitRecord:
         copy = FitRecord(n, self.counts | more, self.unresolvable, base=self.base, hypernode=hypernode)
         copy.decisive, copy.excluded, copy.closed_to_job = more | self.decisive, self.excluded, self.closed_to_job
-        copy.unmet = self.unmet
+        copy.unmet, copy.job_reasons, copy.at_limit = self.unmet, self.job_reasons, self.at_limit
         return copy
 
 

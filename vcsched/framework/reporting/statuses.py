@@ -114,7 +114,8 @@ def _write_job(ssn: Session, job: Job) -> None:
         _tell(ssn, job, why)
     elif written and phase not in WAITING and not unready:
         ssn.event(job, "Normal", REASON_SCHEDULED, "pod group is ready")
-        job.verdict = None  # when it waits again, its first reason is news
+        if not waiting:  # the review and the reminders of further pods depend on the verdict
+            job.verdict = None  # when it waits again, its first reason is news
     if waiting:
         _mark_pods(ssn, job, why)
 

@@ -102,3 +102,17 @@ def test_a_pod_that_was_told_that_it_fits_hears_once_that_it_does_not() -> None:
     world.now += HOLDS_S
     world.session()
     assert news(world) == ["Event on Pod", "PodStatus"]
+
+
+def test_a_gang_that_partly_fits_is_not_tried_again_while_nothing_changes() -> None:
+    world = SessionWorld(BUILT_IN)
+    world.nodes(1, cpu=2)
+    world.gang("waits", pods=2, cpu=2, min_resources=None)
+    attempts = []
+
+    for _ in range(5):
+        world.session()
+        world.now += RETRY_S + 1
+        attempts.append(world.cache.cluster_state.jobs["default/waits"].blocked)
+
+    assert attempts[-1] is attempts[-2] is not None

@@ -277,8 +277,11 @@ class Session(SessionAliases):
         luck = action == "allocate" and len({task.form for task in job.pending.values()}) > 1
         if luck and self.compat.equal_nodes == "chance":
             conditions.append(self.blocked_jobs.anything())  # Volcano tries it in each session
-        elif luck or (not self.cache.options.is_silent and any(t.attempt is not None for t in job.pending.values())):
-            conditions.append(self.blocked_jobs.later())  # autoscalers are told which pods would fit, and that may end
+        elif luck:
+            conditions.append(self.blocked_jobs.later())
+        elif not self.cache.options.is_silent and any(task.attempt is not None for task in job.pending.values()):
+            # Autoscalers are told which pods would fit, and any change may end that.
+            conditions.append(self.blocked_jobs.shared(self.blocked_jobs.later_if_changed()))
         self.blocked_jobs.block(job, action, conditions, may_be_bad_luck=luck)
         if action == "allocate" and job.invalid is None:
             self.pass_over(job)

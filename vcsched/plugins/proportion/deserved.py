@@ -70,11 +70,11 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
         new = np.maximum(np.minimum(deserved + remaining * parts, most), guarantee)
         gain, deserved = new - deserved, new
         rest = np.maximum(remaining - gain.sum(axis=0), 0.0)
-        if (rest < negligible).all() or (rest == remaining).all():
+        if not (np.count_nonzero(rest >= negligible) and np.count_nonzero(rest != remaining)):  # faster than any()
             break
         remaining, has_gained = rest, gain.any(axis=1)
         left = (request - new >= tolerance).any(axis=1) & (has_gained if done else has_gained | has_new_entry)
-        if not left.all():
+        if np.count_nonzero(left) < len(left):
             everything[unmet] = deserved
             unmet, weight, deserved = unmet[left], weight[left], deserved[left]
             request, most, guarantee, parts = request[left], most[left], guarantee[left], _parts(weight)

@@ -29,6 +29,7 @@ SEEN = 512  # run times recorded over all jobs
 ALIKE, ENOUGH = 20, 5  # run times recorded for one form, and how many make the longest count as known
 FORMS = 4096
 AT_LEAST_S = 60.0
+GUESSED_JOBS = 8  # with more, a guess would rest on the few longest records
 NO_CREDIT_S = 3600.0  # counted from the last time that an overrun was seen
 TOLERATED, TOLERATED_S = 0.1, 60.0  # a pod may exceed its estimate by this fraction plus these seconds
 SERVICE_OWNERS = frozenset({"DaemonSet", "ReplicaSet", "ReplicationController", "StatefulSet", "Node"})
@@ -162,6 +163,16 @@ class Lengths:
             end = known.get(task, now)
             ends.append(now + self.left_s(task, now, chance) if end <= now else end)
         return ends
+
+    def last_guessed_end(self, tasks: Collection[Task], now: float, *, learned: bool) -> float:
+        """Return the unix time by which all of these pods that have no known end will have ended, with a probability
+        of about one half. The pods of a job end together, and at most `GUESSED_JOBS` jobs count."""
+        known = self.known_ends(tasks, now, learned=learned)
+        guessed = [task for task in tasks if task.status != RELEASING and known.get(task, now) <= now]
+        if not guessed:
+            return now
+        chance = math.pow(0.5, 1 / min(GUESSED_JOBS, len({task.job or task for task in guessed})))
+        return now + max([self.left_s(task, now, chance) for task in guessed])
 
     def left_s(self, task: Task, now: float, chance: float) -> float:
         """Return the seconds within which a pod of unknown run time ends with the probability `chance`. A pod that has

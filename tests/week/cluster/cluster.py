@@ -71,6 +71,9 @@ class Cluster:
         self._scheduler.stop()
         self._start_scheduler()
 
+    def reload_configuration(self):
+        self._scheduler.reload()
+
     # -- what they read
 
     def queues(self):

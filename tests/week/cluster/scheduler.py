@@ -57,6 +57,9 @@ class Replica:
         for watch in self._watches:
             watch.cancel()
 
+    def reload(self):
+        self._scheduler.configure(self._scheduler.configuration)
+
     def session(self):
         """Run one session, and return its writes once they are applied."""
         self._catch_up()

@@ -53,6 +53,18 @@ def test_the_owner_has_no_patience_with_a_gang_that_has_overtaken_it(cluster):
     assert cluster.starts(owner, 2 * HOUR), cluster.why(owner)
 
 
+def test_an_owner_is_told_of_the_turn_that_it_waits_for(cluster):
+    cluster.submit("first", "a", gpus=8, work_s=DAY + 2 * HOUR, estimate_s=DAY + 2 * HOUR)
+    cluster.run(MINUTE)
+    cluster.submit("gang", "b", size=4, gpus=8)
+    cluster.run(DAY + HOUR)
+    owner = cluster.submit("owner", "a", gpus=4)
+
+    assert not cluster.starts(owner, MINUTE)
+    assert "a turn beyond its share" in cluster.why(owner)
+    assert "a turn beyond its share" in cluster.pod_reason(owner)
+
+
 def test_a_starving_gang_does_not_shield_what_its_team_has_borrowed(cluster):
     cluster.submit("other", "a", cpu=10_000)  # so that two queues have jobs
     for number in range(4):
@@ -100,7 +112,10 @@ def test_a_protection_limit_of_zero_allows_no_turn(cluster):
     assert not cluster.starts(cluster.submit("gang", "b", size=4, gpus=8), DAY + 4 * HOUR)
 
 
-def test_many_such_gangs_get_one_turn_between_them(cluster):
+@pytest.mark.parametrize("reloads", [False, True])
+def test_many_such_gangs_get_one_turn_between_them(cluster, reloads):
+    if reloads:
+        cluster.clock.after(DAY + 6 * HOUR, cluster.reload_configuration)
     keep_busy(cluster, 50 * MINUTE)
     gangs = [cluster.submit(f"gang-{n}", "b", size=4, gpus=8, work_s=50 * MINUTE) for n in range(5)]
 

@@ -23,12 +23,15 @@ if TYPE_CHECKING:
     from vcsched.framework.session import Session
     from vcsched.model.job import Job
     from vcsched.plugins.reservation.kept import ActiveReservation
+    from vcsched.plugins.reservation.plan import Plan
     from vcsched.plugins.reservation.table import ReservationTable
 
 FEW: Final = 0.02
 """The fraction of all nodes that may be reserved after adding a further reservation."""
 MOST: Final = 0.5
 """The same after adding a queue's first reservation, where no plugin says which queues borrow."""
+MANY: Final = 0.25
+"""A plan is large if it has this fraction of the nodes that its job can use."""
 OWED: Final = 8
 """The number of reservations within its own share that a queue may have, unless `FEW` of the nodes are more."""
 
@@ -53,6 +56,17 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
     is_first = are_all_owners and not any(kept.queue is job.queue for kept in alike)
     reserved = sum([len(kept.rows) for kept in (alike if rank.is_gang else rivals)])
     return (MOST if is_first else FEW) * len(ssn.nodes) - reserved
+
+
+def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:
+    """Return whether a plan has `MANY` of the nodes that its job can use."""
+    return len(plan.parts) >= MANY * int(_usable_nodes(ssn, job).sum())
+
+
+def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
+    """Return whether a plan starts beyond a horizon, which grows in proportion below `MANY` of the nodes."""
+    wait_s = plan.at - ssn.now
+    return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * MANY * int(_usable_nodes(ssn, job).sum())
 
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:

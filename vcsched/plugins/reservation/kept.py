@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 
 
 PURPOSE = "which has a reservation"
+IN_TURN = "which has a reservation (a turn beyond its share, after a long wait)"
 
 KnownEnds = Callable[["list[Task]", float], "dict[Task, float]"]
 """Returns the known ends of pods that run, or start at the given time."""
@@ -111,7 +112,8 @@ class ActiveReservation:
     def hold(self) -> Hold:
         """Return the reservation as an entry of the list of holds."""
         amounts = np.maximum(-np.array(self.spare), 0.0)
-        return Hold(self.job, PURPOSE, self.plan.at, tuple(self.rows), amounts, float(self.priority), self.plan.at)
+        purpose = IN_TURN if self.rank.has_turn else PURPOSE
+        return Hold(self.job, purpose, self.plan.at, tuple(self.rows), amounts, float(self.priority), self.plan.at)
 
     @property
     def priority(self) -> int:

@@ -119,7 +119,10 @@ class Planner:
             if among is None:
                 taken |= budget.closed_to(ssn, self._table, job, self.rank_of(job))
             plan = self._plan_nodes(job, tasks, taken, among, 0.0)
-            return self._timed(job, tasks, plan, taken, among) if plan is not None and is_timed else plan
+            if plan is None or not is_timed:
+                return plan
+            timed = self._timed(job, tasks, plan, taken, among)
+            return None if timed is None else self._with_joint_guess(job, timed)
         except FAULTS as error:
             ssn.faults.caught(error, "the job that it fails for gets no reservation")
         finally:
@@ -143,6 +146,17 @@ class Planner:
             late = self._plan_nodes(job, tasks, taken | _nodes_with(ssn, limited.difference(wanted)), among, timed.at)
             found += [] if late is None else [timed._replace(at=late.at, parts=late.parts, waits_for_queue=True)]
         return min(found, key=attrgetter("at")) if found else None
+
+    def _with_joint_guess(self, job: Job, plan: Plan) -> Plan:
+        """Return a large borrower's plan with the time at which all its nodes will probably be free, which is later
+        than the guess for any one of them. A smaller gang can replace its slowest nodes. An owner keeps the earlier
+        time too, because the pods that end by it may delay it."""
+        is_borrowing_gang = len(plan.parts) > 1 and self._ranking.borrows(job, self.rank_of(job))
+        if not (is_borrowing_gang and budget.takes_many(self._ssn, job, plan)):
+            return plan
+        awaited = [task for task in plan.awaited() if not self._guests.is_guest_of(job, task)]
+        at = self._ssn.cluster.lengths.last_guessed_end(awaited, self._ssn.now, learned=self._learns)
+        return plan._replace(at=max(plan.at, at))
 
     def _freed_for_others(self, job: Job) -> set[str]:
         """Return the names of the nodes to which other jobs are nominated, except those that a job has reserved."""

@@ -91,7 +91,10 @@ class Reservation(Plugin):
 
     def open(self, ssn: Session) -> None:
         """End the reservations that are no longer needed, and register the filter and the queue limit if any remain."""
-        rules, order = self._rules, self._order
+        rules, order, turns = self._rules, self._order, self._ranking.turns
+        if self._is_new:
+            turns.take_over(ssn.plugin_state.get(self.name, turns))
+            ssn.plugin_state[self.name] = turns
         self._ranking.begin(ssn)
         self._planner.begin(ssn)
         self._guests.begin(ssn)

@@ -53,6 +53,7 @@ class Rank(NamedTuple):
     is_firm: bool  # the priorities of other queues' jobs do not count against it
     is_urgent: bool  # it goes before younger jobs that have reserved earlier
     is_reclaimable: bool  # jobs of a higher entitlement could evict it, so they need no reservation to pass it
+    has_turn: bool = False  # it is a borrower that holds against owners for a limited time
 
 
 def against_pods(rank: Rank) -> int:
@@ -120,9 +121,13 @@ class Ranking:
         ssn = self._ssn
         return self._has_several_queues and ssn.exceeds_share is not None and not ssn.compat.fixed_reservations
 
+    def borrows(self, job: Job, rank: Rank) -> bool:
+        """Return whether what idles for a job is the share of others, and the job has not run before."""
+        return not (rank.is_owed or job.partially_bound or job.keeps_place) and self.is_shared() and self._has_owners()
+
     def horizon_s(self, job: Job, rank: Rank) -> float:
-        """Return how far ahead a job may reserve. What idles for a borrower is the share of others."""
-        if rank.is_owed or job.partially_bound or job.keeps_place or not self.is_shared() or not self._has_owners():
+        """Return how far ahead a job may reserve many of the nodes that it can use."""
+        if not self.borrows(job, rank) or self.turns.is_of(job):
             return inf
         waited_s = self._ssn.now - job.created
         if rank.is_reclaimable:  # owners keep taking its nodes, so a long drain rarely starts it
@@ -171,6 +176,7 @@ class Ranking:
             entitlement == OWNED and self.is_shared() and not job.partially_bound,
             job.keeps_place or (self.is_starving(job) and not is_owed),
             is_reclaimable,
+            not is_owed and self.turns.is_of(job),
         )
 
     def _yields_to_owners(self, job: Job, queue: Queue) -> bool:

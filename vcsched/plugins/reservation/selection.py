@@ -130,7 +130,7 @@ class Selection:
             if not (is_gang(ssn, job) == gangs and self._is_overdue(job) and self._is_due(job)):
                 return False
             # Otherwise a whole backlog of borrowers would be planned and admitted.
-            return distant[job.queue_name] < TRIES or job.uid in self._distant or self._is_pressing(job)
+            return distant[job.queue_name] < TRIES or job.uid in self._distant or self._horizon_s(job) == inf
 
         queues = set(ssn.queues.values())
         for _ in range(TRIES):
@@ -205,7 +205,7 @@ class Selection:
             return True
         plan = self._planner.plan_for(job)
         self._distant.pop(job.uid, None)
-        if plan is not None and plan.at - ssn.now > self._ranking.horizon_s(job, self._prospect(job).rank):
+        if plan is not None and budget.is_too_distant(ssn, job, plan, self._horizon_s(job)):
             plan, self._distant[job.uid] = None, job.queue_name
             self._note_unworthy(job, kind)
         if plan is not None and self._is_worthwhile(job, plan):
@@ -255,8 +255,8 @@ class Selection:
     def _cannot_wait(self, job: Job) -> bool:
         return job.partially_bound or self._ranking.is_starving(job) or self._ssn.compat.fixed_reservations
 
-    def _is_pressing(self, job: Job) -> bool:
-        return self._ranking.horizon_s(job, self._prospect(job).rank) == inf
+    def _horizon_s(self, job: Job) -> float:
+        return self._ranking.horizon_s(job, self._prospect(job).rank)
 
     def _prospect(self, job: Job) -> Prospect:
         """Return a job's `Prospect`. A backlog has many equal jobs, so those share one."""

@@ -29,7 +29,7 @@ RUNTIME: Final = "1h"
 
 
 class Turns:
-    """The turns of all queues. They are not stored, so a restart ends the turns and the pauses."""
+    """The turns of all queues. They outlast a reload. After a restart, each queue can have a new turn at once."""
 
     _ssn: Session
 
@@ -38,6 +38,10 @@ class Turns:
         self._until: dict[str, float] = {}  # by job uid
         # By queue name and `Rank.is_gang`, so that a backlog of single pods does not use up the turns of gangs.
         self._next_at: dict[tuple[str, bool], float] = {}
+
+    def take_over(self, earlier: Turns) -> None:
+        """Continue the turns and pauses of the previous configuration."""
+        self._until, self._next_at = earlier._until, earlier._next_at
 
     def begin(self, ssn: Session) -> bool:
         """Start a session, and return whether a turn has run out."""

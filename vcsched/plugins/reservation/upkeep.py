@@ -1,7 +1,7 @@
 """Makes, moves and ends reservations.
 
-A reservation ends when its gang starts or is deleted, or when a trial shows that the gang would no longer start. It
-moves to other nodes when they will be free sooner.
+A reservation ends when its gang starts or is deleted, or when a trial shows that the gang would no longer start, or
+only much later. It moves to other nodes when they will be free sooner.
 """
 
 from __future__ import annotations
@@ -37,6 +37,9 @@ CHECKS: Final = 8
 """The most such trials in a session. The first of them also looks for better nodes."""
 MOVES: Final = 4
 """The most reservations in a session that are planned again because resources were freed."""
+SLIP: Final = 2.0
+"""The factor by which a borrower's wait may exceed the expected one before its reservation gets a new time, and its
+horizon before the reservation ends."""
 _SAME: Final = 1e-9
 
 
@@ -278,17 +281,21 @@ class Upkeep:
             plan = self._planner.plan(job, kept.rows)
         if plan is not None and plan.parts.keys() != kept.plan.parts.keys():
             plan = self._better_of(kept, plan)
-        if plan is not None and self._is_stalled(job, plan):
+        if plan is not None and (self._is_stalled(job, plan) or self._has_slipped(kept, plan)):
             plan = None
-        if plan is not None and not renew and self._is_unchanged(kept.plan, plan):
+        if plan is not None and not renew and self._is_unchanged(kept, plan):
             return
         keeps_number = not ssn.compat.fixed_reservations
         self._end(kept, is_renewed=plan is not None and keeps_number)
         if plan is not None:
             self.reserve(job, plan, kept.number if keeps_number else None)
 
-    def _is_unchanged(self, old: Plan, new: Plan) -> bool:
-        """Return whether two plans differ only by a new guess of the same ends."""
+    def _is_unchanged(self, kept: ActiveReservation, new: Plan) -> bool:
+        """Return whether a plan differs from a reservation's only by a new guess of the same ends. A borrower's guess
+        must also be close, or ever fewer pods could use its idle nodes as the old one ran out."""
+        old, now = kept.plan, self._ssn.now
+        if new.at - now > SLIP * (old.at - now) and self._ranking.borrows(kept.job, kept.rank):
+            return False
         if new.parts.keys() != old.parts.keys() or set(new.ending_in_queue) != set(old.ending_in_queue):
             return False
         return not new.is_free() and not (new.at < old.at and self._planner.has_known_end(new))
@@ -309,6 +316,11 @@ class Upkeep:
         if staying is None or (has_records and 2 * (moved.at - ssn.now) < staying.at - ssn.now):
             return moved
         return staying
+
+    def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
+        """Return whether a borrower's new plan would keep many nodes until far beyond its horizon."""
+        ssn, job = self._ssn, kept.job
+        return plan.at - ssn.now > SLIP * self._ranking.horizon_s(job, kept.rank) and budget.takes_many(ssn, job, plan)
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:
         """Return whether a job has waited for pods of unknown run time for too long."""

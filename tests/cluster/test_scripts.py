@@ -85,7 +85,8 @@ def test_a_slurm_script_runs_with_its_files_in_a_restricted_namespace_with_limit
 
     assert sorted(done.stdout.splitlines()[1:]) == [f"[{n}] {n} 1000 250000" for n in (1, 2, 3)], done
     assert "failed: task 3 failed (exit code 1)" in done.stderr
-    wait(lambda: "2 of 3 tasks succeeded, 1 failed; task 3 failed" in user.run("jobs --all").stdout)
+    wait(lambda: "2 of 3 tasks succeeded, 1 failed" in user.run("jobs --all").stdout)
+    wait(lambda: "1 failed; task 3 failed (exit code 1)" in user.run("jobs --all -o wide").stdout)
     assert user.run(f"shell {POD} --cpu 200m --run-as 1234 id -u").stdout == "1234\n"
     undisturbed = user.run(f"submit {POD} --cpu 200m --name calm -f -- sh", given="echo piped; sleep 3")
     assert "[0] piped\n" in undisturbed.stdout

@@ -5,8 +5,7 @@ exceed it: a protection may be added to a running pod, and a share may shrink. T
 they keep running, but other queues may reclaim them. A disruption budget delays no start, and covers its pods with what
 the other protections leave of the share. Nothing is stored, because all of this follows from the objects.
 
-The share also bounds the number of GPU nodes (`queues.protected_nodes`), and the CPUs and memory beside GPUs and in
-pools of nodes (`queues.own_pools`).
+The share also bounds the CPUs and memory beside GPUs and in pools of nodes; see `queues.own_pools`.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ import numpy as np
 from vcsched.columns.change_log import Cursor
 from vcsched.columns.space import MEMORY
 from vcsched.framework.orders import placement_order
-from vcsched.framework.plugin import UNSCHEDULABLE, Ask, Nodes, Plugin
+from vcsched.framework.plugin import Ask, Nodes, Plugin
 from vcsched.framework.queues.borrowing import heeds_groups, reclaims
 from vcsched.framework.queues.crowding import has_devices
 from vcsched.framework.queues.own_pools import Pools, gpu_columns
@@ -34,14 +33,13 @@ from vcsched.framework.queues.protected_accounts import (
     add_amounts,
     beside,
     column_of,
-    occupy,
     own_shares_of,
     placed_among,
 )
-from vcsched.framework.queues.protected_nodes import packing_scores
 from vcsched.framework.queues.type_filter import choices, has_types, refuse_types
 from vcsched.framework.rule_points import Limit
 from vcsched.model.amounts.algebra import tolerance
+from vcsched.model.amounts.gpu_types import is_gpu
 from vcsched.model.amounts.resources import human
 from vcsched.model.protection import SYSTEM_NAMESPACE, protected_units, stated_protection
 from vcsched.model.queue import Queue
@@ -50,6 +48,7 @@ from vcsched.model.task import Task
 from vcsched.model.waiting import messages
 from vcsched.model.waiting.blocked import RetryHint
 from vcsched.model.work import protection_limit_s
+from vcsched.search.nodes import OneNode
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -68,10 +67,7 @@ OVER_NODE_SHARE: Final = (
     "node(s) with {name}, of whose CPUs and memory protected pods may use only the queue's own share "
     "(remove the protection to borrow)"
 )
-TOO_MANY_NODES: Final = (
-    "node(s) with {name} but none of the queue's protected pods, which may use only as many nodes as its own share "
-    "fills (remove the protection to borrow)"
-)
+_TOGETHER: Final = 10_000.0  # points; `fragmentation` gives 1,000 for a device
 
 
 class ProtectedShare(Plugin):
@@ -112,15 +108,12 @@ class ProtectedShare(Plugin):
             ssn.allocatable.add(self, self.fits, why=self.why_not, hint=self.hint, alike=self.alike, under=self.under)
             ssn.limited.add(self, self.limited)
             ssn.ledgers.add(self, self._accounts)
+            if reclaims(ssn):
+                ssn.node_order.add(self, vector=self.score, reads="job", version=self._company)
             if ssn.type_columns.typed:
                 refuse_types(self, ssn, OVER_TYPE_SHARE, self._full_types, has_types)
             if any(key < 0 and most < inf for each in accounts.values() for key, most in each.share.amounts.items()):
                 refuse_types(self, ssn, OVER_NODE_SHARE, self._crowded_types)
-            if any(account.share.of_nodes for account in accounts.values()):
-                ssn.node_order.add(self, vector=self.score, reads="job", version=self._nodes_version)
-                ssn.predicate.add(self, vector=self.refuse_further_nodes, reads="job", version=self._nodes_version)
-                ssn.refusals.node_limits.append(self.refuse_further_nodes)
-                ssn.limited_by_node.append(lambda task: bool(self._node_shares(task)))
 
     # ------------------------------------------------------------------ which pods are protected
 
@@ -178,7 +171,7 @@ class ProtectedShare(Plugin):
             account.share = self._shares[queue]
             account.awaited = [pool for pool, names in awaited.items() if names != {queue.name}]
             pools = (self._pools.version, self._version, account.awaited) if queue in in_pools else None
-            if account.basis != (now := (account.share, pools, ssn.usable.pools())):
+            if account.basis != (now := (account.share, pools, ssn.cluster_state.epoch)):
                 account.basis = now
                 self._settle(ssn, account)
 
@@ -195,15 +188,10 @@ class ProtectedShare(Plugin):
         ordered += [(job, [t for t in unit if t not in account.tasks]) for job in jobs for unit in units[job].budgeted]
         covered: Amounts = {}
         exposed: dict[Job, list[Task]] = {}
-        nodes, of_nodes = self._accounts.no_nodes(), account.share.of_nodes
         for job, unit in ordered:
-            placed = placed_among(unit)
-            wanted = self._accounts.held_by(account, placed)
-            occupy(nodes, placed, 1)
-            is_spread = any(nodes[column].too_large(share) <= 0 for column, share in of_nodes.items())
-            if job in exposed or is_spread or account.exceeded(covered, wanted) is not None:
-                exposed.setdefault(job, []).extend(placed)
-                occupy(nodes, placed, -1)
+            wanted = self._accounts.held_by(account, placed_among(unit))
+            if job in exposed or account.exceeded(covered, wanted) is not None:
+                exposed.setdefault(job, []).extend(placed_among(unit))
             else:
                 add_amounts(covered, wanted, 1.0)
         for job in jobs:
@@ -224,7 +212,7 @@ class ProtectedShare(Plugin):
             ssn.committed()
         if tasks and not before and reclaims(ssn):
             protection = self._protection(tasks[0]) or "a PodDisruptionBudget"
-            cause = f"the protected pods of queue {job.queue_name} exceed its own share of resources or nodes"
+            cause = f"the protected pods of queue {job.queue_name} exceed its own share"
             effect = f"other queues may reclaim pods of this job despite {protection}"
             ssn.event(job, "Warning", "ProtectionSuspended", f"{cause}, so {effect}")
 
@@ -352,39 +340,21 @@ class ProtectedShare(Plugin):
                 )
         return None
 
-    # ------------------------------------------------------------------ whole nodes
+    # ------------------------------------------------------------------ packing
 
-    def _node_shares(self, task: Task) -> dict[int, float]:
-        """Return the shares that limit the nodes of a pod, by the GPU columns that it could use."""
-        if task.job is None or not self.counts(task):
-            return {}
-        shares, columns = self._shares[self._units[task.job].queue].of_nodes, self._ssn.type_columns
-        return {c: share for c, share in shares.items() if task.request.get(self._names[columns.base_of(c)])}
-
-    def _nodes_version(self, ask: Ask) -> Hashable:
-        if not self._node_shares(ask.task):
-            return ()
-        return self._ssn.uid, ask.job, self._ssn.cluster_state.room_log.position
-
-    def refuse_further_nodes(self, ask: Ask, nodes: Nodes, verdict: Any) -> None:
-        """Keep a protected pod off the nodes with which its queue would occupy more than its share fills."""
-        if (account := self._limiting(ask.task)) is not None:
-            table = self._ssn.node_table
-            for column, share in self._node_shares(ask.task).items():
-                refused = account.nodes[column].refused(share, table.alloc[column, : table.n])
-                verdict.fail(refused[nodes.rows], TOO_MANY_NODES.format(name=self._names[column]), UNSCHEDULABLE)
+    def _company(self, ask: Ask) -> frozenset[int]:
+        """Return the rows of the nodes with protected pods, for a protected pod that requests GPUs."""
+        if not self.counts(ask.task) or not any(is_gpu(name) for name in ask.task.request.by_name):
+            return frozenset()
+        return frozenset([row for each in self._accounts.of.values() for row, pods in each.on_node.items() if pods > 0])
 
     def score(self, ask: Ask, nodes: Nodes) -> Any:
-        """Keep protected pods together, so that their nodes hold their queue's whole share."""
-        table, accounts = self._ssn.node_table, self._accounts.of
-        points = np.zeros(table.n)
-        for column, share in self._node_shares(ask.task).items():
-            assert ask.queue is not None
-            account = accounts[ask.queue]
-            gpus, free = table.alloc[column, : table.n], table.future[column, : table.n]
-            of_all = [row for each in accounts.values() for row in each.nodes[column].pods]
-            left = share - account.held.get(column, 0.0)
-            points += packing_scores(gpus, free, left, account.nodes[column].pods, of_all)
+        """Keep protected pods together, so that reclaim can empty the other nodes."""
+        rows = self._company(ask)
+        if isinstance(nodes, OneNode):
+            return _TOGETHER if nodes.row in rows else 0.0
+        points = np.zeros(self._ssn.node_table.n)
+        points[list(rows)] = _TOGETHER
         return points[nodes.rows]
 
 

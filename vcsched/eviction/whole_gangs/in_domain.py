@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from math import inf
 from typing import TYPE_CHECKING, Final
 
 from vcsched.columns.journal import EVICT, PIPELINE
@@ -20,7 +19,6 @@ from vcsched.eviction.whole_gangs.offers import total_work
 from vcsched.eviction.whole_gangs.plans import GangPlan, concluded, stranded
 from vcsched.eviction.whole_gangs.selection import FEW_OFFERS, Enumeration, Greedy
 from vcsched.eviction.whole_gangs.slots import PendingPods, Slots, freed_by
-from vcsched.model.work import protection_limit_s
 
 if TYPE_CHECKING:
     from vcsched.columns.node_set import NodeSet
@@ -101,32 +99,16 @@ class InDomain:
             if placed is None and (len(further) > most or any(pods.ask.task.held for pods in self._shapes)):
                 statement.rollback(mark)
                 placed = self._evict_further(self._by_node(further)[:most], statement)
-            if placed is None and self._minimum > 1 and self._has_node_limit():
-                statement.rollback()
-                placed = self._evict_further(self._on_fewest_nodes(offers)[:most], statement)
         return self._conclude(statement, placed)
 
-    def _has_node_limit(self) -> bool:
-        """Return whether a protection limit may confine the pods to few nodes."""
-        if (queue := self._ctx.ask.queue) is None or protection_limit_s(queue, self._ssn.queues) == inf:
-            return False
-        return any(is_so(pods.ask.task) for is_so in self._ssn.limited_by_node for pods in self._shapes)
-
-    def _on_fewest_nodes(self, offers: list[Offer]) -> list[Offer]:
-        """Return the offers node by node, first on the nodes that would hold most of the pods."""
-        slots = self._slots()
-        freed = freed_by({task: None for offer in offers for task in offer.tasks})
-        return self._by_node(offers, lambda row: slots.lacking({row: freed[row]}))
-
-    def _by_node(self, offers: list[Offer], rank: Callable[[int], float] | None = None) -> list[Offer]:
-        """Return the offers on nodes that the pods could use, node by node: by `rank`, then by the cheapest offer."""
+    def _by_node(self, offers: list[Offer]) -> list[Offer]:
+        """Return the offers on nodes that the pods could use, node by node, in the order of the cheapest of each."""
         on_row: dict[int, list[Offer]] = {}
         for offer in offers:
             for row in freed_by(offer.tasks):
                 if row in self._nodes and any(pods.usable[row] for pods in self._shapes):
                     on_row.setdefault(row, []).append(offer)
-        rows = list(on_row) if rank is None else sorted(on_row, key=rank)
-        return list(dict.fromkeys([offer for row in rows for offer in on_row[row]]))
+        return list(dict.fromkeys([offer for some in on_row.values() for offer in some]))
 
     def _evict_further(self, offers: list[Offer], statement: Statement) -> Statement | None:
         """Evict the fewest of these offers, from the first on, with which the pods can be placed. Their number is

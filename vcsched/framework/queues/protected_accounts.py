@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from math import ceil, inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -9,9 +10,8 @@ import numpy as np
 
 from vcsched.columns.space import CPU, MEMORY, PODS
 from vcsched.framework.plugin import EVICT, Ledger, Op
-from vcsched.framework.queues.borrowing import reclaims, total_of
+from vcsched.framework.queues.borrowing import total_of
 from vcsched.framework.queues.own_pools import Pool, beside_gpus, gpu_columns
-from vcsched.framework.queues.protected_nodes import Occupied
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.queue import ROOT, Queue
 from vcsched.model.status import PENDING
@@ -29,12 +29,10 @@ Amounts = dict[Key, float]
 
 
 class Share(NamedTuple):
-    """A queue's own share: `amounts` by column or `beside`, with the tolerance, and its fractions of any pool.
-    `of_nodes` has the GPUs that limit its nodes, for the columns of which others may reclaim the rest."""
+    """A queue's own share: `amounts` by column or `beside`, with the tolerance, and its fractions of any pool."""
 
     amounts: dict[int, float]
     of_pools: list[float]
-    of_nodes: dict[int, float]
 
 
 class Units(NamedTuple):
@@ -54,12 +52,12 @@ class Account:
     def __init__(self) -> None:
         self.jobs: dict[Job, Units] = {}
         self.tasks: set[Task] = set()
-        self.share = Share({}, [], {})
+        self.share = Share({}, [])
         self.basis: object = None  # the share and the pools; None while it is outdated
         self.pools: dict[Task, list[Pool]] = {}  # of the pods of jobs without devices
         self.awaited: list[Pool] = []
         self.held: Amounts = {}
-        self.nodes: dict[int, Occupied] = {}  # of `tasks`, by GPU column
+        self.on_node: Counter[int] = Counter()  # the number of `tasks` by row
         self.has_pending = False
 
     def most(self, key: Key) -> float:
@@ -120,18 +118,14 @@ class Accounts(Ledger):
         if (account := self.charged_for(task)) is not None:
             self._moved.add(account)
             add_amounts(account.held, self.held_by(account, [task]), sign)
-            occupy(account.nodes, [task], int(sign))
-
-    def no_nodes(self) -> dict[int, Occupied]:
-        """Return an empty set of nodes for each GPU column."""
-        return {column: Occupied(gpus) for column, gpus in self.gpus.items()}
+            if task.node is not None:
+                account.on_node[task.node.row] += int(sign)
 
     def recount(self, account: Account) -> None:
         """Compute the sums of an account from its pods."""
         placed = placed_among(account.tasks)
         account.held = self.held_by(account, placed)
-        account.nodes = self.no_nodes()
-        occupy(account.nodes, placed, 1)
+        account.on_node = Counter([task.node.row for task in placed if task.node is not None])
 
     def reset(self) -> None:
         for account in self._moved:
@@ -148,7 +142,6 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
     types, alloc, total = ssn.type_columns, ssn.node_table.alloc[:, : ssn.node_table.n], ssn.total.tolist()
     ssn.usable.refresh()
     reach = ssn.usable.within_groups(np.tile(ssn.usable.in_service[:, None], ssn.queue_table.n))
-    shared_by_nodes = ssn.cluster_state.overcounted
     shares: dict[Queue, Share] = {}
     for queue in queues:
         amounts: list[float] = own[:, queue.row].tolist()
@@ -164,12 +157,7 @@ def own_shares_of(ssn: Session, own: FloatArray, queues: list[Queue]) -> dict[Qu
             if amount < share[column]:
                 most[beside(gpu, column)] = amount
         of_pools = [_part(amounts[c], taken[c], float(reach[c, queue.row])) for c in (CPU, MEMORY)]
-        of_nodes = {
-            column: float(round(part * total[column]))
-            for column, part in parts.items()
-            if part < 1 and reclaims(ssn) and ssn.space.names[types.base_of(column)] not in shared_by_nodes
-        }
-        shares[queue] = Share(most, of_pools, of_nodes)
+        shares[queue] = Share(most, of_pools)
     return shares
 
 
@@ -185,14 +173,6 @@ def column_of(key: Key) -> int:
 def beside(gpu_type: int, column: int) -> int:
     """Return the key of the CPUs or the memory on the nodes of a type. It is negative, unlike any column."""
     return -(2 * gpu_type + column)
-
-
-def occupy(nodes: dict[int, Occupied], tasks: list[Task], sign: int) -> None:
-    """Count placed pods on their nodes, in the GPU columns that they use."""
-    for task in tasks:
-        for column, amount in task.request.items:
-            if amount > 0 and column in nodes and task.node is not None:
-                nodes[column].count(task.node.row, sign)
 
 
 def placed_among(tasks: Iterable[Task]) -> list[Task]:

@@ -127,7 +127,8 @@ def test_a_refusal_is_explained_after_the_nodes_were_planned_anew() -> None:
 
     world.session()
 
-    assert world.why("brief") == f"{HELD} and is expected to start at 00:20 UTC"
+    assert world.why("brief") == f"{HELD} and is expected to start at 00:20 UTC (a guess)"
+    assert world.why("large").endswith("expected to be free at 00:20 UTC (a guess)")
 
 
 def test_a_vcjob_says_how_long_its_pods_run() -> None:

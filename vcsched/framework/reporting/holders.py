@@ -65,4 +65,6 @@ def _facts(hold: Hold, namespace: str, now: float) -> dict[str, object]:
     holder = "a pod" if hold.job is None else as_holder(hold.job, namespace)
     lead = " and is expected to start at" if hold.due == hold.until else ", until about"
     until = f"{lead} {time_text(hold.until, now)}" if now < hold.until < inf else ""
+    if until and hold.due == hold.until and hold.job is not None and hold.job.reserved_by_guess:
+        until += messages.A_GUESS
     return {"holder": holder, "purpose": hold.purpose, "until": until}

@@ -19,13 +19,13 @@ if TYPE_CHECKING:
     from vcsched.model.node import Node
 
 
-def reserved(reservation: Reserved, now: float) -> Why:
+def reserved(reservation: Reserved, now: float, *, is_guessed: bool) -> Why:
     """Return the reason of a job that waits for its reserved nodes."""
     count = len(reservation.nodes)
     if reservation.at < now:
         return messages.RESERVED_OVERDUE()
     nodes = f"{counted(count, 'node')} {'is' if count == 1 else 'are'}"
-    return messages.RESERVED(nodes=nodes, time=time_text(reservation.at, now))
+    return messages.RESERVED(nodes=nodes, time=time_text(reservation.at, now) + messages.A_GUESS * is_guessed)
 
 
 def nominated(cache: SchedulerCache, job: Job) -> Why | None:

@@ -154,7 +154,7 @@ class Diagnoser:
         elif refusal is None and not (short or held or limits):
             short = refused_by_filters(job, fit)
         if short and job.reserved is not None:
-            short = progress.reserved(job.reserved, self._cache.clock())
+            short = progress.reserved(job.reserved, self._cache.clock(), is_guessed=job.reserved_by_guess)
         if short:
             return [*limits, short]
         if limits:

@@ -218,6 +218,7 @@ QUEUE_HELD: Final = Message(codes.HELD, _QUEUE_HELD + "{until}", _QUEUE_HELD, as
 
 # ---------------------------------------------------------------- on the way to its nodes
 
+A_GUESS: Final = " (a guess)"  # follows a time that rests on pods of unknown run time
 _RESERVED: Final = "nodes are reserved for it, and it starts when they are free"
 RESERVED: Final = Message(codes.RESERVED, "{nodes} reserved for it and expected to be free at {time}", _RESERVED)
 RESERVED_OVERDUE: Final = Message(codes.RESERVED, _RESERVED)

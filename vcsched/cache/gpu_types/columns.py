@@ -78,3 +78,18 @@ class TypeColumns:
         for column in (*self.typed, *self.of_base):
             summed[column] = np.maximum(amounts[column], amounts[list(self.members(column))].sum(axis=0))
         return summed
+
+    def within_limits(self, requested: FloatArray, most: FloatArray, total: FloatArray) -> FloatArray:
+        """Return requests (float64[C, rows]) without what the limits in `most` rule out through other columns. A limit
+        on a resource also bounds each type, and those on the types bound their sum. `total` is the cluster's size."""
+        cut = requested.copy()
+        for column in (*self.typed, *self.of_base):
+            members, base = list(self.members(column)), self.base_of(column)
+            if members != [column] and (requested[members] > most[members]).any():
+                of_types = np.minimum(requested[members], most[members]).sum(axis=0)
+                # Jobs that have no pods yet, and nodes without a type, count in no member.
+                others = np.maximum(cut[column] - requested[members].sum(axis=0), total[column] - total[members].sum())
+                cut[column] = np.minimum(cut[column], of_types + others)
+            if column != base:
+                cut[column] = np.minimum(cut[column], most[base])
+        return cut

@@ -138,10 +138,15 @@ class Usable:
         return self.within_groups(requested)
 
     def within_groups(self, requested: FloatArray) -> FloatArray:
-        """Cut requests, by resource and queue row, to what each queue's node groups could hold, or it holds already."""
+        """Cut requests, by resource and queue row, to what each queue's node groups could hold and its capabilities
+        allow of its GPU types, or it holds already."""
+        state = self._cluster_state
+        table, types = state.queue_table, state.gpu_types.columns
+        if types.typed and self._capabilities.by_queue():
+            most = np.maximum(table.capability[:, : table.n], table.alloc[:, : table.n])
+            requested = types.within_limits(requested, most, state.total("alloc"))
         if self._group_capacity is None:
             return requested
-        table = self._cluster_state.queue_table
         cut: FloatArray = np.minimum(requested, np.maximum(self._group_capacity, table.alloc[:, : table.n]))
         return cut
 

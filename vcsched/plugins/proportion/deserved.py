@@ -74,7 +74,7 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
             break
         remaining, has_gained = rest, gain.any(axis=1)
         left = (request - new >= tolerance).any(axis=1) & (has_gained if done else has_gained | has_new_entry)
-        if np.count_nonzero(left) < len(left):
+        if np.count_nonzero(left) < left.size:
             everything[unmet] = deserved
             unmet, weight, deserved = unmet[left], weight[left], deserved[left]
             request, most, guarantee, parts = request[left], most[left], guarantee[left], _parts(weight)

@@ -25,12 +25,14 @@ class Submitted:
             self.pod = self.job["spec"]["template"]["spec"]
             (self.container,) = self.pod["containers"]
 
-    def start(self, index=0, shell="sh"):
+    def start(self, index=0, shell="sh", in_last_pod=False):
         assert self.done.exit_code == 0, self.done.output
         is_mounted = files.FOLDER in [each["mountPath"] for each in self.container["volumeMounts"]]
-        folder = tempfile.mkdtemp(dir=Path.cwd().parent) + ("" if is_mounted else "/read-only")
+        if not in_last_pod:
+            self._folder = tempfile.mkdtemp(dir=Path.cwd().parent) + ("" if is_mounted else "/read-only")
+        folder = self._folder
         if launcher.HOME in [each["mountPath"] for each in self.container["volumeMounts"]]:
-            Path(launcher.HOME.replace(files.FOLDER, folder)).mkdir(parents=True)
+            Path(launcher.HOME.replace(files.FOLDER, folder)).mkdir(parents=True, exist_ok=True)
 
         def local(text):
             text = text.replace("/etc/passwd", str(Path.cwd().parent / "image/passwd"))
@@ -49,9 +51,9 @@ class Submitted:
             text=True,
         )
 
-    def run(self, index=0, shell="sh"):
+    def run(self, index=0, shell="sh", in_last_pod=False):
         """Return the log and the exit code."""
-        with self.start(index, shell) as process:
+        with self.start(index, shell, in_last_pod) as process:
             return process.stdout.read(), process.wait()
 
     @property

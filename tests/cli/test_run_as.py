@@ -7,12 +7,16 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.container import Submitted, _at_home, write  # noqa: F401
-from vcsched.cli.submit import command
+from vcsched.cli.logs.progress import Progress
+from vcsched.cli.submit import command, launcher
+from vcsched.cli.workloads import Found
 from vcsched.kube import keys
+from vcsched.kube.workloads.kinds import JOB
 
 CACHES = """#!/bin/sh
 mkdir "${HOME:?}/.cache" && python3 -c 'import getpass; print(getpass.getuser())'
 """
+UNPRIVILEGED = "sh" if os.getuid() else "setpriv --bounding-set=-dac_override --inh-caps=-all sh"
 
 
 @pytest.fixture(params=["--run-as 1234", ""], ids=["option", "restricted namespace"])
@@ -70,7 +74,7 @@ def test_a_script_can_write_where_it_starts_and_still_finds_the_files_of_the_ima
     write("t.sh", "#!/bin/sh\ncat 'a b/c' .d >result && cat result")
     write("../image/a b/c", "1")
     write("../image/.d", "2")
-    shell = "sh" if os.getuid() else "setpriv --bounding-set=-dac_override --inh-caps=-all sh"
+    shell = UNPRIVILEGED
     image = tmp_path / "image"
 
     image.chmod(0o555)
@@ -78,3 +82,14 @@ def test_a_script_can_write_where_it_starts_and_still_finds_the_files_of_the_ima
     assert "Permission denied" in as_user(f"--workdir {image} t.sh").run(0, shell)[0]
     image.chmod(0o755)
     assert (as_user("t.sh").run(0, shell), (image / "result").exists()) == (("12", 0), True)
+
+
+def test_the_submit_directory_and_a_shell_are_where_the_script_starts(as_user, tmp_path):
+    write("t.sh", "#!/bin/sh\n#SBATCH -N1\necho hi >result; cat $SLURM_SUBMIT_DIR/result")
+    write("../image/other", "")
+    (tmp_path / "image").chmod(0o555)
+    job = as_user("t.sh")
+
+    assert job.run(0, UNPRIVILEGED) == ("hi\n", 0)
+    job.container["command"] = launcher.session(Progress(None, Found(JOB, None, job.job)), ("cat", "result"))
+    assert job.run(0, UNPRIVILEGED, in_last_pod=True) == ("hi\n", 0)

@@ -41,6 +41,8 @@ def stopped(script, line="t.sh", shell="sh"):
         ("python3 saves.py; echo next step", 143),
         ("timeout 60 sh -c 'python3 saves.py; echo next step' & wait", 143),
         ("python3 saves.py | tee log", 143),
+        ("python3 saves.py 2>&1 | grep --line-buffered -v Warn | sed -u s/x/y/", 143),
+        ("yes | python3 saves.py", 143),
         ("trap : TERM; python3 saves.py; exit $?", 3),
     ],
 )

@@ -36,7 +36,8 @@ signal.signal(signal.SIGTERM, lambda *_: (time.sleep(3), print("saved"), sys.exi
 print("up")
 time.sleep(600)
 END
-python -u train.py | tee train.log
+mkdir -p run
+python -u train.py | grep --line-buffered . | tee run/train.log
 echo next step
 """
 FAIL_IN_TURN = """

@@ -35,7 +35,7 @@ _ADVICE = {
     "export": "your variables are not passed on; give -e KEY=VALUE",
     "hold": "the job may start now; `vcsched suspend` stops it",
     "open-mode": "output is always appended",
-    "signal": "the script and its programs get SIGTERM at the time limit and before an eviction; trap that",
+    "signal": "the script and its programs get SIGTERM at the time limit and before an eviction; handle that",
     "wait": "give --follow",
     **dict.fromkeys(("mail-type", "mail-user"), "no mail is sent; --follow waits for the end"),
     **dict.fromkeys(("nodelist", "exclude", "reservation"), "choose nodes with --selector"),

@@ -15,7 +15,7 @@ from vcsched.cli.logs.progress import LOG_FILE, Progress
 from vcsched.cli.submit.files import FOLDER
 from vcsched.cli.submit.script import Script
 from vcsched.kube.workloads import arrays
-from vcsched.kube.workloads.outline import Obj
+from vcsched.kube.workloads.outline import Obj, items
 
 TASK_ID = "SLURM_ARRAY_TASK_ID"
 RANK = "{rank}"
@@ -37,14 +37,24 @@ _PART = 100_000  # Linux limits a variable to 128 KiB
 _FAIL = 'fail() { printf "vcsched: %s\\n" "$1" >&2; exit 126; }'
 _SHELL = re.compile(r"(.*/)?(ba|da|a|z|k)?sh|.*\.(ba)?sh")
 _SIGNALS = "HUP INT QUIT TERM USR1 USR2"
+_WORK = f"{FOLDER}/.work"
 _WRITABLE_DIRECTORY = f"""\
-if [ ! -w . ] && mkdir -p {FOLDER}/.work; then
-  for _entry in * .[!.]*; do [ ! -e "$_entry" ] || ln -s "${{PWD%/}}/$_entry" {FOLDER}/.work; done
-  cd {FOLDER}/.work
-fi"""
-"""Leaves a working directory that the user cannot write to. Links keep relative paths to the image's files valid."""
+if [ ! -w . ] && mkdir -p {_WORK}; then
+  for _entry in * .[!.]*; do
+    case $PWD$_entry in /bin|/dev|/etc|/lib|/media|/run|/sys|/var) continue;; esac
+    [ ! -e "$_entry" ] || ln -s "${{PWD%/}}/$_entry" {_WORK}
+  done
+  cd {_WORK}
+fi
+[ "$SLURM_SUBMIT_DIR" != {FOLDER} ] || SLURM_SUBMIT_DIR=$PWD"""
+"""Leaves a working directory that the user cannot write to. Links keep relative paths to the image's files valid,
+except to system directories, whose names a script may want for its own."""
 _TERMINATE = """\
 _is_alive() { read -r _stat <"/proc/$1/stat" && set -- ${_stat##*) } && _parent=$2 && [ "$1" != Z ]; }
+_is_filter() {
+  read -r _name <"/proc/$1/comm" && [ -p "/proc/$1/fd/0" ] &&
+  case $_name in tee|*grep|*awk|sed|ts|tr|cut|head|tail|sort|uniq|jq|gzip) ;; *) false;; esac
+}
 _terminate() {
   case $(readlink /proc/$!/exe) in *sh|*/busybox) ;; *) kill -TERM $!; return;; esac
   _found= _targets= _more=1
@@ -53,7 +63,7 @@ _terminate() {
     for _pid in /proc/[0-9]*; do
       _pid=${_pid#/proc/}; [ $_pid != "$_tee" ] && _is_alive $_pid || continue
       case " $$$_found " in *" $_pid "*) continue;; *" $_parent "*) _found="$_found $_pid" _more=1;; *) continue;; esac
-      case $_stat in *"(tee)"*) ;; *) _targets="$_targets $_pid";; esac
+      _is_filter $_pid || _targets="$_targets $_pid"
     done
   done
   _awaited="$_awaited$_found"; kill -TERM $_targets
@@ -61,7 +71,7 @@ _terminate() {
 """Defines `_terminate`, which sends SIGTERM to the command or, if that is a shell, to all descendants, as Slurm does.
 
 A process group would miss what `timeout` or `setsid` starts. Parents come first, so that no shell goes on to its next
-line. A `tee` is spared, since it ends with its input, and a program that lost it would die at its next line of output.
+line. A filter is spared, since it ends with its input, and a program that lost it would die at its next line of output.
 """
 _SUPERVISE = f"""\
 {_TERMINATE}
@@ -117,9 +127,12 @@ def variables(wanted: Obj) -> dict[str, str]:
 
 
 def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
-    """Return a command for `kubectl exec` that has the same task numbers as the container's own command."""
+    """Return a command for `kubectl exec` that has the task numbers and directory of the container's own command."""
     has_ids = job.is_submitted and job.variable(_ARRAY_ID) and job.variable("SLURM_JOB_ID")
     lines = [*([_NUMBER_JOB] if has_ids else ()), *_renumber(job.variable(arrays.VARIABLE))]
+    containers = items(job.obj, "spec.template.spec.containers")
+    if any(_WORK in word for each in containers for word in each.get("command", ())):
+        lines.append(f"[ ! -d {_WORK} ] || cd {_WORK}")
     return ("sh", "-c", "\n".join([*lines, 'exec "$@"']), "vcsched", *words) if lines else words
 
 

@@ -1,21 +1,21 @@
 # Written by `make week-bounds`; see README.md.
 shipped:
   GPUs:
-    working, %: 62.6
-    idle beside a job that fits, %: 1.5
+    working, %: 64.2
+    idle beside a job that fits, %: 1.3
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 145
-    median wait, h: 3.7
-    p90 wait, h: 9.0
-    longest wait, h: 50.7
-    waits over 24 h: 5
-    waits for a borrowed share: 26
-    median wait for a share, h: 2.8
-    p90 wait for a share, h: 3.7
-    longest wait for a share, h: 3.7
-    team-hours of those waits: 19
+    waits of 10 minutes or more: 168
+    median wait, h: 2.5
+    p90 wait, h: 8.9
+    longest wait, h: 48.0
+    waits over 24 h: 4
+    waits for a borrowed share: 23
+    median wait for a share, h: 2.7
+    p90 wait for a share, h: 2.7
+    longest wait for a share, h: 5.2
+    team-hours of those waits: 17
     further team-hours, with shares by GPU type: 0
   Evictions:
     jobs evicted: 0
@@ -31,12 +31,12 @@ shipped:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 87.3
+    has numbers that the judge checks, %: 87.1
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 53.4
+    has numbers that the judge checks, %: 47.9
   Advice in helps:
     starts the job: 9
     does not start it: 0
@@ -47,24 +47,24 @@ shipped:
     errors: 0
 sharing:
   GPUs:
-    working, %: 62.2
-    idle beside a job that fits, %: 1.2
+    working, %: 63.5
+    idle beside a job that fits, %: 0.8
     GPU-hours held by broken gangs: 1
     longest time that a gang was broken, h: 0.0
   Waiting:
-    waits of 10 minutes or more: 116
-    median wait, h: 3.1
+    waits of 10 minutes or more: 136
+    median wait, h: 2.2
     p90 wait, h: 9.7
-    longest wait, h: 58.0
+    longest wait, h: 55.0
     waits over 24 h: 5
-    waits for a borrowed share: 18
-    median wait for a share, h: 2.1
-    p90 wait for a share, h: 2.5
-    longest wait for a share, h: 2.7
-    team-hours of those waits: 16
-    further team-hours, with shares by GPU type: 0
+    waits for a borrowed share: 17
+    median wait for a share, h: 0.4
+    p90 wait for a share, h: 1.7
+    longest wait for a share, h: 2.6
+    team-hours of those waits: 9
+    further team-hours, with shares by GPU type: 1
   Evictions:
-    jobs evicted: 9
+    jobs evicted: 11
     'needless: the preemptor fitted without it': 0
     'useless: the preemptor did not start in 5 minutes': 0
     the preemptor fitted on nodes reserved for others: 0
@@ -77,14 +77,14 @@ sharing:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 86.5
+    has numbers that the judge checks, %: 88.2
   Reasons on pods:
     names the cause, %: 100.0
     and its numbers are right, %: 100.0
     and it does not mislead, %: 100.0
-    has numbers that the judge checks, %: 54.5
+    has numbers that the judge checks, %: 55.7
   Advice in helps:
-    starts the job: 6
+    starts the job: 5
     does not start it: 0
   Advice to raise a capability:
     starts the job: 1

@@ -60,6 +60,7 @@ class Upkeep:
         self._guests = guests
         self._planner = planner
         self._numbers = count()
+        self._last_unshared = -1  # the highest number of a reservation that was planned while nothing was shared
         self.restored: list[ActiveReservation] = []
         self._has_ended = False  # whether `end_used` has ended one in this session
         self._changes_seen = -1
@@ -195,6 +196,8 @@ class Upkeep:
         kept = ActiveReservation(ssn, job, needed_by(job), plan, partial(self._planner.known_ends, job), number, rank)
         kept.lends = self._guests.are_allowed and not kept.was_free
         self._table.add(kept)
+        if not self._ranking.is_shared():
+            self._last_unshared = max(self._last_unshared, number)
         if rank.entitlement < OWNED:  # after a restart, a turn must resume before owners take what it has drained
             self._update_rank(kept)
         self._note_overruns(kept, strict=False)
@@ -318,8 +321,11 @@ class Upkeep:
         return staying
 
     def _has_slipped(self, kept: ActiveReservation, plan: Plan) -> bool:
-        """Return whether a borrower's new plan would keep many nodes until far beyond its horizon."""
+        """Return whether a borrower's new plan would keep many nodes until far beyond its horizon. A job that reserved
+        while its queue was alone had none, and does not lose its drain just because another queue gets a job."""
         ssn, job = self._ssn, kept.job
+        if kept.number <= self._last_unshared:
+            return False
         return plan.at - ssn.now > SLIP * self._ranking.horizon_s(job, kept.rank) and budget.takes_many(ssn, job, plan)
 
     def _is_stalled(self, job: Job, plan: Plan) -> bool:

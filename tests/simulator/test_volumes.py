@@ -110,3 +110,17 @@ def test_a_claim_that_cannot_be_read_holds_up_no_other(server: ApiServer) -> Non
     server.load(world.objects())
 
     eventually(lambda: claims(server), {"broken": "Pending", "data": "Bound", "empty": "Pending"})
+
+
+def test_a_volume_waits_for_the_claim_that_it_names(server: ApiServer) -> None:
+    world = World()
+    world.storage_class(binding="Immediate")
+    world.volume("reserved")["spec"]["claimRef"] = {"namespace": "default", "name": "late"}
+    world.claim("other")
+    server.load(world.objects())
+    eventually(lambda: claims(server), {"other": "Bound"})
+
+    server.load([world.claim("late")])
+
+    eventually(lambda: claims(server), {"other": "Bound", "late": "Bound"})
+    assert volume_of(server, "late")["metadata"]["name"] == "reserved"

@@ -174,8 +174,10 @@ class Volumes:
         self._put(self._claims, {**claim, "metadata": {**meta, "annotations": notes}})
 
     def _release(self, name: str) -> None:
-        """The claim of this volume was deleted."""
+        """Release a volume whose claim is gone. A reference without a uid reserves it for a claim to come."""
         volume = self._volumes.objects[name].obj
+        if not volume["spec"].get("claimRef", {}).get("uid"):
+            return
         if volume["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
             self._registry.delete(_VOLUMES, "", name, {})
         else:

@@ -38,7 +38,7 @@ def when(
         raise click.UsageError(f"a node does not start; `vcsched explain node/{about.key}` says what it takes")
     answer = answer_about(lambda each: _estimate(each, daemon, token), about, words[0], namespace, daemon, token)
     show(answer, output, _lines)
-    is_estimated = answer["reliable"] and answer["seconds"] is not None
+    is_estimated = answer.get("seconds" if answer["reliable"] else "withinSeconds") is not None
     if status := _STATUS_OF_ENDED.get(_stage(answer), 0 if answer["started"] or is_estimated else 1):
         raise SystemExit(status)
 
@@ -54,6 +54,16 @@ def _estimate(about: Target, daemon: str, token: str) -> Any:
             raise click.ClickException(f"pod {key} is in no job of this scheduler; see its spec.schedulerName")
         key = group["podGroup"]
     return ask(daemon, token, "/when", {"key": key, "owner": about.owner})
+
+
+def _unreliable(name: str, answer: dict[str, Any]) -> str:
+    """Return the latest start if that is known, and else why there is no estimate."""
+    held, judged = answer["held"]
+    if (within := answer.get("withinSeconds")) is not None:
+        return f"{name} starts in about {age(within)}, or sooner if pods with unknown run times end"
+    if judged >= 5 and held < judged:
+        return f"{name}: no estimate; only {held} of {judged} earlier ones proved right"
+    return f"{name}: no estimate; it depends on pods with unknown run times, and too few jobs have ended to guess"
 
 
 def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
@@ -77,10 +87,7 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")
         return
     if not answer["reliable"]:
-        rests = "it depends on pods with unknown run times, and too few jobs have ended to guess"
-        yield f"{name}: no estimate; " + (
-            f"only {held} of {judged} earlier ones proved right" if judged >= 5 else rests
-        )
+        yield _unreliable(name, answer)
         return
     about, latest = age(answer["seconds"]), age(high) if high is not None else "an unknown time"
     between = f", between {age(low)} and {latest}" if (age(low), latest) != (about, about) else ""

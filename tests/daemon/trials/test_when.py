@@ -12,6 +12,7 @@ import pytest
 
 from tests.actions.test_protection_limit import GPU, Teams
 from tests.harness import SessionWorld
+from tests.scheduling.mixed import GUIDE, Mixed
 from tests.workloads.conftest import WorkloadWorld
 from tests.workloads.operators import everything, indexed, made, template
 from vcsched.cli import jobs
@@ -23,7 +24,7 @@ from vcsched.daemon.trials.life import Life
 from vcsched.daemon.trials.listing import listing
 from vcsched.daemon.trials.run_times import RunTimes
 from vcsched.daemon.trials.when import Future, when
-from vcsched.kube.keys import MIN_RUNTIME
+from vcsched.kube.keys import MIN_RUNTIME, PREEMPTABLE
 
 
 def ask(world: SessionWorld, key: str) -> Any:
@@ -331,3 +332,25 @@ def test_a_job_starts_when_the_minimum_run_time_of_pods_that_never_end_is_over()
     assert ask(world, "owner")["seconds"] == pytest.approx(3600, rel=0.02)
     world.wait(minutes=60)
     assert world.placed("owner") == 1
+
+
+@pytest.mark.parametrize(
+    ("protection", "line"),
+    [
+        ({MIN_RUNTIME: "1h"}, " starts in about 52m, or sooner if pods with unknown run times end"),
+        ({PREEMPTABLE: "false"}, ": no estimate; it depends on pods with unknown run times"),
+    ],
+)
+def test_a_new_cluster_gives_the_latest_start_where_there_is_one(protection, line):
+    world = Mixed(conf=GUIDE, evicts="reclaim,", h100=2).teams()
+    for name in "a0", "a1":
+        world.add_job(name, annotations=protection)
+    world.wait()
+    world.submit("b")
+
+    answer = Estimates().ask(world.cache, world.scheduler, {"key": "default/b"}).answer(60.0)
+
+    assert next(_lines(answer, False)).startswith(f"default/b{line}")
+    world.now += answer["withinSeconds"] or 86400
+    world.play_until_quiet()
+    assert world.placed("b") == (MIN_RUNTIME in protection)

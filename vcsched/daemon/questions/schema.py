@@ -373,7 +373,8 @@ class Ground(Answer):
 class Estimate(Versioned):
     """`when`: in how many seconds, and between which. `held`: so many of so many earlier estimates were right.
     `reliable`: neither too little is known, nor were too many of them wrong. `domain`: where it is expected to start.
-    `ahead`, `podGroup`: as in `explain`. `stoppedAtSeconds`: how far the simulation got, if it ran out of time."""
+    `ahead`, `podGroup`: as in `explain`. `stoppedAtSeconds`: how far the simulation got, if it ran out of time.
+    `withinSeconds`: where too little is known, the start if no pod with an unknown run time ends."""
 
     job: str
     started: bool
@@ -388,6 +389,7 @@ class Estimate(Versioned):
     domain: str = ""
     ahead: Ahead | None = None
     pod_group: str = ""
+    within_seconds: int | None = None
 
 
 # ------------------------------------------------------------------ lists

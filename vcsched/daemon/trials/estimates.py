@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.when import when
+from vcsched.daemon.trials.when import ENOUGH_JOBS, when
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
@@ -21,8 +21,7 @@ if TYPE_CHECKING:
 
 REMEMBERED = 100
 ENOUGH, WELL = 5, 0.8
-"""After so many comparisons, estimates are only given while this part of them held. So many jobs must have ended, too,
-before pods that do not say how long they run are guessed about."""
+"""After so many comparisons, estimates are only given while this part of them held."""
 SLACK_S = 60.0
 
 
@@ -88,6 +87,6 @@ def _with_record(
     answer = when(cache, scheduler, args)
     if answer is None or answer.started:
         return answer
-    is_grounded = answer.learned_from >= ENOUGH or answer.ground.known == answer.ground.ended
+    is_grounded = answer.learned_from >= ENOUGH_JOBS or answer.ground.known == answer.ground.ended
     has_held = held[1] < ENOUGH or held[0] >= WELL * held[1]
     return replace(answer, held=held, reliable=is_grounded and has_held)

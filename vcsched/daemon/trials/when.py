@@ -60,6 +60,8 @@ reservation."""
 MANY_PODS = 1_000
 """With so many pods on nodes, those that end within a step share a session, or the sessions would be too many. It
 runs at the mean of their ends: at the last one, each job in a row on a node would add half a step to the estimate."""
+ENOUGH_JOBS = 5
+"""So many jobs must have ended before an estimate may rest on assumed run times."""
 EVICTING_SESSIONS = 10
 """The most sessions at one moment."""
 GRAIN = 0.05
@@ -128,6 +130,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
         times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
     found = [seconds for seconds in times if seconds is not None]
+    is_unfounded = expected["known"] < expected["ended"] and cache.cluster_state.lengths.seen < ENOUGH_JOBS
     return Estimate(
         called(job),
         started=False,
@@ -138,6 +141,7 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         learned_from=cache.cluster_state.lengths.seen,
         stopped_at_seconds=expected["stopped_at"],
         domain=expected["domain"],
+        within_seconds=_latest(simulated(NEVER)) if is_unfounded and expected["seconds"] is not None else None,
         ahead=ahead_of(life, job),
     )
 

@@ -170,6 +170,7 @@ function estimate(when) {
   if (["no pods", "pod failed", "gang incomplete"].includes(when.why?.stage)) return html`<p>No estimate: ${when.why.sentence}</p>`;
   if (when.stoppedAtSeconds !== null)
     return html`<p>No estimate: the simulation ran out of time, and it had not started after ${age(when.stoppedAtSeconds)}.</p>`;
+  if (when.withinSeconds) return html`<p><b>In about ${age(when.withinSeconds)}</b>, or sooner if pods with unknown run times end.</p>`;
   if (when.seconds === null || !when.reliable)
     return html`<p>${when.why ? `Not unless something changes: ${when.why.sentence}` : "No estimate: the run times of the pods before it are unknown."}</p>`;
   const [about, low, high] = [when.seconds, ...when.between].map(age);

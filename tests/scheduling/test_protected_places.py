@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.scheduling.mixed import GPU, H100, T4, TREE, Mixed
+from tests.scheduling.mixed import GPU, GUIDE, H100, T4, TREE, Mixed
+from vcsched.daemon.questions.podgroup import podgroup
 from vcsched.kube import keys
 
 PLUGINS = pytest.mark.parametrize("plugin", ["proportion", "capacity", TREE])
@@ -154,3 +155,35 @@ def test_a_team_may_protect_all_of_its_own_node_group(plugin):
     world.submit("a", pods=4, **SMALL, **PROTECTED)
 
     assert world.placed("a") == 4
+
+
+@pytest.mark.parametrize(("options", "types"), [(PROTECTED, 2), ({}, 1), (PROTECTED | {"min_member": 1}, 2)])
+def test_a_gang_that_its_protection_puts_on_two_types_is_warned(options, types):
+    world = Mixed(h100=2, t4=2).teams(**LIMITED)
+
+    world.submit("a", pods=2, **options)
+
+    warnings = podgroup(world.cache, world.scheduler, {"key": "default/a"}).warnings
+    assert len(world.pods_by_type("a")) == types
+    assert any("run on h100 and t4" in each for each in warnings) == (options == PROTECTED)
+
+
+@pytest.mark.parametrize("pods", [1, 2])
+def test_a_stream_of_protected_pods_on_every_node_delays_an_owner_only_by_those_that_ran_before(pods):
+    world = Mixed(conf=GUIDE, evicts="reclaim,", h100=4).teams(**LIMITED)
+
+    def on_every_node(name):
+        for number in range(4):
+            world.add_job(f"{name}{number}", gpus=1, node_selector={keys.HOSTNAME: f"h100-{number}"}, **PROTECTED)
+        world.wait()
+
+    on_every_node("a-old")
+    world.submit("b", pods=pods)
+    for _ in range(3):
+        world.wait()
+    on_every_node("a-new")
+    for number in range(4):
+        world.finish(f"a-old{number}-0")
+        world.wait()
+
+    assert (world.placed("b"), world.victims()) == (pods, [])

@@ -15,8 +15,9 @@ from vcsched.daemon.questions.schema import AboutPodGroup, Against, Examined, Ga
 from vcsched.daemon.questions.states import progress_of, state_of, trouble_of
 from vcsched.daemon.questions.waiting import job_age, obstacle, reason
 from vcsched.model import readiness
+from vcsched.model.amounts.gpu_types import split_name
 from vcsched.model.job_names import called, kind_and_name
-from vcsched.model.status import NAMES, STATUSES
+from vcsched.model.status import EVICTABLE, NAMES, STATUSES
 from vcsched.model.waiting import messages
 
 if TYPE_CHECKING:
@@ -61,10 +62,23 @@ def podgroup(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any
         if job.queue is not None
         else None,
         batch_job=_batch_job(job),
-        warnings=device_warnings(cache.cluster_state, job),
+        warnings=device_warnings(cache.cluster_state, job) + _mixed_types(cache, job),
         domain=domain_of(scheduler, job),
         devices=_devices(job) if cache.cluster_state.devices.is_in_use else [],
     )
+
+
+def _mixed_types(cache: SchedulerCache, job: Job) -> list[str]:
+    """Return a warning if the pods of a gang accept several GPU types, and run on more than one."""
+    state = cache.cluster_state
+    requests = {task.request for task in job.tasks.values() if task.status in EVICTABLE}
+    flexible = [request for request in requests if request.types is not None and len(request.types.scope) > 1]
+    for types in state.gpu_types.columns.of_base.values() if job.min_available > 1 else ():
+        used = {column for request in flexible for column, _ in request.items if column in types}
+        if len(used) > 1:
+            names = " and ".join(sorted(split_name(state.space.names[column])[1][0] for column in used))
+            return [f"its pods run on {names}, and the slowest GPU sets a gang's pace; select a type to prevent that"]
+    return []
 
 
 def _devices(job: Job) -> list[tuple[str, int]]:

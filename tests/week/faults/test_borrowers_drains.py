@@ -49,6 +49,15 @@ def test_short_work_still_fills_the_gap_when_the_first_guess_runs_out(draining):
     assert cluster.starts(cluster.submit("short", "b", gpus=8, work_s=HOUR, estimate_s=HOUR), MINUTE)
 
 
+def test_a_borrower_keeps_its_drained_node_over_a_restart(draining):
+    cluster, gang = draining
+    other = cluster.submit("other", "b", gpus=8, work_s=HOUR)
+    cluster.restart_scheduler()
+
+    assert not cluster.starts(other, 2 * HOUR)
+    assert cluster.starts(gang, 10 * HOUR), cluster.why(gang)
+
+
 def test_a_borrower_gives_its_nodes_up_when_its_start_recedes_and_still_starts(draining):
     cluster, gang = draining
     other = cluster.submit("other", "b", gpus=8, work_s=HOUR)

@@ -60,13 +60,17 @@ def most_nodes(ssn: Session, table: ReservationTable, job: Job, rank: Rank) -> f
 
 def takes_many(ssn: Session, job: Job, plan: Plan) -> bool:
     """Return whether a plan has `MANY` of the nodes that its job can use."""
-    return len(plan.parts) >= MANY * int(_usable_nodes(ssn, job).sum())
+    return len(plan.parts) >= _many_nodes(ssn, job)
 
 
 def is_too_distant(ssn: Session, job: Job, plan: Plan, horizon_s: float) -> bool:
     """Return whether a plan starts beyond a horizon, which grows in proportion below `MANY` of the nodes."""
     wait_s = plan.at - ssn.now
-    return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * MANY * int(_usable_nodes(ssn, job).sum())
+    return wait_s > horizon_s and wait_s * len(plan.parts) > horizon_s * _many_nodes(ssn, job)
+
+
+def _many_nodes(ssn: Session, job: Job) -> float:
+    return MANY * int(_usable_nodes(ssn, job).sum())
 
 
 def _ahead_of(job: Job, rank: Rank, among: Iterable[ActiveReservation]) -> list[ActiveReservation]:

@@ -49,6 +49,7 @@ class Submitted:
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
+            start_new_session=True,  # as in a container, so that `kill 0` reaches nothing else
         )
 
     def run(self, index=0, shell="sh", in_last_pod=False):

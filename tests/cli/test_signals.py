@@ -1,4 +1,4 @@
-"""SIGTERM reaches the program of a shell script, and the container lasts until that has saved its work."""
+"""SIGTERM reaches the program of a shell script once, and the container lasts until that has saved its work."""
 
 from pathlib import Path
 
@@ -8,16 +8,28 @@ from tests.cli.container import Submitted, _at_home, write  # noqa: F401
 from tests.cli.test_log_files import SHELLS
 
 SAVES = """
-import os, signal, subprocess, sys, time
-signal.alarm(20)
+import os, select, signal, subprocess, sys, time
+signal.alarm(60)
 worker = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+signals, wakeup = os.pipe()  # one byte for each delivery
+os.set_blocking(wakeup, False)
+signal.set_wakeup_fd(wakeup)
+signal.signal(signal.SIGTERM, lambda *_: None)
+while "late" in sys.argv and not os.path.exists("ready"):
+    time.sleep(0.01)
 print("up", flush=True)
-signal.sigwait([signal.SIGTERM])
+select.select([signals], [], [])
+while "late" in sys.argv and not os.path.exists("forwarded"):
+    time.sleep(0.01)
 time.sleep(0.1)
 print("saving", flush=True)
+if "exec" not in sys.argv:
+    worker.wait()
+count = len(os.read(signals, 99))
+if "wrapped" not in sys.argv and count > 1:
+    sys.exit("interrupted")
 open(os.environ["SAVED"], "w").write("alone" if worker.poll() else "with its worker")
-sys.exit(3)
+os._exit(3)
 """
 
 
@@ -39,14 +51,43 @@ def stopped(script, line="t.sh", shell="sh"):
     ("script", "code"),
     [
         ("python3 saves.py; echo next step", 143),
-        ("timeout 60 sh -c 'python3 saves.py; echo next step' & wait", 143),
+        ("timeout 60 sh -c 'python3 saves.py wrapped; echo next step' & wait", 143),
         ("python3 saves.py | tee log", 143),
         ("python3 saves.py 2>&1 | grep --line-buffered -v Warn | sed -u s/x/y/", 143),
+        ('python3 saves.py | while read l; do echo "$l"; done; echo next step', 143),
+        ('trap : EXIT; python3 saves.py | cat | while read l; do echo "$l"; done', 143),
+        ("exec > >(cat); python3 saves.py; echo next step", 143),
+        ("(trap '' PIPE TERM; yes 2>&-) | while read l; do python3 saves.py; echo next step; done", 143),
+        ("(trap '' TERM; exec yes) | python3 saves.py", 143),
+        ("trap 'echo clean' EXIT; python3 saves.py; echo next step", 143),
+        ("trap 'echo clean' EXIT; python3 saves.py & wait; echo next step", 143),
+        ("trap 'echo clean; exit 5' TERM; python3 saves.py & wait", 5),
+        ("trap 'wait $!; exit $?' TERM; python3 saves.py & wait", 3),
+        ("trap 'exit 5' TERM; timeout 60 python3 saves.py wrapped & wait", 5),
+        pytest.param("python3 saves.py | { cat; exec sleep 600; }", 143, marks=pytest.mark.slow),
         ("yes | python3 saves.py", 143),
         ("trap : TERM; python3 saves.py; exit $?", 3),
     ],
 )
 def test_every_process_of_a_script_gets_sigterm_and_its_grace_period(shell, script, code):
+    assert stopped(script, shell=shell) == (code, "alone")
+
+
+@pytest.mark.slow
+@SHELLS
+@pytest.mark.parametrize(
+    ("trap", "then", "code"),
+    [
+        ("'kill -TERM $pid; : >forwarded; wait $pid; exit $?' TERM", "wait", 3),
+        ("'sleep 0.3; kill $pid; : >forwarded; exit 5' TERM", "wait", 5),
+        ("'kill $pid; : >forwarded' EXIT", "wait", 143),
+        ("'trap : TERM; kill 0; : >forwarded; wait; exit 5' TERM", "wait", 5),
+        ("'kill $pid; : >forwarded; exit 5' TERM", "while :; do sleep 0.2; done", 5),
+    ],
+)
+def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(shell, trap, then, code):
+    script = f"trap {trap}; python3 saves.py late & pid=$!; : >ready; {then}"
+
     assert stopped(script, shell=shell) == (code, "alone")
 
 
@@ -57,4 +98,4 @@ def test_that_holds_for_a_sent_file_and_with_kept_output(tmp_path, line):
 
 @SHELLS
 def test_after_exec_the_program_stops_its_own_workers(shell):
-    assert stopped("exec python3 saves.py", shell=shell) == (3, "with its worker")
+    assert stopped("exec python3 saves.py exec", shell=shell) == (3, "with its worker")

@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from vcsched.cli.logs.progress import LOG_FILE, Progress
 from vcsched.cli.submit.files import FOLDER
 from vcsched.cli.submit.script import Script
+from vcsched.cli.submit.termination import TERMINATE
 from vcsched.kube.workloads import arrays
 from vcsched.kube.workloads.outline import Obj, items
 
@@ -49,32 +50,8 @@ fi
 [ "$SLURM_SUBMIT_DIR" != {FOLDER} ] || SLURM_SUBMIT_DIR=$PWD"""
 """Leaves a working directory that the user cannot write to. Links keep relative paths to the image's files valid,
 except to system directories, whose names a script may want for its own."""
-_TERMINATE = """\
-_is_alive() { read -r _stat <"/proc/$1/stat" && set -- ${_stat##*) } && _parent=$2 && [ "$1" != Z ]; }
-_is_filter() {
-  read -r _name <"/proc/$1/comm" && [ -p "/proc/$1/fd/0" ] &&
-  case $_name in tee|*grep|*awk|sed|ts|tr|cut|head|tail|sort|uniq|jq|gzip) ;; *) false;; esac
-}
-_terminate() {
-  case $(readlink /proc/$!/exe) in *sh|*/busybox) ;; *) kill -TERM $!; return;; esac
-  _found= _targets= _more=1
-  while [ -n "$_more" ]; do
-    _more=
-    for _pid in /proc/[0-9]*; do
-      _pid=${_pid#/proc/}; [ $_pid != "$_tee" ] && _is_alive $_pid || continue
-      case " $$$_found " in *" $_pid "*) continue;; *" $_parent "*) _found="$_found $_pid" _more=1;; *) continue;; esac
-      _is_filter $_pid || _targets="$_targets $_pid"
-    done
-  done
-  _awaited="$_awaited$_found"; kill -TERM $_targets
-}"""
-"""Defines `_terminate`, which sends SIGTERM to the command or, if that is a shell, to all descendants, as Slurm does.
-
-A process group would miss what `timeout` or `setsid` starts. Parents come first, so that no shell goes on to its next
-line. A filter is spared, since it ends with its input, and a program that lost it would die at its next line of output.
-"""
 _SUPERVISE = f"""\
-{_TERMINATE}
+{TERMINATE}
 env --default-signal=INT true 2>/dev/null && set -- env --default-signal=INT,QUIT sh -c 'exec "$@"' vcsched "$@"
 for _signal in {_SIGNALS}; do trap "_again=1; kill -$_signal \\$! 2>/dev/null" $_signal; done
 trap '_again=1; _terminate 2>/dev/null' TERM
@@ -82,7 +59,7 @@ trap '_again=1; _terminate 2>/dev/null' TERM
 exec 3>&- 4>&- 2>/dev/null
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
 trap '' {_SIGNALS}
-for _pid in $_awaited; do while _is_alive $_pid; do sleep 0.1 || sleep 1; done; done"""
+_await $_awaited"""
 """Runs the command with its output on the descriptors 3 and 4, forwards signals, and leaves its status in `_status`.
 
 A container ends with its first process, so that waits for all that got SIGTERM, or they would lose their grace period.

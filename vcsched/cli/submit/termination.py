@@ -1,0 +1,110 @@
+"""The lines of POSIX shell that give each program of a shell script one SIGTERM, and time to save its work.
+
+Slurm by default signals only the script, so scripts for it forward the signal with a trap. Other scripts forward
+nothing, and their programs need it from here. The lines read /proc, since an image may have no `ps`.
+"""
+
+from __future__ import annotations
+
+_PATIENCE = 30
+"""Tenths of a second that a trap gets to forward the signal, and a reader to end after its input."""
+
+_PROCESSES = f"""\
+_has() {{ case " $1 " in *" $2 "*) ;; *) false;; esac; }}
+_is_alive() {{
+  read -r _stat <"/proc/$1/stat" && set -- ${{_stat##*) }} && _state=$1 _parent=$2 _group=$3 _session=$4 &&
+  [ "$1" != Z ]
+}}
+_is_shell() {{ case $(readlink /proc/$1/exe) in *sh|*/busybox) ;; *) false;; esac; }}
+_survives() {{
+  while read -r _key _value; do
+    case $_key$_value in
+      Name:sort|Name:gzip|Name:xz|Name:pv) break;;
+      SigBlk:*[4-7c-f]???|SigIgn:*[4-7c-f]???|SigCgt:*[4-7c-f]???) return 0;;
+    esac
+  done <"/proc/$1/status"
+  return 1
+}}
+_find() {{
+  _more=1
+  while [ -n "$_more" ]; do
+    _more=
+    for _pid in /proc/[0-9]*; do
+      _pid=${{_pid#/proc/}}
+      ! _has "$_tee $_found" $_pid && _is_alive $_pid && _has "$$ $_found" $_parent && _found="$_found $_pid" _more=1
+    done
+  done
+}}
+_tick() {{ _ticks=$((_ticks + 1)); sleep 0.1 || {{ _ticks=$((_ticks + 9)); sleep 1; }}; [ $_ticks -lt {_PATIENCE} ]; }}
+_await() {{ for _pid; do while _is_alive $_pid; do _tick; done; done; }}"""
+"""`_find` adds all descendants to `_found`, parents first; a process group would miss what `timeout` or `setsid`
+starts. `_survives` tests the bit of SIGTERM in the signal masks, except for filters that catch it only to exit."""
+
+_CLASSIFY = """\
+_classify() {
+  for _pid in $_found; do
+    _survives $_pid || continue
+    if _is_shell $_pid; then _traps="$_traps $_pid"; continue; fi
+    _savers="$_savers $_pid"
+    while _has "$_found" $_pid && _is_alive $_pid; do _callers="$_callers $_pid" _pid=$_parent; done
+  done
+  set -- $_savers $_traps
+  while [ $# -gt 0 ]; do
+    for _pid in $_found; do
+      _input=/proc/$_pid/fd/0
+      [ -p $_input ] && ! _has "$_callers" $_pid || continue
+      [ $_input -ef /proc/$1/fd/1 ] || [ $_input -ef /proc/$1/fd/2 ] || continue
+      _has "$_readers" $1 || _writers="$_writers $1"
+      _has "$_readers" $_pid || { _readers="$_readers $_pid"; set -- "$@" $_pid; }
+    done
+    shift
+  done
+  for _pid in $_found; do _has "$_savers $_readers" $_pid || _others="$_others $_pid"; done
+}"""
+"""Divides `_found` into `_savers`, the programs that survive SIGTERM, `_readers` and `_others`.
+
+Readers take the output of a saver or of a shell with a trap, which would die of SIGPIPE without them. A saver is no
+reader, and nor is a loop that runs one, since it would start the next.
+"""
+
+_PAUSE = """\
+_pause() {
+  _is_alive $$; _own_group=$_group _own_session=$_session
+  for _pid in $_savers; do
+    _is_alive $_pid && { [ $_group = $_own_group ] || [ $_session != $_own_session ]; } &&
+    kill -STOP $_pid && _paused="$_paused $_pid"
+  done
+  for _pid in $_paused; do while _is_alive $_pid && [ $_state != T ] && _tick; do :; done; done
+}
+_await_traps() {
+  _quiet=0
+  while [ $_quiet -lt 2 ] && _tick; do
+    _quiet=$((_quiet + 1)); _find
+    for _pid in $_found; do
+      ! _has "$_savers $_readers" $_pid && _is_alive $_pid || continue
+      _has "$_others" $_pid && [ $_state = S ] || _quiet=0
+    done
+  done
+}"""
+"""Nothing shows whether a trap will forward the signal. But a stopped process keeps only one pending SIGTERM, so the
+savers are stopped until the shells have ended or wait again. That is checked twice, as reading /proc is not atomic.
+
+Another group of this session is not stopped: job control would take that for its end, and as an orphan it gets SIGHUP.
+"""
+
+TERMINATE = f"""\
+{_PROCESSES}
+{_CLASSIFY}
+{_PAUSE}
+_terminate() {{
+  _is_shell $! || {{ kill -TERM $!; return; }}
+  trap '' TERM
+  _ticks=0; _find; _awaited=$_found; _classify
+  [ -z "$_traps" ] || _pause
+  kill -TERM $_others $_savers
+  [ -z "$_paused" ] || {{ _await_traps; kill -CONT $_paused; }}
+  _await $_writers; _ticks=0
+  for _pid in $_readers; do while _is_alive $_pid; do _tick || {{ kill -TERM $_readers; return; }}; done; done
+}}"""
+"""Defines `_terminate`, which signals the command or, if that is a shell, all descendants, and lists them in
+`_awaited` for `_await`. Shells come before their children, so that none goes on to its next line."""

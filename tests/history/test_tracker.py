@@ -412,6 +412,21 @@ def test_the_failures_of_an_array_name_its_tasks_and_carry_its_pods(world, liste
     }
 
 
+def test_a_deleted_array_lists_its_failed_tasks_and_has_the_cause_of_the_lowest(world):
+    world.create(job := operators.made("batch/v1", "Job", "train", operators.indexed(1) | {"completions": 5}))
+    for index, code in ((0, 1), (1, 6), (1, 7), (2, 8), (3, 0), (4, 9), (0, 2), (0, 0)):
+        template = operators.template() | {"metadata": {"annotations": {keys.COMPLETION_INDEX: str(index)}}}
+        world.create(pod := operators.pod(f"train-{index}-{code}", template, job))
+        world.now += HOUR
+        world.exit(pod, code)
+        world.delete(pod)
+    world.set_status(job, conditions=true("Failed"), succeeded=2, failedIndexes="1,2,4")
+    world.delete(job)
+
+    assert "3 failed; failed tasks: --array 1-2,4; task 1 failed (exit code 7)" in timeline(world)
+    assert world.only_job().exit_code == 7
+
+
 def test_an_image_that_cannot_be_pulled_is_in_the_timeline_once(world):
     job, *pods = run_job(world)
     for reason in ("ContainerCreating", "ErrImagePull", "ImagePullBackOff"):

@@ -10,6 +10,7 @@ from sqlalchemy import case, func, select, tuple_
 
 from vcsched.history.answers import STATES, Export, ExportedJob, Job, JobPage
 from vcsched.history.records import OPEN, JobRecord
+from vcsched.history.store.arrays import blame_lowest_tasks
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, objects, runs
 
@@ -77,5 +78,5 @@ def _page(query: Query) -> tuple[list[JobRecord], str]:
         except ValueError:
             raise QueryError(f"after is {after[:80]!r}; it must be the `next` of a page") from None
     rows = query.db.execute(statement.order_by(*(each.desc() for each in _ORDER)).limit(limit + 1)).all()
-    page = msgspec.convert(rows[:limit], list[JobRecord], from_attributes=True)
+    page = blame_lowest_tasks(query, msgspec.convert(rows[:limit], list[JobRecord], from_attributes=True))
     return page, f"{page[-1].ended}_{page[-1].submitted}_{page[-1].uid}" if len(rows) > limit else ""

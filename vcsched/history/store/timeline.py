@@ -10,10 +10,12 @@ from sqlalchemy import func, select
 
 from vcsched.history.answers import COMPLETED, FAILED, UNKNOWN, Entry, Run, Timeline
 from vcsched.history.records import DELETED, EVICTED, OPEN, JobRecord
+from vcsched.history.store.arrays import blame_lowest_tasks, failed_tasks
 from vcsched.history.store.listing import fields_for, with_sums
 from vcsched.history.store.peers import explains
 from vcsched.history.store.query import Query, QueryError
 from vcsched.history.store.tables import jobs, runs
+from vcsched.history.task_lists import failed_tasks_text
 from vcsched.kube.keys import DISRUPTION_TARGET, REASON_EVICTION_API, REASON_NODE_LOST, REASON_PREEMPTION
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
 from vcsched.model.waiting.words import wait_text
@@ -38,7 +40,7 @@ _CAUSES = {
 
 def timeline(query: Query) -> Timeline:
     """Answer `/history/job`."""
-    job = _find(query)
+    (job,) = blame_lowest_tasks(query, [_find(query)])
     own = runs.c.job == job.uid
     rows = query.db.execute(select(runs).where(own).order_by(runs.c.started, runs.c.pod).limit(MOST_RUNS))
     first = [Run(**fields_for(Run, row)) for row in rows]
@@ -50,6 +52,9 @@ def timeline(query: Query) -> Timeline:
     (shown,) = with_sums(query, [job])
     if job.ended != OPEN:
         message = f"{job.state}: {shown.message}" if shown.message else job.state
+        if job.state != COMPLETED and (tasks := failed_tasks_text(failed_tasks(query, job))):
+            counts, separator, cause = message.partition("; ")  # clients expect the cause at the end
+            message = f"{counts}; {tasks}{separator}{cause}"
         end = Entry(at=job.ended, what="ended", reason=job.reason, message=message)
         entries.append(_with_failures(end, job.progress.first_failures()))
     count = query.db.execute(select(func.count()).where(own)).scalar_one()

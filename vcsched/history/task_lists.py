@@ -1,0 +1,19 @@
+"""How the history and the commands list ranks and the failed tasks of an array."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import groupby
+
+
+def ranges_of(numbers: Iterable[int]) -> list[str]:
+    """Return numbers in ascending order, with consecutive ones joined, such as `0` and `2-7`."""
+    groups = groupby(enumerate(sorted(numbers)), lambda each: each[1] - each[0])
+    spans = ([number for _, number in group] for _, group in groups)
+    return [f"{span[0]}-{span[-1]}" if span[1:] else str(span[0]) for span in spans]
+
+
+def failed_tasks_text(tasks: Iterable[int]) -> str:
+    """Return the option that submits some tasks again, or "" for none. One task is `5-5`, as `5` would be a count."""
+    listed = ",".join(ranges_of(tasks))
+    return listed and f"failed tasks: --array {listed}" + f"-{listed}" * listed.isdigit()

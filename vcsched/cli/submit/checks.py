@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -19,6 +20,8 @@ from vcsched.kube.workloads.outline import Obj, at
 
 PODS_S = 5.0
 """How long the estimate waits for the Job's pods to reach the scheduler."""
+_CHANGE_ANNOTATION = f"change this job's annotation {keys.AFTER}"
+_UNSUCCESSFUL = re.compile(rf"(it waits for (\S+), which [^;:]*; [^;]* again, or ){re.escape(_CHANGE_ANNOTATION)}")
 
 
 def try_out(job: Obj, wanted: Obj) -> Obj:
@@ -31,6 +34,12 @@ def try_out(job: Obj, wanted: Obj) -> Obj:
     except click.ClickException as error:
         unknown = f"there is no PriorityClass {wanted['priority_class']}"
         return {"never": unknown} if unknown in error.message else {"unchecked": error.message}
+
+
+def with_options(obstacle: str) -> str:
+    """Reword the scheduler's advice on a dependency for a job that does not exist yet, and so has no annotation."""
+    said = _UNSUCCESSFUL.sub(r"\1give --after any:\2 to start after any end", obstacle)
+    return said.replace(_CHANGE_ANNOTATION, "change --after")
 
 
 def obstacles(cluster: Cluster, wanted: Obj, planned: Obj) -> Iterator[str]:

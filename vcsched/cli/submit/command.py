@@ -14,7 +14,7 @@ from vcsched.cli.cluster import connected
 from vcsched.cli.logs.progress import Progress, say
 from vcsched.cli.logs.streams import Logs
 from vcsched.cli.plan import job_lines
-from vcsched.cli.submit import files, manifest, options, policies
+from vcsched.cli.submit import checks, files, manifest, options, policies
 from vcsched.cli.submit.creation import create, say_start
 from vcsched.cli.submit.directives import CommandForSlurmUsers
 from vcsched.cli.submit.paths import path_warnings
@@ -156,6 +156,6 @@ def _try(objects: list[Obj], daemon: str, token: str, output: str) -> None:
     for line in () if refusals else job_lines(planned, output == "wide"):
         click.echo(printable(line), err=True)
     if never := "; ".join(refusals) or planned[0].get("never"):
-        say(f"the job cannot run: {never}")
+        say(f"the job cannot run: {checks.with_options(never)}")
     if refusals or not all(each["starts"] for each in planned):
         raise SystemExit(1)

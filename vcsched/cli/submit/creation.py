@@ -39,7 +39,9 @@ def _check(cluster: Cluster, job: Obj, wanted: Obj) -> Obj:
     if not (never := "; ".join([*refusals, *checks.obstacles(cluster, wanted, planned)])):
         return planned
     if not wanted["force"]:
-        raise click.ClickException(printable(f"the job cannot run: {never} (--force submits it anyway)"))
+        raise click.ClickException(
+            printable(f"the job cannot run: {checks.with_options(never)} (--force submits it anyway)")
+        )
     return {"never": never}
 
 

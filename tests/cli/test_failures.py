@@ -1,13 +1,17 @@
 """Which rank `submit -f`, `logs` and `explain` blame, and what they say about the output of a job that fails."""
 
+import re
+
 import pytest
 
 from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.cli.test_logs import ended, run  # noqa: F401
 from vcsched.cli.explain import command as explain
 from vcsched.cli.logs import progress
+from vcsched.cli.submit import options
 from vcsched.kube import keys
 from vcsched.kube.workloads import arrays
+from vcsched.model.waiting import dependencies
 
 # ruff: noqa: F811
 
@@ -135,3 +139,54 @@ def test_logs_doubts_the_controller_only_if_a_job_stays_suspended(run, monkeypat
     done = run("logs -f t", *[(waits,)] * 4, ("Complete", ended(0), ended(0)))
 
     assert ("waits:" in done.stderr, "absent or older" in done.stderr) == (True, blames_controller)
+
+
+@pytest.mark.parametrize(("indexes", "tasks"), [("0,2-3", [2, 3, 9]), ("2", [2])])
+def test_all_commands_list_the_failed_tasks_as_submit_takes_them(run, blames, indexes, tasks):
+    array = job(indexes, {arrays.VARIABLE: "9,1-3"}, maxFailedIndexes=None, completions=4)
+
+    for line in ("submit --image a --name t -f", "logs t", blames("t-0")):
+        said = run(line, (array, failed(1), ended(0), failed(7))).output
+
+        (listed,) = re.findall(r"failed tasks: --array (\S+)", said)
+        assert options.array(None, None, listed).numbers == tasks
+        assert "task 2 failed (exit code 7)" in said
+
+
+def test_only_following_waits_for_a_suspended_job(run):
+    steps = *[({"spec": {"suspend": True}},)] * 4, ("Complete", ended(0), ended(0))
+
+    done = run("logs t", *steps)
+
+    assert (done.exit_code, done.stdout, "it is suspended" in done.stderr) == (1, "", True)
+    assert "[0] from t-0" in run("logs -f t", *steps).stdout
+
+
+@pytest.mark.parametrize("field", ["backoffLimit", "backoffLimitPerIndex"])
+@pytest.mark.parametrize("retries", [0, 1])
+def test_following_announces_a_retry_once(run, field, retries):
+    step = {"spec": {field: retries, "maxFailedIndexes": 0}}, {"phase": "Failed"}
+
+    done = run("logs -f t", *[step] * 4, ("Failed", failed(1)))
+
+    assert done.stderr.count("job/t: rank 0 failed and is retried\n") == retries
+
+
+def test_following_says_when_a_container_is_restarted(run):
+    crashed = {"name": "main", "state": {"waiting": {"message": "back-off 10s"}}}
+
+    done = run("logs -f t", *[("", {"phase": "Running", "containerStatuses": [crashed]})] * 3, ("Complete", ended(0)))
+
+    assert "job/t waits: back-off 10s" in done.stderr
+
+
+@pytest.mark.parametrize("flag", ["", "--dry-run"])
+def test_submit_after_a_failed_job_advises_an_option(run, monkeypatch, flag):
+    why = dependencies.UNSUCCESSFUL(job="job/a", fate="has failed", remedy="submit that")
+    for module in ("checks", "command"):
+        monkeypatch.setattr(f"vcsched.cli.submit.{module}.ask", lambda *_: [{"never": why.sentence, "starts": False}])
+    monkeypatch.setattr("vcsched.cli.submit.command.job_lines", lambda *_: [])
+
+    said = run(f"submit --image a --after job/a {flag}", ("",)).stderr
+
+    assert ("give --after any:job/a" in said, "annotation" in said) == (True, False), said

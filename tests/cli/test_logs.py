@@ -211,6 +211,12 @@ def test_the_deleted_pods_of_a_vcjob_are_named_with_its_end(serve, tmp_path, pha
     assert "there is no log of t-w-0, t-w-2: not started, or deleted" in done.stderr
     assert done.stderr.endswith(f"vcjob/t {end}\n")
 
+    job["spec"]["tasks"] = [{"name": "w", "replicas": 1}, {"name": "x", "replicas": 1, "dependsOn": {"name": ["w"]}}]
+    left["metadata"]["name"] = "t-w-0"
+    done = CliRunner().invoke(main, [f"--kubeconfig={tmp_path / 'config'}", "logs", "vcjob/t"])
+
+    assert (done.exit_code, "a pod that is gone" in done.stderr) == (0, False)
+
 
 @pytest.mark.parametrize(("uid", "end"), [("u", "last lines of rank 1:\n  t-1\n  \\u001b[2J\n"), ("earlier", "")])
 def test_explain_shows_the_last_lines_of_the_rank_that_failed_first(run, monkeypatch, uid, end):

@@ -32,6 +32,7 @@ class FailedJob:
         self._pods = {pod["metadata"]["name"]: pod for pod in job.pods}
         self._has_failed = job.end == "failed" or job.found.source.status_of(job.obj).state == FAILED  # pods may run
         self._deleted = ""  # a pod that an answer blames
+        self._failed_tasks = job.failed_tasks()  # "" if an answer lists them
         self._logs = {
             end.pod: self._read(cluster, job.pod_of(end)) for end in self._first[:MOST_PODS] if self._has_failed
         }
@@ -39,6 +40,8 @@ class FailedJob:
     def restate(self, part: Obj, field: str) -> None:
         """Make the sentence in a field of a trouble or a timeline's end blame the pods whose lines are shown. A pod
         that is gone, or that has not failed, keeps the blame."""
+        if self._failed_tasks in part.get(field, "").split("; "):
+            self._failed_tasks = ""
         if not (blamed := part.get("failedPods")) or not self._first:
             return
         self._deleted = next((name for name in blamed if name not in self._pods), "")
@@ -51,6 +54,8 @@ class FailedJob:
 
     def show_last_lines(self) -> None:
         """Print the ends of the logs. Of a job that is still retried, print only a start error."""
+        if self._failed_tasks:
+            click.echo(self._failed_tasks)
         if self._has_failed and (self._deleted or not self._first):
             lack = (
                 f"pod {self._deleted} was deleted with its log"

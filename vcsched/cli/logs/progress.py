@@ -9,7 +9,6 @@ import time
 from collections.abc import Iterable
 from contextlib import suppress
 from datetime import datetime
-from itertools import groupby
 from typing import Any
 
 import click
@@ -20,6 +19,7 @@ from vcsched.cli.explain.words import listed
 from vcsched.cli.logs.by_pods import BY_PODS, NAME_LABELS, jobs_of
 from vcsched.cli.pod_groups import GROUPS, LABELLED, group_name
 from vcsched.cli.workloads import POD, VCJOB, Found
+from vcsched.history.task_lists import failed_tasks_text, ranges_of
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
 from vcsched.kube.http.errors import ApiError
@@ -28,7 +28,7 @@ from vcsched.kube.printable import printable
 from vcsched.kube.workloads import arrays, deferred, kinds, status
 from vcsched.kube.workloads.after import REPLACEMENT_S
 from vcsched.kube.workloads.failures import Exit, failed_first, failures_text
-from vcsched.kube.workloads.outline import Obj, at, items, mapping, text
+from vcsched.kube.workloads.outline import Obj, at, items, mapping, number_in, text
 from vcsched.model.topology.ranks import rank_of
 from vcsched.model.waiting.dependencies import AWAITS_QUOTA, NOT_RESUMED
 from vcsched.model.work import unix_time
@@ -100,11 +100,17 @@ class Progress:
         index = _index(pod)
         return self.ranks[index] if index is not None and index < len(self.ranks) else index
 
-    def stated_pods(self) -> list[str]:
-        """Return the names of the pods that a vcjob asks for. Those of other kinds cannot be foreseen."""
+    def stated_pods(self, *, with_dependent: bool = True) -> list[str]:
+        """Return the names of the pods that a vcjob asks for. Those of other kinds cannot be foreseen.
+
+        Without `with_dependent`, a task that has `dependsOn` and no pod is taken as never started.
+        """
+        prefix = f"{self.obj['metadata']['name']}-"
+        started = {pod["metadata"]["name"].removeprefix(prefix).rpartition("-")[0] for pod in self.pods}
         return [
-            f"{self.obj['metadata']['name']}-{task['name']}-{index}"
+            f"{prefix}{task['name']}-{index}"
             for task in (items(self.obj, "spec.tasks") if self.found.source is VCJOB else ())
+            if with_dependent or not at(task, "dependsOn.name") or task.get("name") in started
             for index in range(min(task.get("replicas") or 0, _MOST_STATED) if task.get("name") else 0)
             if self.only_rank in (None, index)
         ]
@@ -117,10 +123,7 @@ class Progress:
 
     def named(self, ranks: Iterable[int]) -> str:
         """Return a text such as `ranks 0, 2-7`, or for an array `task 3`."""
-        runs = [
-            [rank for _, rank in run] for _, run in groupby(enumerate(sorted(ranks)), lambda each: each[1] - each[0])
-        ]
-        said = listed([f"{run[0]}-{run[-1]}" if run[1:] else str(run[0]) for run in runs], 10)
+        said = listed(ranges_of(ranks), 10)
         return f"{'task' if self.is_array else 'rank'}{'s' * (not said.isdigit())} {said}"
 
     @property
@@ -133,6 +136,10 @@ class Progress:
     @property
     def is_indexed(self) -> bool:
         return text(self.obj, "spec.completionMode") == "Indexed"
+
+    @property
+    def is_suspended(self) -> bool:
+        return self.found.source.status_of(self.obj).state == status.SUSPENDED
 
     async def refresh(self, *, follows_update: bool = False) -> None:
         """After a pause, read the job and then its pods, so that the pods of an ended job are final. With
@@ -155,10 +162,13 @@ class Progress:
             if phases == {"Succeeded"} or (has_only_pods and phases <= {"Succeeded", "Failed"}):
                 self.end = "failed" if "Failed" in phases else "completed" if pods else "was deleted"
         self.pods = [pod for pod in pods if self.only_rank is None or self.rank(pod) == self.only_rank]
-        self.pods.sort(key=lambda pod: (self.rank(pod) or 0, pod["metadata"]["creationTimestamp"]))
+        self.pods.sort(key=self._order)
         self._pause_s = POLL_S * max(1, len(pods) / 100)
         if self.end == "failed":
             await self.compare_logs()
+
+    def _order(self, pod: Obj) -> tuple[int, str]:
+        return self.rank(pod) or 0, pod["metadata"]["creationTimestamp"]
 
     async def _read(self) -> Obj:
         """Return the object that has the job's name now, or an empty one."""
@@ -189,7 +199,7 @@ class Progress:
             self._said = why
 
     async def _why(self) -> str:
-        if self.found.source.status_of(self.obj).state == status.SUSPENDED:
+        if self.is_suspended:
             return "; ".join(filter(None, ("it is suspended, which deletes its pods and logs", self.kept_output())))
         if self.found.source is kinds.JOB and deferred.resumes_itself(self.obj):
             return await self._why_deferred()
@@ -197,7 +207,8 @@ class Progress:
             which = "" if self.only_rank is None else f" of rank {self.only_rank}"
             return await self._last_warning(self.obj) or f"it has no pod{which} yet"
         if (pod := next((pod for pod in self.pods if at(pod, "status.phase") == "Pending"), None)) is None:
-            return ""
+            statuses = (each for pod in self.pods for each in items(pod, "status.containerStatuses"))
+            return next(filter(None, (text(each, "state.waiting.message") for each in statuses)), "")  # a back-off
         if not at(pod, "spec.nodeName"):
             return next((each["message"] for each in items(pod, "status.conditions") if each.get("message")), "")
         messages = (text(each, "state.waiting.message") for each in items(pod, "status.containerStatuses"))
@@ -269,7 +280,8 @@ class Progress:
         pod = self.pod_of(first[0])
         detail = text(pod, "status.message").strip() if first[0].reason == "Evicted" else _crash(pod).get("message")
         said += f": {detail}" if detail else ""
-        if len(self.pods) < len(self.stated_pods()):  # the controller deletes pods whose end is not yet reported
+        # The controller deletes pods whose end is not yet reported.
+        if len(self.pods) < len(self.stated_pods(with_dependent=False)):
             said += "; a pod that is gone may have failed earlier"
         return first[0].code or 1, said
 
@@ -281,15 +293,32 @@ class Progress:
         """Return the pod of one of `first_failures`."""
         return next(pod for pod in self.pods if pod["metadata"]["name"] == end.pod)
 
+    def failed_tasks(self) -> str:
+        """Return the sentence that lists an array's tasks that have failed with no retry left, or ""."""
+        indexes = self._failed_indexes() if self.is_array else []
+        return failed_tasks_text(self.ranks[index] for index in indexes if index < len(self.ranks))
+
+    def _failed_indexes(self) -> list[int]:
+        return [index for span in arrays.spans_of(text(self.obj, "status.failedIndexes")) for index in span]
+
+    def retried_failures(self) -> list[Exit]:
+        """Return the failures of the pods that a Job replaces. It may wait for minutes before it does."""
+        if self.found.source is not kinds.JOB or self.end or self.found.source.status_of(self.obj).state:
+            return []
+        spec, final = mapping(self.obj, "spec"), set(self._failed_indexes())
+        failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed" and _index(pod) not in final]
+        if (limit := spec.get("backoffLimitPerIndex")) is not None:
+            return [self._exit(pod) for pod in failed if _has_retry(pod, limit)]
+        return list(map(self._exit, failed)) if len(failed) <= spec.get("backoffLimit", 0) else []
+
     def first_failures(self) -> list[Exit]:
         """Return the failure of an array's lowest failed task. For any other job, return `failed_first` of its last
         attempt, whose first failure need not be the one that has used up the Job's retries."""
         failed = [pod for pod in self.pods if at(pod, "status.phase") == "Failed"]
-        spans = [each.split("-") for each in text(self.obj, "status.failedIndexes").split(",") if each]
         by_rank = {_index(pod): pod for pod in failed}
-        final = [by_rank[each] for span in spans for each in range(int(span[0]), int(span[-1]) + 1) if each in by_rank]
+        final = [by_rank[each] for each in self._failed_indexes() if each in by_rank]
         if self.is_array:
-            return [self._exit(pod) for pod in (final or list(by_rank.values()))[:1]]
+            return [self._exit(pod) for pod in sorted(final or by_rank.values(), key=self._order)[:1]]
         if self.found.source is kinds.JOB:  # it keeps the pods of earlier attempts
             since = max((_time(pod, "metadata.creationTimestamp") for pod in final or failed), default=0.0)
             failed = [
@@ -320,6 +349,13 @@ class Progress:
         ended = _time(end, "finishedAt") or max([_time(pod, "metadata.creationTimestamp"), *changes])
         reason = text(pod, "status.reason") or text(end, "reason") or "Error"
         return Exit(name, ended, reason, end.get("exitCode"), self._last_lines.get(name, 0.0))
+
+
+def _has_retry(pod: Obj, limit: int) -> bool:
+    """Return whether the index of a failed pod has a retry left, or its failure uses none."""
+    used = number_in(mapping(pod, "metadata.annotations").get(keys.INDEX_FAILURES)) or 0
+    conditions = ((each.get("type"), each.get("status")) for each in items(pod, "status.conditions"))
+    return used < limit or (keys.OWN_FAILURE, "False") in conditions
 
 
 def _time(obj: Obj, path: str) -> float:

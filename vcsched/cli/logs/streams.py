@@ -32,6 +32,7 @@ class Logs:
         self._running: set[tuple[str, str, int]] = set()
         self._seen: list[Obj] = []  # the metadata and conditions of the pods of `_tasks`
         self._unread = 0
+        self._retried: set[str] = set()  # the names of the pods whose retry was announced
 
     async def print(self) -> bool:
         """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read."""
@@ -40,7 +41,10 @@ class Logs:
             while not job.end and (self._follow or not self._tasks):
                 await job.refresh(follows_update=True)
                 self._start_streams()
+                self._say_retries()
                 await job.say_why_it_waits()
+                if job.is_suspended and not (self._follow or self._tasks or job.end):
+                    return False
                 for task in self._tasks.values():
                     if task.done():
                         task.result()
@@ -53,6 +57,8 @@ class Logs:
                 await asyncio.wait(lasting, timeout=5)
             for gap in gaps(job, self._seen):
                 say(f"Warning: {gap}")
+            if job.only_rank is None and (failed := job.failed_tasks()):
+                say(failed)
             return self._unread < len(self._tasks)
         finally:
             for task in self._tasks.values():
@@ -80,6 +86,14 @@ class Logs:
         self._tail = None  # what starts later is new as a whole
         if self._follow and before <= MOST_STREAMS < len(self._running):
             say(f"Warning: {MOST_STREAMS} containers are followed at a time; choose others with `logs --rank`")
+
+    def _say_retries(self) -> None:
+        """Announce each retry once, after the last line of the pod that failed."""
+        job, unfinished = self._job, {key[0] for key, task in self._tasks.items() if not task.done()}
+        for end in job.retried_failures():
+            if end.pod not in self._retried and job.pod_of(end)["metadata"]["uid"] not in unfinished:
+                self._retried.add(end.pod)
+                say(f"{job.found}: {job.blame([end])} and is retried")
 
     async def _say_unstarted(self, prefix: str, error: str) -> None:
         self._unread += 1

@@ -10,7 +10,7 @@ from tests.cli.test_log_files import SHELLS
 SAVES = """
 import os, select, signal, subprocess, sys, time
 signal.alarm(60)
-worker = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
+worker = subprocess.Popen(["cat"], stdin=subprocess.PIPE, start_new_session=True)
 signals, wakeup = os.pipe()  # one byte for each delivery
 os.set_blocking(wakeup, False)
 signal.set_wakeup_fd(wakeup)
@@ -23,20 +23,34 @@ while "late" in sys.argv and not os.path.exists("forwarded"):
     time.sleep(0.01)
 time.sleep(0.1)
 print("saving", flush=True)
-if "exec" not in sys.argv:
-    worker.wait()
 count = len(os.read(signals, 99))
 if "wrapped" not in sys.argv and count > 1:
     sys.exit("interrupted")
 open(os.environ["SAVED"], "w").write("alone" if worker.poll() else "with its worker")
 os._exit(3)
 """
+SIGWAITS = """
+import os, signal, time
+signal.alarm(60)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+print("up", flush=True)
+signal.sigwait([signal.SIGTERM])
+time.sleep(0.1)
+print("saving", flush=True)
+open(os.environ["SAVED"], "w").write("saved")
+"""
+LAUNCHES = """
+import signal, subprocess, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+child = subprocess.Popen(sys.argv[1:], preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, []))
+signal.sigwait([signal.SIGTERM])
+"""
 
 
-def stopped(script, line="t.sh", shell="sh"):
+def stopped(script, line="t.sh", shell="sh", program=SAVES):
     """Return the exit code after SIGTERM, and what was saved when the container ended."""
     write("t.sh", f"#!/bin/bash\n{script}\n")
-    write("saves.py", SAVES)
+    write("saves.py", program)
     with Submitted(f"--file . -e SAVED={Path.cwd()}/saved {line}").start(0, shell) as process:
         assert process.stdout.readline() == "up\n"
         process.terminate()
@@ -69,8 +83,8 @@ def stopped(script, line="t.sh", shell="sh"):
         ("trap : TERM; python3 saves.py; exit $?", 3),
     ],
 )
-def test_every_process_of_a_script_gets_sigterm_and_its_grace_period(shell, script, code):
-    assert stopped(script, shell=shell) == (code, "alone")
+def test_every_program_of_a_script_gets_sigterm_and_its_grace_period(shell, script, code):
+    assert stopped(script, shell=shell) == (code, "with its worker")
 
 
 @pytest.mark.slow
@@ -88,14 +102,31 @@ def test_every_process_of_a_script_gets_sigterm_and_its_grace_period(shell, scri
 def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(shell, trap, then, code):
     script = f"trap {trap}; python3 saves.py late & pid=$!; : >ready; {then}"
 
-    assert stopped(script, shell=shell) == (code, "alone")
+    assert stopped(script, shell=shell) == (code, "with its worker")
 
 
 @pytest.mark.parametrize("line", ["bash t.sh", "--volume d:{0} --log-dir {0} t.sh"])
 def test_that_holds_for_a_sent_file_and_with_kept_output(tmp_path, line):
-    assert stopped("python3 saves.py; echo next step", line.format(tmp_path)) == (143, "alone")
+    assert stopped("python3 saves.py; echo next step", line.format(tmp_path)) == (143, "with its worker")
 
 
 @SHELLS
 def test_after_exec_the_program_stops_its_own_workers(shell):
-    assert stopped("exec python3 saves.py exec", shell=shell) == (3, "with its worker")
+    assert stopped("exec python3 saves.py", shell=shell) == (3, "with its worker")
+
+
+@SHELLS
+def test_a_program_in_sigwait_keeps_its_pipe(shell):
+    assert stopped("python3 saves.py | tee log", shell=shell, program=SIGWAITS) == (143, "saved")
+
+
+@pytest.mark.slow
+@SHELLS
+@pytest.mark.parametrize("then", ["child.terminate(); child.wait()", "sys.exit()"])
+def test_the_program_of_a_launcher_gets_one_sigterm_whether_or_not_that_forwards_it(shell, then):
+    write("launch.py", LAUNCHES + then)
+
+    code, saved = stopped("python3 launch.py python3 saves.py | tee log", shell=shell)
+
+    assert code == 143
+    assert saved == "with its worker" or "exit" in then

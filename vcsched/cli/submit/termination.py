@@ -7,7 +7,7 @@ nothing, and their programs need it from here. The lines read /proc, since an im
 from __future__ import annotations
 
 _PATIENCE = 30
-"""Tenths of a second that a trap gets to forward the signal, and a reader to end after its input."""
+"""Tenths of a second that a trap gets to forward the signal, and a child or reader to end after its program."""
 
 _PROCESSES = f"""\
 _has() {{ case " $1 " in *" $2 "*) ;; *) false;; esac; }}
@@ -19,11 +19,11 @@ _is_shell() {{ case $(readlink /proc/$1/exe) in *sh|*/busybox) ;; *) false;; esa
 _survives() {{
   while read -r _key _value; do
     case $_key$_value in
-      Name:sort|Name:gzip|Name:xz|Name:pv) break;;
+      Name:sort|Name:gzip|Name:xz|Name:pv) return 1;;
       SigBlk:*[4-7c-f]???|SigIgn:*[4-7c-f]???|SigCgt:*[4-7c-f]???) return 0;;
     esac
   done <"/proc/$1/status"
-  return 1
+  _value=; read -r _value <"/proc/$1/wchan"; case $_value in *sigtimedwait*) ;; *) false;; esac
 }}
 _find() {{
   _more=1
@@ -36,13 +36,16 @@ _find() {{
   done
 }}
 _tick() {{ _ticks=$((_ticks + 1)); sleep 0.1 || {{ _ticks=$((_ticks + 9)); sleep 1; }}; [ $_ticks -lt {_PATIENCE} ]; }}
-_await() {{ for _pid; do while _is_alive $_pid; do _tick; done; done; }}"""
+_await() {{ for _pid; do while _is_alive $_pid; do _tick; done; done; }}
+_finish() {{ _ticks=0; for _pid; do while _is_alive $_pid; do _tick || {{ kill -TERM "$@"; return; }}; done; done; }}"""
 """`_find` adds all descendants to `_found`, parents first; a process group would miss what `timeout` or `setsid`
-starts. `_survives` tests the bit of SIGTERM in the signal masks, except for filters that catch it only to exit."""
+starts. `_survives` tests the bit of SIGTERM in the signal masks, except for filters that catch it only to exit;
+`sigwait` clears that bit while it waits. `_finish` signals processes unless they soon end by themselves."""
 
 _CLASSIFY = """\
 _classify() {
   for _pid in $_found; do
+    if _is_alive $_pid && _has "$_savers $_children" $_parent; then _children="$_children $_pid"; continue; fi
     _survives $_pid || continue
     if _is_shell $_pid; then _traps="$_traps $_pid"; continue; fi
     _savers="$_savers $_pid"
@@ -52,17 +55,18 @@ _classify() {
   while [ $# -gt 0 ]; do
     for _pid in $_found; do
       _input=/proc/$_pid/fd/0
-      [ -p $_input ] && ! _has "$_callers" $_pid || continue
+      [ -p $_input ] && ! _has "$_callers $_children" $_pid || continue
       [ $_input -ef /proc/$1/fd/1 ] || [ $_input -ef /proc/$1/fd/2 ] || continue
       _has "$_readers" $1 || _writers="$_writers $1"
       _has "$_readers" $_pid || { _readers="$_readers $_pid"; set -- "$@" $_pid; }
     done
     shift
   done
-  for _pid in $_found; do _has "$_savers $_readers" $_pid || _others="$_others $_pid"; done
+  for _pid in $_found; do _has "$_savers $_children $_readers" $_pid || _others="$_others $_pid"; done
 }"""
-"""Divides `_found` into `_savers`, the programs that survive SIGTERM, `_readers` and `_others`.
+"""Divides `_found` into `_savers`, the programs that survive SIGTERM, their `_children`, `_readers` and `_others`.
 
+A saver stops its own descendants, as it would after `exec`: it may need them while it saves, or forward the signal.
 Readers take the output of a saver or of a shell with a trap, which would die of SIGPIPE without them. A saver is no
 reader, and nor is a loop that runs one, since it would start the next.
 """
@@ -81,7 +85,7 @@ _await_traps() {
   while [ $_quiet -lt 2 ] && _tick; do
     _quiet=$((_quiet + 1)); _find
     for _pid in $_found; do
-      ! _has "$_savers $_readers" $_pid && _is_alive $_pid || continue
+      ! _has "$_savers $_children $_readers" $_pid && _is_alive $_pid || continue
       _has "$_others" $_pid && [ $_state = S ] || _quiet=0
     done
   done
@@ -103,8 +107,8 @@ _terminate() {{
   [ -z "$_traps" ] || _pause
   kill -TERM $_others $_savers
   [ -z "$_paused" ] || {{ _await_traps; kill -CONT $_paused; }}
-  _await $_writers; _ticks=0
-  for _pid in $_readers; do while _is_alive $_pid; do _tick || {{ kill -TERM $_readers; return; }}; done; done
+  _await $_savers; _finish $_children
+  _await $_writers $_children; _finish $_readers
 }}"""
 """Defines `_terminate`, which signals the command or, if that is a shell, all descendants, and lists them in
 `_awaited` for `_await`. Shells come before their children, so that none goes on to its next line."""

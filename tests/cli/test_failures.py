@@ -153,13 +153,12 @@ def test_all_commands_list_the_failed_tasks_as_submit_takes_them(run, blames, in
         assert "task 2 failed (exit code 7)" in said
 
 
-def test_only_following_waits_for_a_suspended_job(run):
+def test_logs_waits_for_a_suspended_job_and_says_so(run):
     steps = *[({"spec": {"suspend": True}},)] * 4, ("Complete", ended(0), ended(0))
 
     done = run("logs t", *steps)
 
-    assert (done.exit_code, done.stdout, "it is suspended" in done.stderr) == (1, "", True)
-    assert "[0] from t-0" in run("logs -f t", *steps).stdout
+    assert (done.exit_code, "[0] from t-0" in done.stdout, "it is suspended" in done.stderr) == (0, True, True)
 
 
 @pytest.mark.parametrize("field", ["backoffLimit", "backoffLimitPerIndex"])

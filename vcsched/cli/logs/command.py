@@ -28,7 +28,7 @@ def logs(words: tuple[str, ...], follow: bool, rank: int | None, tail: int | Non
     """Print the logs of all pods of a job, each line after its rank or pod.
 
     It waits until the job has started, and says on stderr why the job waits and which logs are missing. The status is
-    1 if none could be read. Only --follow waits for a suspended job.
+    1 if none could be read.
     """
     kind, name = kind_and_name(words)
     namespace = checked_name(namespace or default_namespace(), "namespace")

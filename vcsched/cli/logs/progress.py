@@ -137,10 +137,6 @@ class Progress:
     def is_indexed(self) -> bool:
         return text(self.obj, "spec.completionMode") == "Indexed"
 
-    @property
-    def is_suspended(self) -> bool:
-        return self.found.source.status_of(self.obj).state == status.SUSPENDED
-
     async def refresh(self, *, follows_update: bool = False) -> None:
         """After a pause, read the job and then its pods, so that the pods of an ended job are final. With
         `follows_update`, go on with the job by which `update` has replaced it."""
@@ -199,7 +195,7 @@ class Progress:
             self._said = why
 
     async def _why(self) -> str:
-        if self.is_suspended:
+        if self.found.source.status_of(self.obj).state == status.SUSPENDED:
             return "; ".join(filter(None, ("it is suspended, which deletes its pods and logs", self.kept_output())))
         if self.found.source is kinds.JOB and deferred.resumes_itself(self.obj):
             return await self._why_deferred()

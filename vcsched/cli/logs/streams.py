@@ -43,8 +43,6 @@ class Logs:
                 self._start_streams()
                 self._say_retries()
                 await job.say_why_it_waits()
-                if job.is_suspended and not (self._follow or self._tasks or job.end):
-                    return False
                 for task in self._tasks.values():
                     if task.done():
                         task.result()

@@ -14,7 +14,7 @@ tiers:
 - plugins: [{{name: priority}}, {{name: gang, enablePreemptable: false, enableReclaimable: false}}]
 - plugins: [{{name: overcommit}}, {{name: predicates}}, {{name: {plugin}}}, {{name: nodeorder}}]
 """
-GUIDE = CONFIGURATIONS["sharing"].replace("proportion", "{plugin}").replace("reclaim,", "{evicts}")
+GUIDE = CONFIGURATIONS["sharing"].replace("name: proportion", "{{name: {plugin}}}").replace("reclaim,", "{evicts}")
 """The configuration of docs/tasks/share-a-cluster.md."""
 TREE = "capacity, enableHierarchy: true"
 

@@ -37,9 +37,9 @@ class Compatibility:
         "victimVeto",
         "protective",
         "tier",
-        "Critical pods and pods in kube-system are never evicted, preempt evicts only lower priorities, and reclaim "
-        "leaves a queue its deserved share, whatever the tiers. With `tier`, the next tier can overrule a tier that "
-        "allows no victim.",
+        "Critical pods and pods in kube-system are never evicted, preempt evicts only lower priorities, reclaim "
+        "leaves a queue its deserved share, and the plugins pdb and cdp are obeyed, whatever the tiers. With `tier`, "
+        "the next tier can overrule a tier that allows no victim.",
     )
     evict_unchecked: bool = _switch(
         "evictUnchecked",

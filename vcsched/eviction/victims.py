@@ -19,6 +19,7 @@ from vcsched.eviction.shares import all_go, knows_shares, share_lets_go
 from vcsched.framework import losing, orders
 from vcsched.framework.combining import ABSTAIN
 from vcsched.framework.points import EvictionContext
+from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.model import podflags
 from vcsched.model.hypernode import ROOT
 from vcsched.model.job import Deferral, Job
@@ -32,7 +33,8 @@ from vcsched.search.summary import EPSILON
 
 if TYPE_CHECKING:
     from vcsched.columns.table import BoolArray, IntArray
-    from vcsched.framework.rule_points import Victims
+    from vcsched.framework.plugin import Plugin
+    from vcsched.framework.rule_points import VictimFunction, Victims
     from vcsched.framework.session import Session
     from vcsched.model.node import Node
     from vcsched.model.queue import Queue
@@ -66,6 +68,17 @@ def is_too_young(ssn: Session, task: Task, evictor: Job | None) -> bool:
     if evictor is not None and (known is None or known.at != ssn.now or known.until > until):
         evictor.deferral = Deferral(ssn.now, until, messages.TOO_YOUNG(time=time_text(until, ssn.now)), until)
     return True
+
+
+def add_protection(ssn: Session, plugin: Plugin, vote: VictimFunction) -> None:
+    """Register a vote that protects pods from all evicting actions. No other tier overrules it."""
+    points = [ssn.preemptable, ssn.reclaimable]
+    if ssn.compat.gang_victim_scope == "protective":
+        points.append(ssn.unified_evictable)
+    for point in points:
+        point.add(plugin, vote, VictimPolicyTraits(judges_alike=True))
+        if ssn.eviction_policy.protects:
+            point.protect(plugin, lambda evictor, candidates: vote(evictor, candidates)[0])
 
 
 class PreemptionContext:

@@ -185,7 +185,8 @@ class ProtectedShare(Plugin):
         self._accounts.recount(account)
         jobs = sorted(units, key=lambda job: (units[job].since, job.created, job.key))
         ordered = [(job, unit) for job in jobs for unit in units[job].stated]
-        ordered += [(job, [t for t in unit if t not in account.tasks]) for job in jobs for unit in units[job].budgeted]
+        for job in _by_node([job for job in jobs if units[job].budgeted], units):
+            ordered += [(job, [task for task in unit if task not in account.tasks]) for unit in units[job].budgeted]
         covered: Amounts = {}
         exposed: dict[Job, list[Task]] = {}
         for job, unit in ordered:
@@ -356,6 +357,15 @@ class ProtectedShare(Plugin):
         points = np.zeros(self._ssn.node_table.n)
         points[list(rows)] = _TOGETHER
         return points[nodes.rows]
+
+
+def _by_node(jobs: list[Job], units: dict[Job, Units]) -> list[Job]:
+    """Group jobs with a disruption budget by their fullest node, so that a share which covers only some of them leaves
+    whole nodes."""
+    groups: dict[str, list[Job]] = {}
+    for job in jobs:
+        groups.setdefault(units[job].budgeted[0][0].node_name, []).append(job)
+    return [job for group in groups.values() for job in group]
 
 
 def _hold_back(ssn: Session, job: Job, *, is_over: bool) -> None:

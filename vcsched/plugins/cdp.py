@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from vcsched.eviction.victims import add_protection
 from vcsched.framework.plugin import PERMIT, Plugin
-from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.keys import COOLDOWN_TIME
 from vcsched.model.gotext import parse_duration
 from vcsched.model.waiting.words import time_text
@@ -36,10 +36,7 @@ class Cooldown(Plugin):
     def open(self, ssn: Session) -> None:
         self._ssn, self._queues, now = ssn, ssn.queues, ssn.now
         ssn.cools_down = lambda task: (cooldown_end(task, self._queues) or now) > now
-        ssn.preemptable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
-        ssn.reclaimable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
-        if ssn.compat.gang_victim_scope == "protective":
-            ssn.unified_evictable.add(self, self.cooled_down, VictimPolicyTraits(judges_alike=True))
+        add_protection(ssn, self, self.cooled_down)
 
     def cooled_down(self, evictor: Any, candidates: Sequence[Task]) -> tuple[Sequence[Task], int]:
         """The candidates that are not protected any more, in their order."""

@@ -13,9 +13,9 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from vcsched.eviction.victims import add_protection
 from vcsched.framework.plugin import EVICT, PERMIT, Ledger, Op, Plugin
 from vcsched.framework.reporting.needs import needs_of
-from vcsched.framework.rule_points import VictimPolicyTraits
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness
 from vcsched.model.protection import is_waived
@@ -128,10 +128,7 @@ class Pdb(Plugin):
         self._strict = ssn.compat.pdb_strict
         self._budgets.begin(ssn)
         ssn.has_budget = lambda task: bool(self._budgets.of(task))
-        ssn.preemptable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
-        ssn.reclaimable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
-        if ssn.compat.gang_victim_scope == "protective":
-            ssn.unified_evictable.add(self, self.vote, VictimPolicyTraits(judges_alike=True))
+        add_protection(ssn, self, self.vote)
         if self._strict:
             ssn.victim_tasks.add(self, self.within_budgets)
         else:

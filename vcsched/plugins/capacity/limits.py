@@ -50,6 +50,14 @@ class Limits(NamedTuple):
         return self._replace(deserved=np.maximum(self.deserved * part[:, None], self.guarantee))
 
 
+def requested_below(ssn: Session, tree: Tree) -> FloatArray:
+    """Return what each queue and its descendants hold, plus their demand that can be met."""
+    requested, n = ssn.usable.requested(), ssn.queue_table.n
+    for rows, parents in reversed(tree.levels):
+        requested += np.array([np.bincount(parents, weights=part, minlength=n) for part in requested[:, rows]])
+    return requested
+
+
 def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) -> Limits:
     """Limits without a hierarchy, where only guarantees affect other queues."""
     table, n = ssn.queue_table, ssn.queue_table.n

@@ -40,7 +40,7 @@ from vcsched.model.waiting.notes import Why
 from vcsched.plugins.capacity.books import Books, LimitCells
 from vcsched.plugins.capacity.devices import DeviceQuota
 from vcsched.plugins.capacity.gauges import numbers_of
-from vcsched.plugins.capacity.limits import Limits, flat_limits, tree_limits, with_parts
+from vcsched.plugins.capacity.limits import Limits, flat_limits, requested_below, tree_limits, with_parts
 from vcsched.plugins.capacity.order import QueueOrder
 from vcsched.plugins.capacity.retry_hints import RetryHints
 from vcsched.plugins.capacity.sums import TreeUsage
@@ -103,9 +103,7 @@ class Capacity(Plugin):
         self._stopped = self._fault_of_all(ssn) if ssn.compat.queue_fault_blocks_all else ""
         if self._held is not None:
             self._held.begin(ssn)
-        left = left_by_others(ssn, self._held.of_all() if self._held is not None else None)
-        if left != self._left:
-            self._share_out(ssn, left)
+        self._share_out(ssn)
         books = self._books = Books(ssn, self._tree, self._held, self._limits, self._limit_cells, self._tolerance)
         if books.ledger is not None:
             ssn.ledgers.add(self, books.ledger)
@@ -183,12 +181,20 @@ class Capacity(Plugin):
             log.warning("plugin capacity: %s; the jobs of the queues concerned wait", sentence)
         self._told = told
 
-    def _share_out(self, ssn: Session, left: list[float]) -> None:
-        """Cut what queues deserve to what pods of other schedulers leave."""
-        levels = self._tree.levels
+    def _share_out(self, ssn: Session) -> None:
+        """Cut what queues deserve to what outages and other schedulers leave. A resource is cut only if they request
+        more than that within what they deserve: until then, borrowers bear the loss."""
+        levels, deserved = self._tree.levels, self._written.deserved
         top = levels[0][0] if levels else np.flatnonzero(ssn.queue_table.alive[: ssn.queue_table.n])
-        self._left = left
-        self._limits = self._written.within(np.array(left), ssn.total, top)
+        left = np.array(left_by_others(ssn, self._held.of_all() if self._held is not None else None))
+        is_short = left < np.minimum(ssn.total, deserved[:, top].sum(axis=1))
+        if is_short.any():
+            is_short &= left < np.minimum(deserved, requested_below(ssn, self._tree))[:, top].sum(axis=1)
+        left = np.where(is_short, left, ssn.total)
+        if left.tolist() == self._left:
+            return
+        self._left, cut = left.tolist(), self._written.within(left, ssn.total, top)
+        self._limits = cut._replace(deserved=np.minimum(ssn.type_columns.with_sums(cut.deserved), deserved))
         self.deserved = self._parts = with_parts(ssn, self._tree, self._limits)
         self._limit_cells = LimitCells.of(self._limits)
         if self._held is not None:

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING
 from vcsched.kube.keys import RUNNING_ESTIMATE
 from vcsched.model import readiness
 from vcsched.model.gotext import parse_duration
+from vcsched.model.podflags import is_disrupted
 from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
@@ -74,6 +75,8 @@ class Lengths:
                     job.queue.last_ends.update({name: now for name, n in request.with_type_names().items() if n > 0})
                 self.finished.append(job)
             self.note_overrun(task, now)
+            if any(is_disrupted(each.pod) for each in job.tasks.values()):  # it would have run longer
+                continue
             self._seen.append(now - started)
             self._sorted = []
             alike = self._alike.setdefault(task.form, deque(maxlen=ALIKE))

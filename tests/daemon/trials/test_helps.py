@@ -65,6 +65,15 @@ def test_what_keeps_the_pods_off_the_nodes(world: SessionWorld) -> None:
     assert helps(world, "picky")[0] == "without the node selector zone=b"
 
 
+def test_nobody_is_advised_to_tolerate_a_dead_node(world: SessionWorld) -> None:
+    world.nodes(2, cpu=4, prefix="dead", taints=["node.kubernetes.io/unreachable:NoSchedule"])
+    world.nodes(1, cpu=4, taints=["dedicated:NoSchedule"])
+    world.gang("plain", pods=1, cpu=4)
+    world.session()
+
+    assert [each for each in helps(world, "plain") if "taint" in each] == ["with a toleration of the taint dedicated"]
+
+
 def test_nothing_helps_a_pod_without_requests_that_stays_without_a_node(world: SessionWorld) -> None:
     world.nodes(1, cpu=4, taints=["dedicated=infer:NoSchedule"])
     world.gang("picky", pods=1, cpu=0, node_selector={"zone": "b"})

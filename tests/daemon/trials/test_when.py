@@ -354,3 +354,31 @@ def test_a_new_cluster_gives_the_latest_start_where_there_is_one(protection, lin
     world.now += answer["withinSeconds"] or 86400
     world.play_until_quiet()
     assert world.placed("b") == (MIN_RUNTIME in protection)
+
+
+def test_a_job_whose_victims_terminate_starts_within_their_grace_period():
+    world = Mixed(conf=GUIDE, evicts="reclaim,", h100=2).teams()
+    world.leave_after = None
+    for number in range(8):
+        world.add_job(f"a{number}", gpus=2)
+    world.play(2)
+    world.add_job("b")
+    world.play(2)
+
+    answer = Estimates().ask(world.cache, world.scheduler, {"key": "default/b"}).answer(60.0)
+
+    assert next(_lines(answer, False)).startswith("default/b starts in about 30s")
+
+
+def test_evicted_jobs_teach_no_run_times():
+    world = Mixed(conf=GUIDE, evicts="reclaim,", h100=2).teams()
+    world.leave_after = None
+    world.submit("a", gpus=1, jobs=16)
+    world.submit("b")
+    for victim in world.victims():
+        world.finish(victim, failed=True)
+    world.submit("b-more")
+
+    answer = Estimates().ask(world.cache, world.scheduler, {"key": "default/b-more"}).answer(60.0)
+
+    assert (len(world.victims()), answer["learnedFrom"], answer["reliable"]) == (8, 0, False)

@@ -23,6 +23,7 @@ from vcsched.model.amounts.gpu_types import is_typed
 from vcsched.model.job_names import called, kind_and_name
 from vcsched.model.outages import closure_of
 from vcsched.model.queue import ROOT
+from vcsched.model.status import RELEASING
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
@@ -192,9 +193,12 @@ def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
 
 
 def unavailable(cluster_state: ClusterState, resource: str) -> float:
-    """Return the idle amount of a resource on nodes that take no pods."""
-    rows = [node.row for node in cluster_state.nodes_by_name.values() if closure_of(node)]
-    return float(cluster_state.nodes.idle[cluster_state.space.index[resource], rows].clip(min=0).sum())
+    """Return the idle amount of a resource on nodes that take no pods. Pods that terminate there count as gone, as they
+    do for their queues."""
+    nodes = [node for node in cluster_state.nodes_by_name.values() if closure_of(node)]
+    idle = cluster_state.nodes.idle[cluster_state.space.index[resource], [node.row for node in nodes]]
+    leaving = [task.request for node in nodes for task in node.tasks.values() if task.status == RELEASING]
+    return float(idle.clip(min=0).sum()) + sum(request.with_type_names().get(resource, 0.0) for request in leaving)
 
 
 def _totals(cluster_state: ClusterState, shown: list[str]) -> dict[str, float]:

@@ -25,6 +25,7 @@ from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
+from vcsched.model.outages import outage_of
 from vcsched.model.podflags import is_daemon
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.node_affinity import rule_of
@@ -146,7 +147,7 @@ def _other_nodes(cluster_state: ClusterState, job: Job, task: Task) -> Iterator[
 def _repelling(cluster_state: ClusterState, task: Task) -> Iterator[Taint]:
     nodes = list(cluster_state.nodes_by_name.values())
     for node in nodes[:: len(nodes) // ENOUGH + 1]:
-        if node.obj.spec.taints and not node.obj.spec.unschedulable:
+        if node.obj.spec.taints and not outage_of(node):
             taint = untolerated(node.obj.spec.taints, task.form.spec.tolerations)
             if taint is not None:
                 yield taint

@@ -213,3 +213,26 @@ def test_a_submitted_job_starts_after_another_and_a_missing_one_is_refused(user:
     user.stays(lambda: not user.pods("next"))
     user.finish("first")
     user.expect_running("next", 1)
+
+
+@EACH_GANG
+@pytest.mark.parametrize(("replaces", "restarted"), [("Failed", 1), ("TerminatingOrFailed", 2)])
+def test_a_gang_restarts_although_a_stopped_rank_exits_with_0(
+    user: User, is_annotated: bool, replaces: str, restarted: int
+) -> None:
+    user.apply(job("a", 2, is_annotated, podReplacementPolicy=replaces))
+    user.expect_running("a", 2)
+    user.environment.kubelet.run = False
+    old = user.pods()
+    for pod in old:
+        user.request("DELETE", pod)
+    if restarted == 2:
+        user.wait(lambda: not user.request("GET", old[0])["metadata"].get("finalizers"))
+
+    user.request("PATCH", old[0], {"status": {"phase": "Succeeded"}}, "/status")
+    user.wait(lambda: any(pod["status"]["phase"] == "Succeeded" for pod in user.pods()))
+    user.environment.kubelet.resume()
+
+    names = {pod["metadata"]["name"] for pod in old}
+    user.wait(lambda: names.isdisjoint(pod["metadata"]["name"] for pod in user.pods()))
+    user.expect_running("a", restarted)

@@ -16,6 +16,7 @@ from vcsched.kube.keys import (
     EVICTED_FOR,
     GROUP_MIN_MEMBER,
     GROUP_NAME,
+    JOB_TRACKING,
     OWN_FAILURE,
     PREEMPTABLE,
     REASON_NODE_LOST,
@@ -155,10 +156,15 @@ def is_released(pod: Pod) -> bool:
     return any(each.type == EVICTED_FOR and each.reason == RELEASE for each in pod.status.conditions)
 
 
+def is_counted_success(pod: Pod) -> bool:
+    """Whether a pod has succeeded while its Job tracks it. Kubernetes then does not replace even an evicted one."""
+    return pod.status.phase == "Succeeded" and JOB_TRACKING in pod.metadata.finalizers
+
+
 def was_stopped(pod: Pod) -> bool:
     """Whether the pod was told to end while it ran: one that has ended by itself gets no time to."""
     meta = pod.metadata
-    if meta.deletion_timestamp is None:
+    if meta.deletion_timestamp is None or is_counted_success(pod):
         return False
     return bool(meta.deletion_grace_period_seconds) or disruption(pod) in (REASON_PREEMPTION, REASON_NODE_LOST)
 

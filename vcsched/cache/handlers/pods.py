@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 def _status(cache: SchedulerCache, pod: Pod) -> int:
-    """What the pod shows. Who was told to end has not done its work, however well it ends."""
+    """What the pod shows. Who was told to end has not done its work, unless its Job counts it."""
     status = status_of(pod)
     was_stopped = status == SUCCEEDED and podflags.was_stopped(pod)
     return FAILED if was_stopped and cache.successors.are_awaited else status
@@ -143,7 +143,10 @@ def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:
 
 def _still_stopped(old: Pod, new: Pod) -> Pod:
     """Return a deleted pod with a grace period if it was deleted while it ran. The kubelet sets that period to 0 once
-    the containers have ended, and a pod that a finalizer keeps would then look as if it had ended by itself."""
+    the containers have ended, and a pod that a finalizer keeps would then look as if it had ended by itself.
+    A success that its Job has counted likewise keeps the finalizer that shows it."""
+    if podflags.is_counted_success(old):
+        return replace(new, metadata=replace(new.metadata, finalizers=old.metadata.finalizers))
     if new.metadata.deletion_grace_period_seconds or old.metadata.deletion_timestamp is None:
         return new
     if status_of(old) in TERMINATED and not podflags.was_stopped(old):

@@ -62,6 +62,7 @@ class ObjectMeta(Meta, frozen=True, kw_only=True):
     labels: dict[str, str] = {}
     annotations: dict[str, str] = {}
     owner_references: tuple[OwnerReference, ...] = ()
+    finalizers: tuple[str, ...] = ()
 
 
 class Object(Wire, frozen=True, kw_only=True):

@@ -189,3 +189,14 @@ def test_submit_after_a_failed_job_advises_an_option(run, monkeypatch, flag):
     said = run(f"submit --image a --after job/a {flag}", ("",)).stderr
 
     assert ("give --after any:job/a" in said, "annotation" in said) == (True, False), said
+
+
+@pytest.mark.parametrize("is_disrupted", [True, False])
+def test_following_names_an_eviction_and_warns_if_it_completes_the_job(run, is_disrupted):
+    target = {"type": keys.DISRUPTION_TARGET, "status": str(is_disrupted), "message": "reclaim for b"}
+    evicted = {"phase": "Running", "conditions": [target]}
+
+    said = run("logs -f t", *[("", evicted, evicted)] * 3, ("Complete",)).stderr
+
+    assert said.count("job/t: a disruption stops ranks 0-1: reclaim for b\n") == is_disrupted
+    assert ("ranks 0-1 exited with 0 after a disruption" in said) == is_disrupted

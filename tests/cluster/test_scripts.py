@@ -2,6 +2,7 @@
 
 # ruff: noqa: F811
 
+import json
 import random
 import subprocess
 import time
@@ -227,3 +228,21 @@ def test_a_job_starts_after_another_has_succeeded_and_a_failed_one_is_named(user
     user.run("shell good touch /dev/shm/end")
     assert user.run("logs -f after-good").stdout == "[0] ran\n"
     assert "it waits for bad, which has failed" in user.run("jobs -o wide").stdout
+
+
+def test_an_evicted_gang_restarts_although_its_script_saves_and_exits_with_0(user, tmp_path):
+    Path("saves.py").write_text(SAVES.replace("sys.exit(143)", "sys.exit(0)"))
+    out = tmp_path / "out"
+    following = user.start(out, f"submit {POD} --name zero --pods 2 --retries 0 -f saves.py")
+    wait(lambda: out.read_text().count("] up") == 2)
+
+    for pod in map(name_of, get("pods")):
+        Path("eviction.json").write_text(
+            json.dumps({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}})
+        )
+        kubectl("create", "--raw", f"/api/v1/namespaces/{JOBS}/pods/{pod}/eviction", "-f", "eviction.json")
+
+    wait(lambda: out.read_text().count("] up") == 4)
+    user.run("cancel zero")
+    following.wait(60)
+    assert "a disruption stops rank" in out.read_text()

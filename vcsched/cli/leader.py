@@ -111,6 +111,8 @@ def proxied(login: Login, home: str, token: str, request: Request, service: str 
                     raise click.ClickException(printable(f"the scheduler cannot be reached: {error}; {step}")) from None
                 if not error.status:
                     raise
+                if error.message.startswith("no endpoints available"):
+                    return error.status, f"{error.message}: its pods are not ready; try again in a minute".encode()
                 if not (left and error.message.startswith(STANDBY)):
                     return error.status, error.message.encode()
     raise AssertionError("unreachable")

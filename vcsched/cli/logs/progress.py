@@ -206,7 +206,8 @@ class Progress:
             statuses = (each for pod in self.pods for each in items(pod, "status.containerStatuses"))
             return next(filter(None, (text(each, "state.waiting.message") for each in statuses)), "")  # a back-off
         if not at(pod, "spec.nodeName"):
-            return next((each["message"] for each in items(pod, "status.conditions") if each.get("message")), "")
+            said = [each for each in items(pod, "status.conditions") if each.get("type") != keys.OWN_FAILURE]
+            return next((each["message"] for each in said if each.get("message")), "")
         messages = (text(each, "state.waiting.message") for each in items(pod, "status.containerStatuses"))
         return next(filter(None, messages), "") or await self._last_warning(pod) or "its containers are starting"
 

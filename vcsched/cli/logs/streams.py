@@ -9,6 +9,7 @@ import click
 
 from vcsched.cli.logs.gaps import gaps
 from vcsched.cli.logs.progress import Progress, say, start_error
+from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.printable import printable
@@ -33,6 +34,7 @@ class Logs:
         self._seen: list[Obj] = []  # the metadata and conditions of the pods of `_tasks`
         self._unread = 0
         self._retried: set[str] = set()  # the names of the pods whose retry was announced
+        self._disrupted: dict[str, Obj] = {}  # by uid, the pods whose disruption was announced
 
     async def print(self) -> bool:
         """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read."""
@@ -41,6 +43,7 @@ class Logs:
             while not job.end and (self._follow or not self._tasks):
                 await job.refresh(follows_update=True)
                 self._start_streams()
+                self._say_disruptions()
                 self._say_retries()
                 await job.say_why_it_waits()
                 for task in self._tasks.values():
@@ -55,6 +58,7 @@ class Logs:
                 await asyncio.wait(lasting, timeout=5)
             for gap in gaps(job, self._seen):
                 say(f"Warning: {gap}")
+            self._warn_of_unfinished()
             if job.only_rank is None and (failed := job.failed_tasks()):
                 say(failed)
             return self._unread < len(self._tasks)
@@ -84,6 +88,26 @@ class Logs:
         self._tail = None  # what starts later is new as a whole
         if self._follow and before <= MOST_STREAMS < len(self._running):
             say(f"Warning: {MOST_STREAMS} containers are followed at a time; choose others with `logs --rank`")
+
+    def _say_disruptions(self) -> None:
+        """Announce each eviction or lost node once, for all the pods that it ends."""
+        by_cause: dict[str, list[Obj]] = {}
+        for pod in self._job.pods:
+            for each in items(pod, "status.conditions") if pod["metadata"]["uid"] not in self._disrupted else ():
+                if (each.get("type"), each.get("status")) == (keys.DISRUPTION_TARGET, "True"):
+                    self._disrupted[pod["metadata"]["uid"]] = pod
+                    by_cause.setdefault(each.get("message") or each.get("reason", ""), []).append(pod)
+        for cause, pods in by_cause.items():
+            say(f"{self._job.found}: a disruption stops {self._job.called(*pods)}: {cause}")
+
+    def _warn_of_unfinished(self) -> None:
+        """Name the disrupted pods that an Indexed Job has counted as completed."""
+        job = self._job
+        later = {job.rank(pod) for pod in (*self._seen, *job.pods) if pod["metadata"]["uid"] not in self._disrupted}
+        pods = [pod for pod in self._disrupted.values() if job.rank(pod) not in later]
+        if pods and job.is_indexed and job.end == "completed":
+            advice = "exit with 143 after SIGTERM to be restarted"
+            say(f"Warning: {job.called(*pods)} exited with 0 after a disruption, which counts as completed; {advice}")
 
     def _say_retries(self) -> None:
         """Announce each retry once, after the last line of the pod that failed."""

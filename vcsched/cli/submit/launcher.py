@@ -54,14 +54,16 @@ _SUPERVISE = f"""\
 {TERMINATE}
 env --default-signal=INT true 2>/dev/null && set -- env --default-signal=INT,QUIT sh -c 'exec "$@"' vcsched "$@"
 for _signal in {_SIGNALS}; do trap "_again=1; kill -$_signal \\$! 2>/dev/null" $_signal; done
-trap '_again=1; _terminate 2>/dev/null' TERM
+trap '_again=1 _stopped=1; _terminate 2>/dev/null' TERM
 (trap - INT QUIT; exec "$@" >&3 2>&4 3>&- 4>&-) & _child=$!
 exec 3>&- 4>&- 2>/dev/null
 while _again=; wait $_child; _status=$?; [ -n "$_again" ] && [ $_status -gt 128 ]; do :; done
 trap '' {_SIGNALS}
+[ "$_status" != 0 ] || [ -z "$_stopped" ] || [ -z "$_is_sent" ] || _status=143
 _await $_awaited"""
 """Runs the command with its output on the descriptors 3 and 4, forwards signals, and leaves its status in `_status`.
 
+A sent script that was stopped does not succeed, or Kubernetes would count it as done after an eviction.
 A container ends with its first process, so that waits for all that got SIGTERM, or they would lose their grace period.
 A shell starts background commands with INT and QUIT ignored, and not every shell can undo that; GNU `env` can.
 """
@@ -114,12 +116,11 @@ def session(job: Progress, words: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def _start(wanted: Obj) -> str:
-    """Return the lines that run the command. One that may be a shell is supervised, as that passes on no signal."""
+    """Return the lines that run the command. A script is supervised, and a shell, as that passes on no signal."""
     if wanted["log_file"]:
         return _logged(wanted["log_file"])
-    script = wanted["script"]
-    may_be_shell = not script.is_python if script else any(map(_SHELL.fullmatch, wanted["command"]))
-    return f"exec 3>&1 4>&2\n{_SUPERVISE}\nexit $_status" if may_be_shell else 'exec "$@"'
+    is_supervised = wanted["script"] or any(map(_SHELL.fullmatch, wanted["command"]))
+    return f"exec 3>&1 4>&2\n{_SUPERVISE}\nexit $_status" if is_supervised else 'exec "$@"'
 
 
 def _logged(path: str) -> str:
@@ -170,7 +171,7 @@ def _write(script: Script, workdir: str) -> Iterator[str]:
     for program in (script.interpreter or script.text.partition("\n")[0][2:].split())[:1]:
         lack = f"the image has no {program} to run {script.path}; change the script's first line, or the image"
         yield f"command -v {shlex.quote(program)} >/dev/null || fail {shlex.quote(lack)}"
-    yield f'set -- {shlex.join([*script.interpreter, path])} "$@"'
+    yield f'set -- {shlex.join([*script.interpreter, path])} "$@"; _is_sent=1'
     if not workdir:
         yield _WRITABLE_DIRECTORY
     if script.word:

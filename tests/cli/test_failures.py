@@ -200,3 +200,4 @@ def test_following_names_an_eviction_and_warns_if_it_completes_the_job(run, is_d
 
     assert said.count("job/t: a disruption stops ranks 0-1: reclaim for b\n") == is_disrupted
     assert ("ranks 0-1 exited with 0 after a disruption" in said) == is_disrupted
+    assert "exited with 0" not in run("logs -f t", *[("", evicted)] * 3, ("Complete", ended(0))).stderr

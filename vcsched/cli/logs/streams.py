@@ -103,7 +103,8 @@ class Logs:
     def _warn_of_unfinished(self) -> None:
         """Name the disrupted pods that an Indexed Job has counted as completed."""
         job = self._job
-        later = {job.rank(pod) for pod in (*self._seen, *job.pods) if pod["metadata"]["uid"] not in self._disrupted}
+        later = {job.rank(pod) for pod in self._seen if pod["metadata"]["uid"] not in self._disrupted}
+        later |= {job.rank(pod) for pod in job.pods if not at(pod, "metadata.deletionTimestamp")}  # a refused eviction
         pods = [pod for pod in self._disrupted.values() if job.rank(pod) not in later]
         if pods and job.is_indexed and job.end == "completed":
             advice = "exit with 143 after SIGTERM to be restarted"

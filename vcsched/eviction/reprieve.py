@@ -17,7 +17,7 @@ from vcsched.columns.space import PODS
 from vcsched.eviction.cost import priorities_of
 from vcsched.eviction.gangs import partition_of, spare
 from vcsched.model.status import PIPELINED, RELEASING
-from vcsched.placement.fit import WithoutLeaving, fit_test, free_node
+from vcsched.placement.fit import WithoutLeaving, fit_test, free_node, takes
 from vcsched.search.slots import slots_in
 from vcsched.search.summary import EPSILON
 
@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 
 MOST_CORES: Final = 8
 """The sets of pods that are tried as the surviving minimum of one elastic job."""
+MOST_REPACKED: Final = 16
+"""The most pipelined tasks that are all placed again to spare one victim."""
 
 
 class _Pipelined(NamedTuple):
@@ -97,27 +99,56 @@ def _spare_by_moving(ssn: Session, statement: Statement, action: str, entitled: 
             continue
         if not (moving or (unit in cores and _is_room_left(ssn, unit))):
             continue
-        for placement in reversed(moving):
-            statement.withdraw(placement.task)
-        fits = _is_room_left(ssn, unit)
-        for task, _ in unit:
-            statement.spare(task)
+        for attempt in [moving, *(_repackings(ssn, pipelined, movable) if moving else [])]:
+            if _spare_with(ssn, statement, unit, attempt, rows, entitled):
+                for op in statement.ops:
+                    if op.kind == EVICT and op.task.job is unit[0][0].job:
+                        op.reason = action  # its job no longer goes as a whole
+                pipelined = _pipelined(statement)
+                rows = _rows_with_slots(ssn, pipelined)
+                break
+            if not all(each.task.status == PIPELINED or _pipeline(statement, each) for each in pipelined):
+                return False
+    return True
+
+
+def _repackings(ssn: Session, pipelined: list[_Pipelined], movable: set[Job]) -> list[list[_Pipelined]]:
+    """Return all movable tasks, largest first, if they are few and differ. A small one may have taken the only place
+    of a large one."""
+    tasks = [each for each in pipelined if each.task.job in movable]
+    if len(tasks) > MOST_REPACKED or len({each.task.form.request for each in tasks}) < 2:
+        return []
+    total: list[float] = ssn.total.tolist()
+    return [sorted(tasks, key=lambda each: -sum([n / (total[c] or 1.0) for c, n in each.task.form.request.items]))]
+
+
+def _spare_with(
+    ssn: Session,
+    statement: Statement,
+    unit: list[tuple[Task, str]],
+    moving: list[_Pipelined],
+    rows: IntArray,
+    entitled: Container[Job | None],
+) -> bool:
+    """Spare a unit if these tasks find other places. Otherwise it stays evicted, and some tasks are left withdrawn."""
+    for placement in reversed(moving):
+        statement.withdraw(placement.task)
+    fits = _is_room_left(ssn, unit)
+    for task, _ in unit:
+        statement.spare(task)
+    ssn.moved_jobs = {each.task.job for each in moving}
+    try:
         has_moved = fits and _move(ssn, statement, moving, rows)
         if has_moved and not _first_displaced(ssn, statement, _pipelined(statement), entitled):
-            for op in statement.ops:
-                if op.kind == EVICT and op.task.job is unit[0][0].job:
-                    op.reason = action  # its job no longer goes as a whole
-            pipelined = _pipelined(statement)
-            rows = _rows_with_slots(ssn, pipelined)
-            continue
-        for placement in moving:
-            if placement.task.status == PIPELINED:
-                statement.withdraw(placement.task)
-        for task, reason in unit:
-            statement.evict(task, reason)
-        if not all(each.task.status == PIPELINED or _pipeline(statement, each) for each in pipelined):
-            return False
-    return True
+            return True
+    finally:
+        ssn.moved_jobs = set()
+    for placement in moving:
+        if placement.task.status == PIPELINED:
+            statement.withdraw(placement.task)
+    for task, reason in unit:
+        statement.evict(task, reason)
+    return False
 
 
 def _cores(ssn: Session, gang: list[tuple[Task, str]]) -> list[list[tuple[Task, str]]]:
@@ -148,10 +179,21 @@ def _move(ssn: Session, statement: Statement, withdrawn: list[_Pipelined], rows:
     """Pipeline tasks on these rows or their former nodes. Returns False at the first one that finds no node."""
     rows = np.union1d(rows, [each.node.row for each in withdrawn])
     for placement in withdrawn:
-        node = free_node(ssn, ssn.search.ask(placement.task), rows)
+        node = free_node(ssn, ssn.search.ask(placement.task), rows) or _beside_reserver(ssn, placement.task, withdrawn)
         if node is None or statement.pipeline(placement.task, node, after_eviction=True):
             return False
     return True
+
+
+def _beside_reserver(ssn: Session, task: Task, moving: list[_Pipelined]) -> Node | None:
+    """Return a node for a task among those that other moving jobs have reserved. They get all that they need in the
+    same statement, so their reservations do not apply."""
+    for job in dict.fromkeys([each.task.job for each in moving]):
+        if job is not None and job is not task.job and job.reserved is not None:
+            for name in job.reserved.nodes:
+                if (node := ssn.nodes.get(name)) is not None and takes(ssn, ssn.search.ask(task), node):
+                    return node
+    return None
 
 
 def _pipelined(statement: Statement) -> list[_Pipelined]:

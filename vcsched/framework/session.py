@@ -159,6 +159,7 @@ class Session(SessionAliases):
         self.before_preemption: Callable[[], None] | None = None  # called while no dry run is in effect
         self.after_actions: Callable[[Session], None] | None = None  # called before their holds are undone
         self.reserved_against: Callable[[Ask, IntArray], BoolArray] | None = None  # rows that no eviction opens
+        self.moved_jobs: set[Job | None] = set()  # placed again by a reprieve: single nodes ignore their reservations
         self.end_used_reservations: Callable[[], None] | None = None  # called before an action looks for victims
         self.leaves_reserved: Callable[[Queue, Task], bool] | None = None  # what reservations need of its limits
         self.preferred_nodes: BoolArray | None = None  # by row: where evictions are tried first

@@ -185,7 +185,7 @@ class Rules:
         if self._planner.is_planning:
             return
         only = nodes.row if isinstance(nodes, OneNode) else None
-        if only is None or self._table.at(only) is not None:
+        if only is None or ((kept := self._table.at(only)) is not None and kept.job not in self._ssn.moved_jobs):
             asker = self.asker(self.standing(ask.task), ask.form)
             self._table.refuse(asker, ask.request, nodes, verdict, ask.form.namespace, self._closed_rows(ask, only))
         if domains := self._closed_domains(ask.task):

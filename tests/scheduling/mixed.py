@@ -17,6 +17,7 @@ tiers:
 GUIDE = CONFIGURATIONS["sharing"].replace("name: proportion", "{{name: {plugin}}}").replace("reclaim,", "{evicts}")
 """The configuration of docs/tasks/share-a-cluster.md."""
 TREE = "capacity, enableHierarchy: true"
+DEAD = {"taints": ["node.kubernetes.io/unreachable:NoSchedule"]}
 
 
 class Mixed(LiveWorld):

@@ -2,14 +2,13 @@
 
 import pytest
 
-from tests.scheduling.mixed import GPU, GUIDE, H100, TREE, Mixed
+from tests.scheduling.mixed import DEAD, GPU, GUIDE, H100, TREE, Mixed
 
 pytestmark = [
     pytest.mark.parametrize("plugin", ["capacity", TREE]),
     pytest.mark.parametrize("evicts", ["reclaim,", "gangreclaim,"]),
     pytest.mark.parametrize("resource", [GPU, H100]),
 ]
-DEAD = {"taints": ["node.kubernetes.io/unreachable:NoSchedule"]}
 
 
 def lose_a_node(world, how):

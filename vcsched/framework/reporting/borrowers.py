@@ -1,19 +1,21 @@
-"""Tells a job that waits within its queue's share which queues have borrowed that share."""
+"""Tells a waiting job which queues have borrowed its queue's share, or that it would borrow itself."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from vcsched.columns.space import PODS
 from vcsched.framework.queues.borrowing import reclaims
 from vcsched.framework.reporting.protected import ProtectedBorrowers
 from vcsched.model.amounts.algebra import tolerance
 from vcsched.model.amounts.resources import human
 from vcsched.model.waiting import messages
-from vcsched.model.waiting.words import counted
+from vcsched.model.waiting.words import counted, units
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from vcsched.columns.table import FloatArray
     from vcsched.framework.reporting.supply import PodKind
     from vcsched.framework.session import Session
     from vcsched.model.queue import Queue
@@ -39,11 +41,11 @@ class Borrowers:
 
     def _owing(self, queue: Queue, name: str, amount: float) -> dict[Queue, float] | None:
         """Return the same, but None unless the queue's share covers the amount."""
-        state = self._state
-        if self._shares is None or self._version != (state.global_version, state.space.width):
+        state, shares = self._state, self._shares_of(name)
+        if shares is None:
             return None
         column, least = state.space.index[name], tolerance(name)
-        shares, held = self._shares()[column], state.queue_table.charged[column]
+        held = state.queue_table.charged[column]
         if held[queue.row] + amount - shares[queue.row] >= least:
             return None
         if column not in self._by_column:
@@ -52,6 +54,27 @@ class Borrowers:
             found.sort(key=lambda other: -beyond[other.row])
             self._by_column[column] = {other: beyond[other.row] for other in found}
         return self._by_column[column]
+
+    def _shares_of(self, name: str) -> FloatArray | None:
+        """Return the shares of a resource by queue row, or None if there are none or they are outdated."""
+        state = self._state
+        if self._shares is None or self._version != (state.global_version, state.space.width):
+            return None
+        shares: FloatArray = self._shares()[state.space.index[name]]
+        return shares
+
+    def beyond_share(self, queue: Queue, name: str, amount: float) -> list[Why]:
+        """Return a note if other queues hold a job's main resource, and its queue's share is too small to reclaim this
+        amount. A queue without a share of CPUs or memory is judged by its devices instead."""
+        if not self._reclaims or (shares := self._shares_of(name)) is None:
+            return []
+        column, least = self._state.space.index[name], tolerance(name)
+        held = self._state.queue_table.charged[column]
+        used, share = float(held[queue.row]), float(shares[queue.row])
+        if used + amount - share < least or held.sum() - used < least or not (share or column > PODS):
+            return []
+        facts = {"units": units(name), "used": human(name, used), "share": human(name, share)}
+        return [messages.WOULD_BORROW(queue=queue.name, **facts)]
 
     def notes(self, queue: Queue, name: str, amount: float, kinds: Sequence[PodKind] = ()) -> list[Why]:
         """Return the notes for a job that lacks this amount for these pods."""

@@ -25,6 +25,7 @@ from vcsched.framework.reporting.findings import Findings
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.missing_pods import incomplete
 from vcsched.framework.reporting.supply import JobDemand, Supply
+from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
 from vcsched.model.waiting import codes, messages
 from vcsched.model.waiting.diagnosis import Diagnosis
@@ -116,13 +117,15 @@ class Diagnoser:
         return found
 
     def _whereabouts(self, demand: JobDemand, name: str) -> list[Why]:
-        """Return notes on where the rest of a short resource is: on nodes that are down, or with borrowers."""
+        """Return notes on where the rest of a short resource is: on nodes that are down, or with other queues."""
         queue, notes = demand.job.queue, []
         if count := self.supply.down(demand, name):
             notes.append(messages.NODES_DOWN(nodes=counted(count, "more node"), verb="is" if count == 1 else "are"))
         if self.borrowers is not None and queue is not None:
-            amount = demand.needs.amounts.get(name, 0.0)
-            notes += self.borrowers.notes(queue, demand.needs.share_name(name), amount, demand.kinds)
+            amount, shared = demand.needs.amounts.get(name, 0.0), demand.needs.share_name(name)
+            notes += self.borrowers.notes(queue, shared, amount, demand.kinds)
+            if name in dearest_first(demand.needs.amounts)[:1]:
+                notes += self.borrowers.beyond_share(queue, shared, amount)
         return notes
 
     def _flaw_of_pods(self, job: Job, task: Task | None, fit: FitRecord | None) -> Why | None:

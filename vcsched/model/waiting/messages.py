@@ -259,6 +259,11 @@ MAINTENANCE_NO_END: Final = Message(
     "", _DUE + ", and its run time is unknown: set `submit --time` or the pods' activeDeadlineSeconds", _DUE_BRIEF
 )
 BORROWED: Final = Message("", "queue {queue} is below its share, which others have borrowed: {borrowers}", "")
+WOULD_BORROW: Final = Message(
+    "",
+    "it would exceed queue {queue}'s current share of {units} ({used} of {share} used), so it cannot count on reclaim",
+    "",
+)
 BORROWER_PROTECTED: Final = Message("", "pods of queue {queue} are protected from reclaim by {protection}", "")
 OWNER_PROTECTED: Final = Message(
     "", "nodes that it needs have pods of queue {queue}, which are within its share and protected by {protection}", ""

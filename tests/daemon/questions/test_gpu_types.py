@@ -7,6 +7,7 @@ from tests.daemon.trials.test_helps import helps
 from tests.daemon.trials.test_when import ask
 from tests.scheduling.mixed import GPU, H100, T4, Mixed
 from vcsched.cli.queues import lines
+from vcsched.daemon.questions.board import overview
 from vcsched.daemon.questions.queues import queues
 
 pytestmark = pytest.mark.parametrize("plugin", ["proportion", "capacity"])
@@ -59,3 +60,49 @@ def test_the_capability_of_one_type_is_raised_where_that_starts_the_job(plugin, 
     world.submit("a-more", pods=pods)
 
     assert f"raise the capability of queue a by {raised}" in helps(world, "a-more")
+
+
+def in_total(world, field):
+    """Return what `queues` and the page show of all GPUs for the first queue."""
+    asked = world.cache, world.scheduler, {}
+    on_page = overview(*asked)["queues"][GPU]["share" if field == "deserved" else field]
+    return getattr(queues(*asked).queues[0], field), on_page[0]
+
+
+@pytest.mark.parametrize(
+    ("stated", "total"), [({H100: 8, T4: 8}, 16), ({H100: 8, GPU: 16}, 16), ({H100: 8, f"{GPU}:absent": 8}, 8)]
+)
+def test_the_total_guarantee_is_what_others_cannot_take(plugin, stated, total):
+    world = Mixed(plugin, h100=2, t4=1).teams("a", guarantee=stated, deserved=stated).teams("b")
+    world.submit("b", jobs=3)
+
+    assert in_total(world, "guaranteed") == (str(total), total)
+    assert 8 * world.pods_by_type("b").total() == 24 - total
+
+
+@pytest.mark.parametrize(
+    ("stated", "shown", "used"),
+    [
+        ({H100: 8, T4: 8}, ("16", 16), 16),
+        ({H100: 8, T4: 8, GPU: 8}, ("8", 8), 8),
+        ({H100: 0, T4: 0}, ("0", 0), 0),
+        ({GPU: 0}, ("0", 0), 0),
+        ({H100: 8}, ("", -1), 16),
+    ],
+)
+def test_the_total_limit_is_what_the_queue_can_get(plugin, stated, shown, used):
+    world = Mixed(plugin, h100=2, t4=1).teams("a", capability=stated)
+    world.submit("a", jobs=3)
+
+    assert in_total(world, "limit") == shown
+    assert 8 * world.pods_by_type("a").total() == used
+
+
+@pytest.mark.parametrize("has_shares", [True, False])
+def test_a_queue_deserves_in_total_what_it_is_guaranteed_by_type(plugin, has_shares):
+    world = Mixed(plugin if has_shares else "binpack", h100=2, t4=1)
+    world.teams("a", guarantee={H100: 16}, deserved={H100: 16}).teams("b")
+    world.submit("a", "h100", jobs=2)
+    world.submit("b", jobs=3)
+
+    assert in_total(world, "deserved") == in_total(world, "used") == ("16", 16)

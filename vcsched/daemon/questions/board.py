@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from vcsched.cache.job_states import counts_as_running
 from vcsched.daemon.questions.domains import domain_of
 from vcsched.daemon.questions.podless import needed_pods, podless
-from vcsched.daemon.questions.queue import deserved_of
+from vcsched.daemon.questions.queue import bounds, deserved_of, offered_types
 from vcsched.daemon.questions.states import SUSPENDED, jobs_by_queue, state_of, trouble_of
 from vcsched.daemon.questions.waiting import all_waiting, job_age, obstacle, reason, submitted_at, unreadable
 from vcsched.model import readiness
@@ -61,13 +61,12 @@ def overview(cache: SchedulerCache, scheduler: Scheduler, _: Mapping[str, Any]) 
         asked = table.requested[column] - table.alloc[column]
         held = [scheduler.queue_statuses.held(queue) for queue in queues]
         due = [deserved_of(scheduler, queue, name) for queue in queues]
-        guaranteed = [resources.amounts(queue.obj.spec.guarantee.resource or {}).get(name, 0.0) for queue in queues]
-        limits = [resources.amounts(queue.obj.spec.capability or {}).get(name) for queue in queues]
+        guaranteed, limits = ([by_row[queue.row] for queue in queues] for by_row in bounds(cluster_state, column))
         columns[name] = {
             "used": [round(sums[column] / unit, 2) if column < len(sums) else 0.0 for sums in held],
             "share": [round(amount / unit, 2) if amount is not None and amount < math.inf else -1 for amount in due],
             "guaranteed": [round(amount / unit, 2) for amount in guaranteed],
-            "limit": [round(amount / unit, 2) if amount is not None else -1 for amount in limits],
+            "limit": [round(amount / unit, 2) if amount < math.inf else -1 for amount in limits],
             "asked": [round(float(asked[queue.row]) / unit, 2) for queue in queues],
         }
     return {
@@ -187,9 +186,8 @@ def resources_shown(cluster_state: ClusterState) -> list[str]:
 
 def types_of(cluster_state: ClusterState, resource: str) -> list[str]:
     """Return the names of a resource's GPU types that nodes have; none in a cluster of one type that no queue names."""
-    space, total = cluster_state.space, cluster_state.total("alloc")
-    columns = cluster_state.gpu_types.columns.of_base.get(space.index[resource], ())
-    return sorted(space.names[column] for column in columns if total[column])
+    space = cluster_state.space
+    return sorted(space.names[column] for column in offered_types(cluster_state, space.index[resource]))
 
 
 def unavailable(cluster_state: ClusterState, resource: str) -> float:

@@ -6,6 +6,8 @@ import math
 from collections.abc import Container, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
+
 from vcsched.daemon.questions.history import history
 from vcsched.daemon.questions.podless import podless
 from vcsched.daemon.questions.schema import AboutQueue, QueueUsage, Usage
@@ -18,6 +20,7 @@ from vcsched.model.work import ignored_durations, protection_limit_s, with_ances
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
+    from vcsched.cache.cluster_state import ClusterState
     from vcsched.columns.table import FloatArray
     from vcsched.framework.scheduler import Scheduler
     from vcsched.model.queue import Queue
@@ -94,15 +97,33 @@ def deserved(scheduler: Scheduler, queue: Queue) -> dict[str, float]:
 
 def deserved_of(scheduler: Scheduler, queue: Queue, name: str) -> float | None:
     """The same of one resource, for those who ask about all queues."""
-    dealt = _dealt(scheduler, queue)
+    state = scheduler.cache.cluster_state
+    dealt, column = _dealt(scheduler, queue), state.space.index[name]
     if dealt is None:
-        return resources.amounts(queue.obj.spec.deserved or {}).get(name)
-    column = scheduler.cache.cluster_state.space.index[name]
+        of_types = float(state.queue_table.deserved[offered_types(state, column), queue.row].sum())
+        stated = resources.amounts(queue.obj.spec.deserved or {}).get(name)
+        return of_types if of_types > (stated or 0.0) else stated
     due = float(dealt[column]) if column < len(dealt) else 0.0
-    base = scheduler.cache.cluster_state.gpu_types.columns.base_of(column)
+    base = state.gpu_types.columns.base_of(column)
     if due == 0 and base < len(dealt) and dealt[base] > 0:
         return 0.0  # its share consists of other GPU types, so it borrows all that it has of this one
     return due if 0 < due < math.inf else None
+
+
+def offered_types(state: ClusterState, column: int) -> list[int]:
+    """Return the columns of a resource's GPU types that nodes have."""
+    return [each for each in state.gpu_types.columns.of_base.get(column, ()) if state.total("alloc")[each]]
+
+
+def bounds(state: ClusterState, column: int) -> tuple[list[float], list[float]]:
+    """Return the guarantee and the capability of a resource by queue row. Those of its GPU types add up, so
+    capabilities limit the total only if every type has one."""
+    table, types, total = state.queue_table, offered_types(state, column), state.total("alloc")
+    guarantee = np.maximum(table.guarantee[column], table.guarantee[types].sum(axis=0))
+    capability = table.capability[column]
+    if types and total[types].sum() >= total[column]:
+        capability = np.minimum(capability, table.capability[types].sum(axis=0))
+    return guarantee.tolist(), capability.tolist()
 
 
 def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
@@ -116,9 +137,12 @@ def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
 
 def _within_types(scheduler: Scheduler, queue: Queue, given: FloatArray) -> FloatArray:
     """Cut a share of all GPUs to the shares of their types, or to the guarantee. `proportion` divides each on its own,
-    so the former includes types that the queue's pods cannot use."""
+    so the former includes types that the queue's pods cannot use, and may lack the guarantees of types."""
     state, cut = scheduler.cache.cluster_state, given.copy()
-    for base, types in state.gpu_types.columns.of_base.items():
-        if of_types := sum(given[column] for column in types if column < len(given)):
-            cut[base] = min(given[base], max(of_types, state.queue_table.guarantee[base, queue.row]))
+    guarantee = state.queue_table.guarantee[:, queue.row]
+    for base, members in state.gpu_types.columns.of_base.items():
+        types = [column for column in members if column < len(given)]
+        if of_types := sum(given[column] for column in types):
+            kept = sum(min(given[c], guarantee[c], state.total("alloc")[c]) for c in types if guarantee[c])
+            cut[base] = max(kept, min(given[base], max(of_types, guarantee[base])))
     return cut

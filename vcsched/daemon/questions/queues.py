@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, Any
 from vcsched.columns.space import PODS
 from vcsched.daemon.questions.board import resources_shown, types_of, unavailable
 from vcsched.daemon.questions.history import history
-from vcsched.daemon.questions.queue import deserved_of, ignored_annotations, protection_limit
+from vcsched.daemon.questions.queue import bounds, deserved_of, ignored_annotations, protection_limit
 from vcsched.daemon.questions.schema import Queues, Share, TypeShares
 from vcsched.daemon.questions.states import jobs_by_queue
 from vcsched.daemon.questions.waiting import all_waiting
 from vcsched.daemon.trials.plan import ignored_fields
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.gpu_types import is_set_of_types, is_typed
+from vcsched.model.amounts.gpu_types import is_gpu, is_set_of_types
 from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
@@ -54,6 +54,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
     column, idle = state.space.index[name], unavailable(state, name)
     written = lru_cache(None)(partial(resources.human, name))  # many queues have the same amounts
     pod_limits = scheduler.diagnoser.capabilities.pod_limits()
+    guarantees, limits = bounds(state, column)
     rows = [
         Share(
             queue.name,
@@ -62,7 +63,7 @@ def _shares(scheduler: Scheduler, name: str, waits: Mapping[str, int], live: Map
             live[queue.name],
             state="" if queue.obj.status.state == "Open" else queue.obj.status.state,
             protection_limit_seconds=protection_limit(scheduler.cache, queue),
-            **_amounts(scheduler, queue, name, column, written),
+            **_amounts(scheduler, queue, name, guarantees[queue.row], limits[queue.row], written),
             **(_pods(scheduler, queue, pod_limits[queue.row]) if queue.row in pod_limits else {}),
         )
         for queue, depth in _tree(state.queues)
@@ -90,23 +91,23 @@ def _pods(scheduler: Scheduler, queue: Queue, limit: float) -> dict[str, str]:
 
 
 def _amounts(
-    scheduler: Scheduler, queue: Queue, name: str, column: int, written: Callable[[float], str]
+    scheduler: Scheduler, queue: Queue, name: str, guarantee: float, limit: float, written: Callable[[float], str]
 ) -> dict[str, str]:
     """Amounts as people write them, missing where there is none. What is lent is the part of its share that a queue
     leaves to others, borrowed is what it holds beyond it."""
-    sums = scheduler.queue_statuses.held(queue)
+    sums, column = scheduler.queue_statuses.held(queue), scheduler.cache.cluster_state.space.index[name]
     held = sums[column] if column < len(sums) else 0.0
-    due, limits = deserved_of(scheduler, queue, name), scheduler.cache.cluster_state.queue_table.cells
+    due = deserved_of(scheduler, queue, name)
     amounts = {
         "deserved": due,
-        "guaranteed": limits.guarantee[column][queue.row],
-        "limit": limits.capability[column][queue.row],
+        "guaranteed": guarantee,
+        "limit": limit,
         "lent": due - held if due is not None and due > held else None,
         "borrowed": held - due if due is not None and held > due else None,
     }
     told = {key: written(given) for key, given in amounts.items() if given and given < math.inf}
     told = {key: text for key, text in told.items() if text != "0"}  # a rounding error
-    if amounts["limit"] == 0 and is_typed(name):
+    if limit == 0 and is_gpu(name):
         told["limit"] = "0"
     average = next((each.average for each in history(scheduler, queue) if each.resource == name), "")
     return {"used": written(held), **told, "average": average}

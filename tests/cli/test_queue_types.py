@@ -107,6 +107,32 @@ def test_amounts_that_a_queue_cannot_get_are_set_with_a_warning(run, name):
     assert warnings("create half --dry-run --capability cpu=0.5") == ""
 
 
+@pytest.mark.parametrize("field", ["deserved", "guarantee"])
+@pytest.mark.parametrize(
+    ("name", "share", "capability", "warns"),
+    [
+        ("plain", "{gpu}=4", "{gpu}=3", True),
+        ("typed", "{h100}=4", "{h100}=3", True),
+        ("shares", "{h100}=2,{t4}=2", "{gpu}=3", True),
+        ("limits", "{gpu}=4", "{h100}=2,{t4}=1", True),
+        ("equal", "{h100}=2,{t4}=2", "{gpu}=4", False),
+        ("unlimited-type", "{gpu}=4", "{t4}=1", False),
+        ("other-type", "{h100}=4", "{t4}=1", False),
+    ],
+)
+def test_a_share_above_the_capability_is_set_with_a_warning(run, field, name, share, capability, warns):
+    names = {"gpu": NVIDIA_GPU, "h100": f"{NVIDIA_GPU}:{H100}", "t4": f"{NVIDIA_GPU}:Tesla-T4"}
+    share, capability = share.format(**names), capability.format(**names)
+
+    created = run(f"queue create {name} --force --{field} {share} --capability {capability}")
+    changed = [run(f"queue set {name} --force {each}") for each in (f"--capability {capability}", f"--{field} {share}")]
+    run(f"queue delete {name} --force")
+
+    warning = f"Warning: {field} {share.replace(',', ' + ')} is more than the capability"
+    for done in created, *changed:
+        assert (done.exit_code, warning in done.stderr, bool(done.stderr)) == (0, warns, warns), done.output
+
+
 def test_a_job_starts_once_its_namespace_is_allowed(run):
     def allowed(line):
         return json.loads(run(f"queue {line} -o json").stdout)["spec"]["allowedNamespaces"]

@@ -19,6 +19,7 @@ from vcsched.cli.gpu_types import type_advice
 from vcsched.cli.options import CLUSTER, checked_name, together
 from vcsched.cli.targets import kind_of
 from vcsched.cli.workloads import COMMAND, send_command
+from vcsched.controllers import quota
 from vcsched.controllers.admission.queues import Tree
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.keys import DEVICE_CLASS_PREFIX, PODS, PROTECTION_LIMIT
@@ -26,7 +27,7 @@ from vcsched.kube.objects import KINDS, Namespace, Queue
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items
 from vcsched.model.amounts import resources
-from vcsched.model.amounts.gpu_types import UNKNOWN, is_gpu, is_typed, split_name
+from vcsched.model.amounts.gpu_types import UNKNOWN, is_gpu, is_typed, split_name, typed_name
 from vcsched.model.amounts.quantity import QuantityError, exact
 from vcsched.model.gotext import parse_duration
 
@@ -142,6 +143,7 @@ def create(name: str, metadata: Obj, dry_run: bool, output: str, **fields: Any) 
     body = {"apiVersion": QUEUE.api_version, "kind": QUEUE.kind, "metadata": {"name": name} | metadata, "spec": spec}
     with connected() as cluster:
         made = cluster.request("POST", QUEUE.path(), body, {"dryRun": "All"} if dry_run else {})
+        _warn(_above_capability(made, spec, fields["daemon"], fields["token"]))
         _warn([*_tree_flaws(cluster, made, spec), *_missing_namespaces(cluster, spec)])
     show(made, output, lambda *_: [f"queue/{name} created{' (dry run)' if dry_run else ''}"])
 
@@ -156,6 +158,7 @@ def set_queue(name: str, metadata: Obj, dry_run: bool, output: str, **fields: An
         deserved = at(_existing(cluster, name), "spec.deserved") or {}
         patch = {"metadata": metadata, "spec": _covering_guarantee(spec, deserved)}
         made = cluster.request("PATCH", QUEUE.path(name=name), patch, {"dryRun": "All"} if dry_run else {})
+        _warn(_above_capability(made, spec, fields["daemon"], fields["token"]))
         _warn([*_tree_flaws(cluster, made, spec), *_missing_namespaces(cluster, spec)])
     show(made, output, lambda *_: [f"queue/{name} changed{' (dry run)' if dry_run else ''}"])
 
@@ -233,6 +236,62 @@ def _fractions(fields: Obj) -> Iterator[str]:
             yield f"--{field} {name}={amount} is not a whole number, and Kubernetes counts this resource in whole units"
 
 
+def _above_capability(made: Obj, changed: Obj, daemon: str, token: str) -> Iterator[str]:
+    """Yield a warning for each share that the queue's own capability rules out, if amounts are among the `changed`
+    fields. Admission is optional, and compares only equal names."""
+    if not changed.keys() & {"capability", "deserved", "guarantee"}:
+        return
+    with suppress(QuantityError):  # the scheduler reports an amount that cannot be read
+        limits = quota.amounts(at(made, "spec.capability"))
+        for field, path in ("guarantee", "spec.guarantee.resource"), ("deserved", "spec.deserved"):
+            shares = quota.amounts(at(made, path))
+            for names, limited in _comparable(shares, limits, daemon, token):
+                if sum(shares[name] for name in names) > sum(limits[name] for name in limited):
+                    excess = f"{field} {_terms(shares, names)} is more than the capability {_terms(limits, limited)}"
+                    yield f"{excess}; the queue cannot use that much"
+
+
+def _comparable(
+    shares: quota.Amounts, limits: quota.Amounts, daemon: str, token: str
+) -> Iterator[tuple[list[str], list[str]]]:
+    """Yield names of shares with the names of the capabilities that limit their sum."""
+    for name, limit in limits.items():
+        if limit or name not in (resources.CPU, resources.MEMORY):  # 0 of these is no limit
+            if name in shares:
+                yield [name], [name]
+            if typed := _typed(name, shares):
+                yield typed, [name]
+    for name in shares:
+        if _typed(name, limits) and (typed := _offered_types(name, daemon, token)) and limits.keys() >= set(typed):
+            yield [name], typed
+
+
+def _typed(resource: str, names: Iterable[str]) -> list[str]:
+    return sorted(name for name in names if is_typed(name) and split_name(name)[0] == resource)
+
+
+def _terms(amounts: quota.Amounts, names: list[str]) -> str:
+    return " + ".join(f"{name}={quota.quantity(name, amounts[name])}" for name in names)
+
+
+def _offered_types(resource: str, daemon: str, token: str) -> list[str]:
+    """Return the names of a resource's GPU types that nodes have; none if the scheduler does not answer."""
+    try:
+        offered, groups = (
+            ask(daemon, token, "/queues", {}).get("offered", []),
+            ask(daemon, token, "/nodes", {})["groups"],
+        )
+    except click.ClickException:
+        return []
+    return [typed_name(resource, [each]) for each in sorted(_types(resource, offered, groups))]
+
+
+def _types(resource: str, offered: list[str], groups: list[Obj]) -> set[str]:
+    """Return the GPU types of a resource. The scheduler may count them only once there are several."""
+    types = {each for other, named in map(split_name, offered) if other == resource for each in named}
+    return types or {each for group in groups for each in group["gpuType"].split(",") if each}
+
+
 def _tree_flaws(cluster: Cluster, made: Obj, changed: Obj) -> list[str]:
     """Return how a queue whose amounts or parent are among the `changed` fields conflicts with its relatives. The
     webhook refuses the same, but it is optional. The depth is left to the controllers, which have its limit."""
@@ -258,11 +317,10 @@ def _missing_namespaces(cluster: Cluster, spec: Obj) -> Iterator[str]:
 def _not_offered(name: str, offered: list[str], groups: list[Obj]) -> str:
     """Return that no node offers a resource or its type, or "". `groups` are those of `vcsched nodes`."""
     resource, wanted = split_name(name)
-    # The scheduler may count a device class only once a pod claims it, and types only once there are several.
+    # The scheduler may count a device class only once a pod claims it.
     if DEVICE_CLASS_PREFIX not in resource and resource not in offered:
         return f"no node offers {resource}; the resources are {', '.join(offered)}"
-    types = {each for other, named in map(split_name, offered) if other == resource for each in named}
-    types = types or {each for group in groups for each in group["gpuType"].split(",") if each}
+    types = _types(resource, offered, groups)
     if wanted and wanted[0] not in (*types, UNKNOWN):
         return f"no node offers {resource} of the type {wanted[0]}; {type_advice(wanted[0], types)}"
     return ""

@@ -105,3 +105,29 @@ def test_a_weight_of_zero_is_reported_and_a_missing_one_is_not():
 
     assert "Queue a: spec.weight is 0 and counts as 1" in output
     assert "Queue b: spec.weight" not in output
+
+
+@pytest.mark.parametrize("conf", ["tree.conf", "shipped"])
+def test_jobs_that_never_start_are_grouped_by_their_reason(conf):
+    Path("jobs.csv").write_text("submit,runs,pods,gpu,queue\n0,1h,1,8,b\n0,1h,1,9,b\n1,1h,1,8,a\n2,1h,2,4,a\n")
+
+    done = run(queue("a", capability={NVIDIA_GPU: 4}), queue("b"), conf=conf)
+
+    for text in done.output, Path("replay.html").read_text():
+        assert "2 jobs of queue a never started (queue limit), for example: queue a may use nvidia.com/gpu 4" in text
+        assert "1 job of queue b never started (does not fit): " in text
+
+
+def test_only_the_json_file_has_all_of_many_reasons():
+    Path("jobs.csv").write_text("submit,runs,pods,gpu,queue\n" + "".join(f"0,1h,1,9,{name}\n" for name in "abcdefg"))
+
+    assert "2 more jobs never started" in run(queue("a")).output
+    assert len(json.loads(Path("replay.json").read_text())["runs"][0]["figures"]["whyNeverStarted"]) == 7
+
+
+@pytest.mark.parametrize(
+    ("spec", "said"),
+    [({"guarantee": {"resource": {NVIDIA_GPU: 8}}}, "guaranteed to queue b"), ({"parent": "a"}, "(queue fault)")],
+)
+def test_a_job_that_never_starts_has_the_reason_of_the_plugin_that_refuses_it(spec, said):
+    assert said in run(queue("a"), queue("b", **spec)).output

@@ -17,7 +17,7 @@ from vcsched.cli.durations import Seconds
 from vcsched.cli.past.times import period_options
 from vcsched.cli.replay.course import Course
 from vcsched.cli.replay.history import History
-from vcsched.cli.replay.report import DELAY_TITLES, delay_rows, page
+from vcsched.cli.replay.report import DELAY_TITLES, delay_rows, never_started_lines, page
 from vcsched.cli.replay.sources import export, read
 from vcsched.cli.replay.sources.errors import SourceError
 from vcsched.cli.replay.sources.queues import with_queues
@@ -107,6 +107,8 @@ def replay(
         figures = _run(workload, Course(workload, configuration, seed=seed, period_s=period or 0.0, registry=registry))
         runs.append({"name": name, "figures": figures})
         click.echo(f"{name}: {_summary(figures)}; {time.perf_counter() - began:.0f} s")
+        for line in never_started_lines(figures):
+            click.echo(printable(f"  {line}"))
         for queue, *cells in delay_rows(figures):
             said = ", ".join(f"{title} {cell}" for title, cell in zip(DELAY_TITLES, cells, strict=True))
             click.echo(printable(f"  queue {queue}: {said}"))

@@ -1,12 +1,13 @@
 """The run: jobs come, are placed by real sessions, run for their time and go. Nothing waits for anything real.
 
 The clock goes from one event to the next, `period_s` at least, and a session follows. Where nothing has come or gone
-and the last session changed nothing, none is run, nor while nobody waits. Nothing is spent on saying why jobs wait.
+and the last session changed nothing, none is run, nor while nobody waits. Jobs are diagnosed only at the end.
 So a timer that does not call `Session.wake_in`, such as that of a reservation, takes effect only at the next event.
 """
 
 from __future__ import annotations
 
+import dataclasses
 import heapq
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -21,6 +22,7 @@ from vcsched.daemon.trials.life import made_anew
 from vcsched.framework.scheduler import Scheduler
 from vcsched.kube.link import Bind, Deleted, Evict, Upsert, Wrote
 from vcsched.kube.objects import Pod, PodGroup, key_of
+from vcsched.model.waiting.diagnosis import Diagnosis
 
 if TYPE_CHECKING:
     from vcsched.cli.replay.workload import Arrival, Workload
@@ -139,7 +141,26 @@ class Course:
         jobs = self.workload.arrivals
         return {n: max(0.0, end_s - jobs[n].at_s - jobs[n].runs_s) for n, end_s in self.ended_s.items()}
 
+    def never_started(self) -> Iterator[tuple[int, Diagnosis]]:
+        """Yield the number of each job that has arrived and not started, and why it waits at the end of the run.
+        The run cannot go on afterwards."""
+        left = [job for number, job in self._of.items() if number not in self.started_s]
+        if left:
+            self._reporting_session()
+        tasks = self.cache.cluster_state.tasks
+        for job in left:
+            known = next((tasks[uid].job for uid in job.waiting if uid in tasks), None)
+            yield job.number, Diagnosis([]) if known is None else self.scheduler.diagnoser.diagnose(known)
+
     # ------------------------------------------------------------------ parts
+
+    def _reporting_session(self) -> None:
+        """Try all pending jobs once more. Plugins explain their refusals only in a session that is not silent."""
+        self.cache.drain()
+        self.cache.options = dataclasses.replace(self.cache.options, is_silent=False)
+        for job in list(self.cache.cluster_state.pending_jobs().values()):
+            self.scheduler.blocked_jobs.lift(job)
+        self.scheduler.run_once()
 
     def _is_worth_it(self) -> bool:
         """Whether a session could decide anything, learn how long a job ran, or free what was reserved for one.

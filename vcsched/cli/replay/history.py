@@ -128,6 +128,7 @@ class History:
             "jobs": len(arrivals),
             "started": len(course.started_s),
             "neverStarted": len(arrivals) - len(course.started_s),
+            "whyNeverStarted": self._why_never_started(course),
             "evictedPods": course.evicted,
             "untilLastArrival": _part(used, offered, starts < until_s),
             "idleWhileJobsWait": 1.0 - _part(used, offered, beside) if beside.any() else 0.0,
@@ -144,6 +145,17 @@ class History:
                 "free": {name: _rounded(left) for name, left in free.items()},
             },
         }
+
+    def _why_never_started(self, course: Course) -> list[dict[str, Any]]:
+        """Group the jobs that never started by queue and code, the largest group first. `example` is the most frequent
+        sentence of a group."""
+        groups: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+        for number, why in course.never_started():
+            groups[self._queue[number], why.code or "unknown"][why.sentence or "the scheduler gave no reason"] += 1
+        return [
+            {"queue": queue, "reason": code, "jobs": said.total(), "example": said.most_common(1)[0][0]}
+            for (queue, code), said in sorted(groups.items(), key=lambda group: -group[1].total())
+        ]
 
     def _offered(self) -> dict[str, list[tuple[float, float]]]:
         """What each node offers: from when, and how much more or less."""

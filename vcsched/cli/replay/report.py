@@ -7,9 +7,12 @@ from html import escape
 from string import Template
 from typing import Any
 
+from vcsched.model.waiting.words import counted
+
 WIDTH, HEIGHT = 560, 180
 COLOURS = ("#2f6fed", "#12a594", "#e5484d", "#f5a623", "#8e4ec6", "#46a758", "#0091ff", "#ab6400", "#98a1ab")
 DELAY_TITLES = ("mean delay", "interruptions", "work lost", "unfinished jobs")
+MOST_REASONS = 5
 
 _PAGE = Template("""\
 <!doctype html>
@@ -68,6 +71,7 @@ def _run(name: str, figures: Mapping[str, Any]) -> str:
         (
             f"<section><h2>{escape(name)}</h2>",
             _table(("", ""), facts),
+            *(f"<p>{escape(line)}</p>" for line in never_started_lines(figures)),
             f"<h3>{escape(figures['resource'])} in use, by queue</h3>",
             _stack(series["hours"], series["used"], figures["total"]),
             f"<h3>{escape(figures['resource'])} free</h3>",
@@ -98,6 +102,16 @@ def _types(by_type: Mapping[str, Any]) -> str:
         rows.append((name, f"{each['untilLastArrival']:.1%}", "", f"{sum(each['hoursByQueue'].values()):,.1f}"))
         rows += [("", "", queue, f"{hours:,.1f}") for queue, hours in each["hoursByQueue"].items()]
     return "<h3>GPU types</h3>" + _table(("type", "in use", "queue", "hours"), rows)
+
+
+def never_started_lines(figures: Mapping[str, Any]) -> Iterator[str]:
+    """Yield why the largest groups of jobs never started. Reports of earlier releases do not say."""
+    groups = figures.get("whyNeverStarted", [])
+    for each in groups[:MOST_REASONS]:
+        jobs, example = counted(each["jobs"], "job"), ", for example" if each["jobs"] > 1 else ""
+        yield f"{jobs} of queue {each['queue']} never started ({each['reason']}){example}: {each['example']}"
+    if others := sum(each["jobs"] for each in groups[MOST_REASONS:]):
+        yield f"{counted(others, 'more job')} never started; see whyNeverStarted in the JSON file"
 
 
 def delay_rows(figures: Mapping[str, Any]) -> list[tuple[str, ...]]:

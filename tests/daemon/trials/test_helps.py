@@ -8,6 +8,7 @@ from unittest.mock import patch
 import pytest
 
 from tests.harness import SessionWorld
+from tests.scheduling.mixed import DEAD, GPU, GUIDE, Mixed
 from tests.topology import racks
 from vcsched.daemon.trials.branch import Branch
 from vcsched.daemon.trials.outcome import what_helps
@@ -162,3 +163,16 @@ def test_advice_is_reported_as_it_is_found(world: SessionWorld) -> None:
     Branch(partial(what_helps, world.cache, world.scheduler, {"key": "default/waits"})).answer(120.0, reports.append)
 
     assert [(each["tried"], len(each["found"])) for each in reports] == [(0, 0), (1, 0), (2, 1)]
+
+
+def test_nobody_is_told_to_wait_for_a_job_on_a_dead_node() -> None:
+    world = Mixed(conf=GUIDE, evicts="reclaim,", h100=3).teams(capability={GPU: 16})
+    world.submit("a-lost", on=["h100-0"])
+    world.submit("a-runs")
+    world.add_node("h100", 0, **DEAD)
+    world.submit("a-waits")
+
+    assert [each for each in helps(world, "a-waits") if "wait for" in each] == ["wait for default/a-runs to end"]
+    world.stop("a-runs-0")
+    world.wait()
+    assert world.placed("a-waits") == 1

@@ -12,7 +12,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from vcsched.cache.topology.domains import HYPERNODES
-from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, copies_of, ended, kind_for, more_nodes_like
+from vcsched.daemon.trials.ideas import ALTERNATIVES, Idea, can_end, copies_of, ended, kind_for, more_nodes_like
 from vcsched.kube.objects import Pod
 from vcsched.kube.objects.topology import ExactMatch, HyperNodeMember, MemberSelector
 
@@ -89,6 +89,7 @@ class DomainIdeas:
             for task in node.tasks.values() if node is not None else ():
                 if task.job is not None and task.job is not self._job and task.job.queue is self._job.queue:
                     held[task.job].append((place, task))
+        held = {job: tasks for job, tasks in held.items() if can_end(job)}
         columns = [(column, amount) for column, amount in self._needed[0].request.items if amount > 0]
 
         def without(job: Job) -> FloatArray:

@@ -10,6 +10,7 @@ import math
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from functools import partial
+from itertools import islice
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -25,7 +26,7 @@ from vcsched.kube.objects import Pod, PodGroup, Toleration
 from vcsched.model import readiness
 from vcsched.model.amounts import resources
 from vcsched.model.job_names import called
-from vcsched.model.outages import outage_of
+from vcsched.model.outages import NOT_READY, outage_of
 from vcsched.model.podflags import is_daemon
 from vcsched.model.queue import ROOT
 from vcsched.model.rules.node_affinity import rule_of
@@ -291,8 +292,14 @@ def _others_gone(cluster_state: ClusterState, job: Job, needed: list[Task], hidd
             held = cluster_state.job_table.amounts_of("alloc", other.row)
             if all(held.get(name, 0.0) >= amount for name, amount in wanted.items()):
                 found.append((sum(held[name] / amount for name, amount in wanted.items()), other.key, other))
-    for _, _, other in sorted(found, key=lambda each: each[:2])[:ALTERNATIVES]:
+    by_size = [other for _, _, other in sorted(found, key=lambda each: each[:2])]
+    for other in islice(filter(can_end, by_size), ALTERNATIVES):
         yield ended([other], hidden)
+
+
+def can_end(job: Job) -> bool:
+    """Return whether a job's end can be awaited. A node that is not ready reports the end of no pod."""
+    return not any(task.node is not None and outage_of(task.node) == NOT_READY for task in job.tasks.values())
 
 
 def ended(jobs: list[Job], hidden: Container[str]) -> Idea:

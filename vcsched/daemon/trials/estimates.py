@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec.structs import replace
 
 from vcsched.daemon.trials.branch import Branch
-from vcsched.daemon.trials.when import ENOUGH_JOBS, when
+from vcsched.daemon.trials.when import is_grounded, when
 from vcsched.model import readiness
 
 if TYPE_CHECKING:
@@ -87,6 +87,5 @@ def _with_record(
     answer = when(cache, scheduler, args)
     if answer is None or answer.started:
         return answer
-    is_grounded = answer.learned_from >= ENOUGH_JOBS or answer.ground.known == answer.ground.ended
     has_held = held[1] < ENOUGH or held[0] >= WELL * held[1]
-    return replace(answer, held=held, reliable=is_grounded and has_held)
+    return replace(answer, held=held, reliable=is_grounded(answer.ground, answer.learned_from) and has_held)

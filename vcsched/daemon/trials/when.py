@@ -119,10 +119,15 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
             return _UNKNOWN | {"stopped_at": reached[-1]}
 
     expected = simulated(PACES[1])
-    if expected["states"] and expected["known"] < expected["ended"] and expected["seconds"] is not None:
-        certain = simulated(NEVER, _step_after(expected["seconds"]))
-        if is_same_start(certain["seconds"], expected["seconds"]):
+    learned_from, within_s = cache.cluster_state.lengths.seen, None
+    needs_bound = not is_grounded(_ground(expected), learned_from)
+    may_be_certain = expected["states"] and expected["known"] < expected["ended"]
+    if expected["seconds"] is not None and (needs_bound or may_be_certain):
+        certain = simulated(NEVER, math.inf if needs_bound else _step_after(expected["seconds"]))
+        if may_be_certain and is_same_start(certain["seconds"], expected["seconds"]):
             expected = certain
+        elif needs_bound:
+            within_s = _latest(certain)
     times = [expected["seconds"], _latest(expected)]
     if expected["assumes"] and expected["states"]:
         earliest, latest = simulated(PACES[0]), simulated(PACES[2])
@@ -130,20 +135,28 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
     elif expected["assumes"] and expected["seconds"] is not None:  # all ends are assumed, so the start scales with them
         times += [round(pace * expected["seconds"]) for pace in (PACES[0], PACES[2])]
     found = [seconds for seconds in times if seconds is not None]
-    is_unfounded = expected["known"] < expected["ended"] and cache.cluster_state.lengths.seen < ENOUGH_JOBS
     return Estimate(
         called(job),
         started=False,
         seconds=expected["seconds"],
         between=(min(found, default=None), None if None in times else max(found)),
         why=Reason(**expected["why"]) if expected["why"] is not None else None,
-        ground=Ground(*(expected[key] for key in ("ahead", "ended", "known", "timer"))),
-        learned_from=cache.cluster_state.lengths.seen,
+        ground=_ground(expected),
+        learned_from=learned_from,
         stopped_at_seconds=expected["stopped_at"],
         domain=expected["domain"],
-        within_seconds=_latest(simulated(NEVER)) if is_unfounded and expected["seconds"] is not None else None,
+        within_seconds=within_s,
         ahead=ahead_of(life, job),
     )
+
+
+def _ground(course: Mapping[str, Any]) -> Ground:
+    return Ground(*(course[key] for key in ("ahead", "ended", "known", "timer")))
+
+
+def is_grounded(ground: Ground, learned_from: int) -> bool:
+    """Return whether an estimate depends only on known ends, or enough jobs have ended to assume the others."""
+    return ground.known == ground.ended or learned_from >= ENOUGH_JOBS
 
 
 def _deferral_ends_in_s(cache: SchedulerCache) -> float:

@@ -555,3 +555,15 @@ def test_a_reclaimer_takes_the_place_of_its_victims_and_leaves_a_guaranteed_node
     world.submit("c", "h100")
 
     assert [world.pods_by_type(team)["h100"] for team in "abc"] == [2, 1, 1]
+
+
+@pytest.mark.parametrize(("plugin", "evicts"), [("proportion", "reclaim,"), ("capacity", "gangreclaim,")])
+@pytest.mark.parametrize(("resource", "types"), [(H100, "h100"), (H100, ""), (GPU, "")])
+def test_a_new_guarantee_of_all_gpus_of_a_type_is_reclaimed(plugin, evicts, resource, types):
+    world = Mixed(plugin, evicts, h100=2, t4=int(resource == H100)).teams("b")
+    world.submit("b", jobs=6, gpus=4)
+    world.queue("a", guarantee={resource: 16})
+
+    world.submit("a", types, pods=2)
+
+    assert (world.pods_by_type("a"), len(world.victims())) == ({"h100": 2}, 4)

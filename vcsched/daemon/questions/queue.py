@@ -137,12 +137,9 @@ def _dealt(scheduler: Scheduler, queue: Queue) -> FloatArray | None:
 
 def _within_types(scheduler: Scheduler, queue: Queue, given: FloatArray) -> FloatArray:
     """Cut a share of all GPUs to the shares of their types, or to the guarantee. `proportion` divides each on its own,
-    so the former includes types that the queue's pods cannot use, and may lack the guarantees of types."""
+    so the former includes types that the queue's pods cannot use."""
     state, cut = scheduler.cache.cluster_state, given.copy()
-    guarantee = state.queue_table.guarantee[:, queue.row]
-    for base, members in state.gpu_types.columns.of_base.items():
-        types = [column for column in members if column < len(given)]
-        if of_types := sum(given[column] for column in types):
-            kept = sum(min(given[c], guarantee[c], state.total("alloc")[c]) for c in types if guarantee[c])
-            cut[base] = max(kept, min(given[base], max(of_types, guarantee[base])))
+    for base, types in state.gpu_types.columns.of_base.items():
+        if of_types := sum(given[column] for column in types if column < len(given)):
+            cut[base] = min(given[base], max(of_types, state.queue_table.guarantee[base, queue.row]))
     return cut

@@ -120,15 +120,17 @@ def divide(
     """What queues deserve and the most they may use, by row of the queue table; 0 for those that take no part.
 
     Queues that are confined to the same node groups (see `shared_groups`) first divide those, and request no more.
-    What is `kept_free` for queues that take no part is not divided.
+    `kept_free` has the guarantees with those of GPU types summed up. No other queue gets a share of them.
     """
     rows = np.flatnonzero(takes_part)
     guaranteed = guarantee[:, alive].sum(axis=1)
     most, top = limits(total, guaranteed, guarantee[:, rows], capability[:, rows])
-    vessels = Vessels(weight[rows], requested[:, rows], top, guarantee[:, rows])
+    top = np.minimum(top, np.maximum(total - kept_free.sum(axis=1), 0.0)[:, None] + kept_free[:, rows])
+    floor = np.maximum(guarantee[:, rows], np.minimum(kept_free[:, rows], top))
+    vessels = Vessels(weight[rows], requested[:, rows], top, floor)
     for size, members in zip(group_sizes, group_members, strict=True):
         inside = members[rows]
-        rivals = Vessels(vessels.weight[inside], vessels.request[:, inside], top[:, inside], guarantee[:, rows[inside]])
+        rivals = Vessels(vessels.weight[inside], vessels.request[:, inside], top[:, inside], floor[:, inside])
         if (rivals.request.sum(axis=1) > size).any():
             vessels.request[:, inside] = np.minimum(rivals.request, water_fill(size, rivals, tolerance))
     deserved, limit = np.zeros_like(requested), np.zeros_like(requested)

@@ -194,7 +194,8 @@ class Proportion(Plugin):
         self._total, self._asked = ssn.total, table.requested[:, :n].copy()
         kept_free = np.where(alive & (not ssn.compat.shares_are_limits), ssn.usable.guarantees(), 0.0)
         self._guarantees.set_amounts(kept_free)
-        self._inputs, self._ahead = tuple(array.copy() for array in (*inputs, self._types.with_sums(kept_free))), None
+        summed = self._types.with_sums(np.minimum(kept_free, ssn.total[:, None]))
+        self._inputs, self._ahead = tuple(array.copy() for array in (*inputs, summed)), None
         self._with_demand, self._own = {}, None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)

@@ -22,8 +22,9 @@ if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
 
 
-HoldScope = tuple[float, int, float]
-"""Selects holds: their lowest priority, the table row of the job whose own do not count, and when that would end."""
+HoldScope = tuple[float, int, float, str]
+"""Selects holds: their lowest priority, the table row of the job whose own do not count, when that would end, and its
+queue, if the firm holds of the others count whatever their priority is."""
 
 _NO_JOB: Final = -2
 
@@ -41,6 +42,9 @@ class HoldTable:
         self._priorities: FloatArray = np.array([hold.priority for hold in holds])[self.of]
         self._jobs: IntArray = np.array([-1 if hold.job is None else hold.job.row for hold in holds])[self.of]
         self._due: FloatArray = np.array([hold.due for hold in holds])[self.of]
+        firm = [hold.job.queue_name if hold.is_firm and hold.job else "" for hold in holds]
+        self._firm_queues = np.array(firm, np.str_)[self.of]
+        self._lowest_firm = min([hold.priority for hold in holds if hold.is_firm], default=inf)
         self._times = sorted({inf, *[hold.due for hold in holds]})
         self._entries: dict[HoldScope, IntArray] = {}
         self.of_job = {hold.job.key: hold for hold in holds if hold.job is not None and hold.rows}
@@ -50,12 +54,17 @@ class HoldTable:
     def scope_of(self, job: Job, end: float) -> HoldScope:
         """Return the holds that a job must respect if it would end at this unix time."""
         own = job.row if job.key in self.of_job else _NO_JOB
-        return float(job.priority), own, self._times[bisect_left(self._times, end)]
+        meets_firm = job.priority > self._lowest_firm and not job.partially_bound
+        queue = job.queue_name if meets_firm else ""  # otherwise the jobs of all queues share a scope
+        return float(job.priority), own, self._times[bisect_left(self._times, end)], queue
 
     def entries(self, scope: HoldScope) -> IntArray:
         if scope not in self._entries:
-            applies = (self._priorities >= scope[0]) & (self._jobs != scope[1]) & (self._due < scope[2])
-            self._entries[scope] = applies.nonzero()[0]
+            priority, own, end, queue = scope
+            goes_first = self._priorities >= priority
+            if queue:
+                goes_first |= ~np.isin(self._firm_queues, ["", queue])
+            self._entries[scope] = (goes_first & (self._jobs != own) & (self._due < end)).nonzero()[0]
         return self._entries[scope]
 
     def without(self, free: FloatArray, scope: HoldScope) -> FloatArray:
@@ -114,4 +123,4 @@ class Withheld:
 
     def available(self, unused: FloatArray) -> FloatArray:
         """Return the part of the result of `unused()` that is not withheld."""
-        return self.table().without(unused, (-inf, _NO_JOB, inf))
+        return self.table().without(unused, (-inf, _NO_JOB, inf, ""))

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from tests.week.clock import HOUR, MINUTE
 from tests.week.faults.marks import require
 from tests.week.judge import advice
@@ -90,3 +92,21 @@ def test_the_pods_or_the_podgroup_show_a_changed_capability(cluster_of):
 
     require("gpu 12" in cluster.why(gang), "explain has the new capability")
     assert "gpu 12" in f"{cluster.pod_reason(gang)} {cluster.pod_group(gang)['status']}"
+
+
+@pytest.mark.parametrize("shape", [{"size": 2, "one_rack": True}, {"size": 1}], ids=["in one rack", "one pod"])
+def test_a_job_is_told_of_another_teams_reservation_that_its_priority_does_not_pass(cluster_of, shape):
+    cluster = cluster_of("shipped", h100=8)
+    cluster.submit("long", "b", size=6, gpus=8)
+    cluster.run(MINUTE)
+    cluster.submit("short", "b", size=2, gpus=8, work_s=HOUR, estimate_s=HOUR)
+    cluster.run(MINUTE)
+    cluster.submit("owner", "a", size=4, gpus=8, priority="low")
+    cluster.run(20 * MINUTE)
+    job = cluster.submit("job", "b", gpus=8, **shape)
+
+    cluster.run(45 * MINUTE)
+
+    require(job.is_waiting and View(cluster).causes(job) == ["fits"], "the job fits idle nodes")
+    assert "held for" in cluster.why(job)
+    assert "held for" in cluster.pod_reason(job)

@@ -33,8 +33,8 @@ def held_on_nodes(supply: Supply, demand: JobDemand, domain: DomainNeed | None) 
         slots, left = in_best_domain(state, domain, supply.slots(kind))[1], supply.slots(kind, scope)
         if slots.total >= kind.count > in_best_domain(state, domain, left)[1].total:
             needed = entries[slots.by_row[rows] > left.by_row[rows]]
-        elif closed:  # an owner's reservation also holds against borrowers of a higher priority, or short ones
-            entries = table.entries((-inf, scope[1], inf))
+        elif closed:  # a reservation within a share also holds against borrowers of a higher priority, or short ones
+            entries = table.entries((-inf, scope[1], inf, ""))
             needed = entries[[row in closed for row in table.rows[entries].tolist()]]
         else:
             continue

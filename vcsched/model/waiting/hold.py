@@ -14,7 +14,8 @@ class Hold(NamedTuple):
 
     `purpose` follows the job's name in a sentence, and `until` is the expected end as a unix time. `amounts`
     (float64[rows, C]) are withheld on the nodes in `rows`; a hold without nodes counts against admission. Jobs above
-    `priority` ignore the hold, and so do those that are known to end by `due`.
+    `priority` ignore the hold, and so do those that are known to end by `due`. Against a hold that `is_firm`, only
+    the priorities of its own queue count.
     """
 
     job: Job | None
@@ -24,3 +25,4 @@ class Hold(NamedTuple):
     amounts: FloatArray | None = None
     priority: float = inf
     due: float = -inf
+    is_firm: bool = False

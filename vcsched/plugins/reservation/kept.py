@@ -113,7 +113,8 @@ class ActiveReservation:
         """Return the reservation as an entry of the list of holds."""
         amounts = np.maximum(-np.array(self.spare), 0.0)
         purpose = IN_TURN if self.rank.has_turn else PURPOSE
-        return Hold(self.job, purpose, self.plan.at, tuple(self.rows), amounts, float(self.priority), self.plan.at)
+        at = self.plan.at
+        return Hold(self.job, purpose, at, tuple(self.rows), amounts, float(self.priority), at, self.rank.is_firm)
 
     @property
     def priority(self) -> int:

@@ -105,6 +105,24 @@ def test_a_trap_that_forwards_sigterm_does_not_interrupt_the_checkpoint(shell, t
     assert stopped(script, shell=shell) == (code, "with its worker")
 
 
+@pytest.mark.parametrize(
+    ("script", "shell", "code"),
+    [
+        *[("python3 saves.py", shell, 143) for shell in SHELLS.args[1]],
+        ("set -e; python3 saves.py | tee log", "sh", 143),
+        ("sh -c 'python3 saves.py; echo next step'", "sh", 143),
+        ("exec > >(trap '' TERM; cat); python3 saves.py", "sh", 143),
+        ("trap 'exit $?' TERM; python3 saves.py", "sh", 3),
+        ("trap 'wait $!; exit 143' TERM; python3 saves.py & wait", "sh", 143),
+        ("trap ': >forwarded; wait $!; exit 5' TERM; : >ready; python3 saves.py late & wait", "sh", 5),
+    ],
+)
+def test_an_exit_trap_copies_the_checkpoint_that_is_saved_after_sigterm(script, shell, code):
+    copies = "kept=$SAVED SAVED=scratch; trap 'cp scratch \"$kept\"' EXIT"
+
+    assert stopped(f"{copies}; {script}; echo next step", shell=shell) == (code, "with its worker")
+
+
 @pytest.mark.parametrize("line", ["bash t.sh", "--volume d:{0} --log-dir {0} t.sh"])
 def test_that_holds_for_a_sent_file_and_with_kept_output(tmp_path, line):
     assert stopped("python3 saves.py; echo next step", line.format(tmp_path)) == (143, "with its worker")

@@ -72,12 +72,12 @@ reader, and nor is a loop that runs one, since it would start the next.
 """
 
 _PAUSE = """\
-_pause() {
+_stop() {
   _is_alive $$; _own_group=$_group _own_session=$_session
-  for _pid in $_savers; do
-    _is_alive $_pid && { [ $_group = $_own_group ] || [ $_session != $_own_session ]; } &&
-    kill -STOP $_pid && _paused="$_paused $_pid"
-  done
+  _is_alive $1 && { [ $_group = $_own_group ] || [ $_session != $_own_session ]; } && kill -STOP $1
+}
+_pause() {
+  for _pid in $_savers; do _stop $_pid && _paused="$_paused $_pid"; done
   for _pid in $_paused; do while _is_alive $_pid && [ $_state != T ] && _tick; do :; done; done
 }
 _await_traps() {
@@ -85,7 +85,7 @@ _await_traps() {
   while [ $_quiet -lt 2 ] && _tick; do
     _quiet=$((_quiet + 1)); _find
     for _pid in $_found; do
-      ! _has "$_savers $_children $_readers" $_pid && _is_alive $_pid || continue
+      ! _has "$_savers $_children $_readers $_held" $_pid && _is_alive $_pid || continue
       _has "$_others" $_pid && [ $_state = S ] || _quiet=0
     done
   done
@@ -96,17 +96,40 @@ savers are stopped until the shells have ended or wait again. That is checked tw
 Another group of this session is not stopped: job control would take that for its end, and as an orphan it gets SIGHUP.
 """
 
+_HOLD = """\
+_has_mask() { while read -r _key _value; do case $_key$_value in $2) return 0;; esac; done <"/proc/$1/status"; false; }
+_hold_exit_traps() {
+  for _saver in $_savers; do
+    _has_mask $_saver 'SigIgn:*[4-7c-f]???' && continue
+    _saving="$_saving $_saver" _pid=$_saver
+    while _is_alive $_pid && _pid=$_parent && _has "$_found" $_pid; do
+      _has_mask $_saver 'SigIgn:*[4-7c-f]' && ! _has_mask $_pid 'SigIgn:*[2367abef]' && break
+      _has_mask $_pid 'SigCgt:*[2367abef]??????' && _stop $_pid && _held="$_held $_pid"
+    done
+  done
+}"""
+"""At SIGTERM, bash runs an EXIT trap without waiting for its foreground program, so it is stopped until those that are
+`_saving` have ended. The masks are, in this order:
+
+- SIGTERM. A program that ignores it saves nothing, and may end only after the shell.
+- SIGQUIT and SIGINT. `&` makes a program ignore both, and bash itself always ignores the first. A shell is not stopped
+  for a program in its background, which may wait for what a TERM trap does.
+- SIGVTALRM, which bash catches only with an EXIT trap.
+"""
+
 TERMINATE = f"""\
 {_PROCESSES}
 {_CLASSIFY}
 {_PAUSE}
+{_HOLD}
 _terminate() {{
   _is_shell $! || {{ kill -TERM $!; return; }}
   trap '' TERM
   _ticks=0; _find; _awaited=$_found; _classify
-  [ -z "$_traps" ] || _pause
+  [ -z "$_traps" ] || {{ _hold_exit_traps; _pause; }}
   kill -TERM $_others $_savers
   [ -z "$_paused" ] || {{ _await_traps; kill -CONT $_paused; }}
+  [ -z "$_held" ] || {{ _await $_saving; kill -CONT $_held; }}
   _await $_savers; _finish $_children
   _await $_writers $_children; _finish $_readers
 }}"""

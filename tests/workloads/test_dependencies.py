@@ -138,6 +138,21 @@ def test_the_reason_follows_a_dependency_that_is_suspended_fails_and_is_cancelle
     assert "has failed; submit that again" in why(world, "next")
 
 
+def test_a_suspension_is_named_all_along_a_chain_until_it_ends(world):
+    submit(world, "other")
+    first = submit(world, "a")
+    submit(world, "b", "a")
+    submit(world, "c", "b")
+
+    world.create(first | {"spec": first["spec"] | {"suspend": True}})
+    submit(world, "d", "other,any:c")
+
+    assert why(world, "c") == "it waits for b to succeed (b depends on a, which is suspended)"
+    assert why(world, "d") == "it waits for c to end (c depends on a, which is suspended), and for 1 more job"
+    world.create(first)
+    assert "suspended" not in why(world, "c") + why(world, "d")
+
+
 @pytest.mark.parametrize("fate", ["has failed", "was deleted"])
 def test_a_bad_end_is_named_and_releases_only_those_that_take_any_end(world, fate):
     first = submit(world, "first")

@@ -55,8 +55,10 @@ class Dependencies:
         self._gone_at: dict[Name, float] = {}  # the steady time from which an end counts, once its pods are gone
         self._cycles: dict[str, dict[Job, Why]] = {}  # by namespace; dropped when they may have changed
         self._faults: dict[str, dict[Job, Why]] = {}  # by namespace: own obstacles that will not pass by themselves
-        self._behind: dict[str, dict[Job, Why]] = {}  # by namespace: the jobs that wait for those, over any steps
-        self._untraced: set[str] = set()  # namespaces in which that may have changed
+        self._behind: dict[str, dict[Job, tuple[Dependency, str]]] = {}  # by namespace: `_trace` of those
+        self._suspended: dict[str, dict[Job, str]] = {}  # by namespace: a job's first suspended dependency
+        self._behind_suspended: dict[str, dict[Job, tuple[Dependency, str]]] = {}  # by namespace: `_trace` of those
+        self._untraced: set[str] = set()  # namespaces in which a trace may have changed
 
     # ---------------------------------------------------------------- events
 
@@ -110,6 +112,7 @@ class Dependencies:
             self._changed.update(self.outcomes.index(job, set()))
             self._set_unmet(job, [])
             self._set_fault(job, None)
+            self._note_suspended(job, [])
 
     # ---------------------------------------------------------------- judging
 
@@ -133,7 +136,7 @@ class Dependencies:
                 if job in cycles or (job.awaited is not None and job.awaited.message is messages.CIRCULAR):
                     self._judge(job, Origin(self._cache, job))
         while self._untraced:
-            self._trace_faults(self._untraced.pop())
+            self._trace_chains(self._untraced.pop())
 
     def _is_news(self, name: Name) -> bool:
         """Return whether jobs wait for a name whose outcome has changed. Most events of its pods change none."""
@@ -161,13 +164,15 @@ class Dependencies:
         except FieldError as error:
             why = messages.MALFORMED(flaw=error)
         self._set_unmet(job, list(unmet))
+        self._note_suspended(job, list(unmet))
         if unmet:
             has_deadline = any(each.deadline for each in origin.owners)
             why = self._cycles.get(job.namespace, {}).get(job) or _summary(list(unmet.values()), has_deadline)
         is_passing = why is not None and why.message is messages.WAITS
         self._set_fault(job, None if is_passing else why)
-        if is_passing:
-            why = self._behind.get(job.namespace, {}).get(job, why)
+        traced = self._behind.get(job.namespace, {}).get(job)
+        if is_passing and traced is not None:
+            why = messages.BEHIND(job=traced[0].target, cause=traced[1])
         if why is not None:
             progress.released = 0.0
         elif not (progress.released or progress.started):
@@ -199,7 +204,7 @@ class Dependencies:
         progress.seen.add(wanted.text)
         name = job.namespace, wanted.name
         if outcome == GOES_ON or (wanted.takes_any_end and self._is_leaving(name, outcome)):
-            note = messages.IS_SUSPENDED.format(job=wanted.target) * self.outcomes.is_suspended(name, wanted.kind)
+            note = self._suspension_text(job, wanted)
             return messages.WAITS(job=wanted.target, end="end" if wanted.takes_any_end else "succeed", others=note)
         if outcome != COMPLETED and not wanted.takes_any_end:
             exists = outcome != DELETED and bool(found.keys() & self.outcomes.of(name, with_parts=True).keys())
@@ -207,6 +212,15 @@ class Dependencies:
             return messages.UNSUCCESSFUL(job=wanted.target, fate=_FATES[outcome], remedy=remedy)
         progress.met.add(wanted.text)
         return None
+
+    def _suspension_text(self, job: Job, wanted: Dependency) -> str:
+        """Return the remark that a dependency is suspended or waits behind a suspended job, or ""."""
+        if self.outcomes.is_suspended((job.namespace, wanted.name), wanted.kind):
+            return messages.IS_SUSPENDED.format(job=wanted.target)
+        traced = self._behind_suspended.get(job.namespace, {}).get(job)
+        if traced is None or traced[0] != wanted:
+            return ""
+        return messages.BEHIND_SUSPENDED.format(job=wanted.target, cause=traced[1])
 
     def _is_leaving(self, name: Name, outcome: str) -> bool:
         """Return whether a job that ended without success may yet be replaced, or its pods may be saving their work."""
@@ -261,23 +275,44 @@ class Dependencies:
             else:
                 faults[job] = why
 
-    def _trace_faults(self, namespace: str) -> None:
-        """Give each job that waits behind a fault the nearest one as its reason."""
-        faults, waiting = self._faults.get(namespace, {}), self.waiting[namespace]
-        behind: dict[Job, Why] = {}
-        stuck = deque([(job, _as_cause(job, why)) for job, why in faults.items()])
+    def _note_suspended(self, job: Job, unmet: list[Dependency]) -> None:
+        suspended = self._suspended.setdefault(job.namespace, {})
+        first = next(
+            (each.target for each in unmet if self.outcomes.is_suspended((job.namespace, each.name), each.kind)), ""
+        )
+        if first != suspended.get(job, ""):
+            self._untraced.add(job.namespace)
+            if first:
+                suspended[job] = first
+            else:
+                del suspended[job]
+
+    def _trace_chains(self, namespace: str) -> None:
+        """Name the nearest fault or suspension in the reason of each job that waits behind one."""
+        faults = {job: _as_cause(job, why) for job, why in self._faults.get(namespace, {}).items()}
+        changed: list[Job] = []
+        for table, causes in [(self._behind, faults), (self._behind_suspended, self._suspended.get(namespace, {}))]:
+            before, behind = table.get(namespace, {}), self._trace(namespace, causes)
+            table[namespace] = behind
+            changed += [job for job in before | behind if before.get(job) != behind.get(job)]
+        for job in dict.fromkeys(changed):
+            if job in self.waiting[namespace]:
+                self._judge(job, Origin(self._cache, job))
+
+    def _trace(self, namespace: str, causes: dict[Job, str]) -> dict[Job, tuple[Dependency, str]]:
+        """Return the jobs that wait for those of `causes` over any steps, with the first step and the nearest cause."""
+        waiting = self.waiting[namespace]
+        behind: dict[Job, tuple[Dependency, str]] = {}
+        stuck = deque(causes.items())
         while stuck:
             job, cause = stuck.popleft()
             for kind, name in sorted(self.outcomes.names.get(job, ())):
                 for reader in self._readers.get((namespace, name), {}):
                     named = [each for each in waiting[reader] if each.name == name and each.kind in ("", kind)]
-                    if named and reader not in faults and reader not in behind:
-                        behind[reader] = messages.BEHIND(job=named[0].target, cause=cause)
+                    if named and reader not in causes and reader not in behind:
+                        behind[reader] = named[0], cause
                         stuck.append((reader, cause))
-        before, self._behind[namespace] = self._behind.get(namespace, {}), behind
-        for job in before | behind:
-            if job in waiting and before.get(job) != behind.get(job):
-                self._judge(job, Origin(self._cache, job))
+        return behind
 
     def _find_cycles(self, namespace: str) -> dict[Job, Why]:
         graph = {

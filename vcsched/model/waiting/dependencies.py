@@ -30,4 +30,5 @@ HOLD_EACH_OTHER: Final = (
     "; it and {other} are both incomplete and hold each other's quota: `vcsched suspend` of one frees its part"
 )
 IS_SUSPENDED: Final = " ({job} is suspended)"
+BEHIND_SUSPENDED: Final = " ({job} depends on {cause}, which is suspended)"
 DEADLINE_RUNS: Final = "; its Job's activeDeadlineSeconds count meanwhile, so set them on the pod template instead"

@@ -236,3 +236,27 @@ def test_a_gang_restarts_although_a_stopped_rank_exits_with_0(
     names = {pod["metadata"]["name"] for pod in old}
     user.wait(lambda: names.isdisjoint(pod["metadata"]["name"] for pod in user.pods()))
     user.expect_running("a", restarted)
+
+
+@pytest.mark.parametrize("stopped", [2, 3])
+def test_a_submitted_gang_restarts_although_a_rank_exits_with_0_while_the_scheduler_is_down(
+    user: User, stopped: int
+) -> None:
+    user.applied.append(submitted := job("a", 3))
+    said(user, "submit --image none --name a --pods 3")
+    user.expect_running("a", 3)
+    user.environment.scheduler.terminate()
+    user.environment.kubelet.run = False
+    old = user.pods()[:stopped]
+    for pod in old:
+        user.request("DELETE", pod)
+    user.request("PATCH", old[0], {"status": {"phase": "Succeeded"}}, "/status")
+    user.wait(lambda: user.request("GET", submitted)["status"].get("succeeded"))
+    user.environment.kubelet.resume()
+    user.wait(lambda: old[0]["metadata"]["name"] not in [pod["metadata"]["name"] for pod in user.pods()])
+
+    user.environment.start_scheduler()
+
+    names = {pod["metadata"]["name"] for pod in old}
+    user.wait(lambda: names.isdisjoint(pod["metadata"]["name"] for pod in user.pods()))
+    user.expect_running("a", 2)

@@ -3,7 +3,7 @@
 Pods that have succeeded count for their gang's minimum. Their objects may be collected at any time, with their node for
 example, and the last pods of a Job would then wait for ever for the others. So they stay in the counts of their job
 until a new run begins: a pod comes from another owner or with the name of one of them, or a whole minimum is pending.
-The PodGroup's `status.succeeded` carries their number over a restart.
+The PodGroup's `status.succeeded` carries their number over a restart; a Job's also has those that ended meanwhile.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from vcsched.model.status import SUCCEEDED
 
 if TYPE_CHECKING:
     from vcsched.cache.accounting import Accounting
-    from vcsched.kube.objects import ObjectMeta
+    from vcsched.kube.objects import ObjectMeta, Workload
     from vcsched.model.job import Job
     from vcsched.model.task import Task
 
@@ -71,12 +71,13 @@ class History:
             if len(self._parked) > _MOST_PARKED:
                 del self._parked[next(iter(self._parked))]
 
-    def restore(self, job: Job) -> None:
-        """Count the succeeded pods that an earlier scheduler reported and that are gone. Their roles and sub-groups are
-        unknown."""
+    def restore(self, job: Job, owner: Workload | None) -> None:
+        """Count the succeeded pods that an earlier scheduler or the job's owner reported and that are gone. Their roles
+        and sub-groups are unknown."""
         if not self.is_kept or job.obj is None or job.min_available <= 1:
             return
-        gone = min(job.obj.status.succeeded - job.counts[SUCCEEDED], _most_needed(job), _MOST_RESTORED)
+        succeeded = max(job.obj.status.succeeded, 0 if owner is None else owner.succeeded)
+        gone = min(succeeded - job.counts[SUCCEEDED], _most_needed(job), _MOST_RESTORED)
         if gone <= 0 or _is_whole_run(job):
             return
         task = next(iter(job.tasks.values()), None)

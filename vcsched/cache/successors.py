@@ -114,7 +114,7 @@ class Successors:
         had been: what has run is not evicted because a part of it is lost."""
         self._cache.derived.settle()
         for job in self._cache.cluster_state.jobs.values():
-            self._cache.groups.history.restore(job)
+            self._cache.groups.history.restore(job, owner_of(self._cache, job))
         partially_bound = [job for job in self._cache.cluster_state.jobs.values() if job.is_partial_gang()]
         allowed = MOST_GONE_IN_ALL
         for job in sorted(partially_bound, key=_missing):  # the largest gaps are the ones that go without

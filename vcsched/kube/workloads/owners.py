@@ -46,13 +46,10 @@ def job(obj: Obj) -> Outline:
     """A Job is a gang if it is Indexed and runs all indexes at once, unless its indexes may fail one by one."""
     spec = mapping(obj, "spec")
     size = _at_once(spec)
-    is_gang = (
-        spec.get("completionMode") == "Indexed"
-        and size == spec.get("completions")
-        and spec.get("backoffLimitPerIndex") is None
-    )
+    runs_at_once = size == spec.get("completions")
+    is_gang = runs_at_once and spec.get("completionMode") == "Indexed" and spec.get("backoffLimitPerIndex") is None
     pods = PodSet("", size, mapping(spec, "template"), None if is_gang else 1)
-    succeeded = count(obj, "status.succeeded", 0) if is_gang else 0
+    succeeded = count(obj, "status.succeeded", 0) if runs_at_once else 0  # an annotation may make it a gang
     return Outline(
         [pods], fields={"succeeded": succeeded, "deadline": deadline_of(obj), "spare_failures": _spare_failures(obj)}
     )

@@ -13,7 +13,7 @@ from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.workloads.operators import definition, made, pod, template
 from tests.workloads.test_captured import CAPTURED
 from vcsched.cli.explain import command as explain
-from vcsched.cli.logs import progress
+from vcsched.cli.logs import progress, streams
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
@@ -61,6 +61,7 @@ class Script:
         meta |= fields.get("pods", {})
         pods = [
             {"metadata": meta | {"name": f"t-{n}", "uid": str(n)}, "status": each}
+            | ({"spec": {"nodeName": f"n{n}"}} if "containerStatuses" in each else {})
             for n, each in enumerate(self.now[1:])
         ]
         answers = {
@@ -162,7 +163,63 @@ def test_missing_logs_are_named_and_the_status_is_1_without_any(run):
 
     assert (some.exit_code, "no log of rank 1:" in some.stderr) == (0, True)
     assert (none.exit_code, "no log of ranks 0-1:" in none.stderr) == (1, True)
-    assert (unread.exit_code, "cannot be read: unable to retrieve" in unread.stderr) == (1, True)
+    assert (unread.exit_code, "rank 0 cannot be read: it was deleted with its" in unread.stderr) == (1, True)
+
+
+def test_a_log_that_a_suspension_has_deleted_is_named(run):
+    suspended = {"spec": {"suspend": True}, "status": {"conditions": []}}
+
+    done = run("logs t", (suspended, ended(143)), log=lambda *_: "unable to retrieve container logs for containerd://1")
+
+    assert "rank 0 cannot be read: it was deleted with its container, since the job is suspended" in done.stderr
+
+
+@pytest.mark.parametrize("line", ["logs t", "logs -f t"])
+@pytest.mark.parametrize(
+    "error",
+    [None, ApiError(0, "Timeout", "silent"), ApiError(500, "", "dial tcp 10.0.0.2:10250: connect: no route to host")],
+)
+def test_a_node_that_does_not_answer_is_named_and_holds_up_no_other_rank(run, monkeypatch, line, error):
+    reported = asyncio.Event()
+
+    async def lines(_, path, *__, **___):
+        if "t-0" in path:
+            await asyncio.wait_for(reported.wait(), 10)
+            if error:
+                raise error
+        yield [b"2026-01-01T00:00:01Z hello"]
+
+    monkeypatch.setattr(Client, "lines", lines)
+    monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), reported.set()))
+    monkeypatch.setattr(streams, "TURN_S", 0.01)
+    monkeypatch.setattr(streams, "SILENCE_S", 0.05)
+
+    done = run(line, ("Complete", ended(0), ended(0)))
+
+    assert done.output.splitlines() == [
+        "[1] hello",
+        "Warning: waiting for the log of rank 0: its node n0 does not answer",
+        "Warning: the log of rank 0 cannot be read: its node n0 does not answer" if error else "[0] hello",
+    ]
+
+
+def test_a_node_that_dies_while_it_is_followed_is_named_and_a_silent_one_is_not(run, monkeypatch):
+    reported = asyncio.Event()
+
+    async def lines(_, path, query, *__, **___):
+        if "follow" in query:
+            yield []
+            await asyncio.wait_for(reported.wait(), 10)
+        elif "t-1" in path:
+            raise ApiError(0, "Timeout", "silent")
+
+    monkeypatch.setattr(Client, "lines", lines)
+    monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), reported.set()))
+    monkeypatch.setattr(streams, "PROBE_S", 0.01)
+
+    done = run("logs -f t", ("Complete", ended(0), ended(0)))
+
+    assert done.stderr == "Warning: waiting for the log of rank 1: its node n1 does not answer\n"
 
 
 def test_a_silent_pod_that_is_deleted_while_it_is_followed_has_lost_nothing(run):

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import re
+import time
+from contextlib import nullcontext
 
 import click
 
@@ -13,12 +15,22 @@ from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
 from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.printable import printable
-from vcsched.kube.workloads.outline import Obj, at, items
+from vcsched.kube.workloads.outline import Obj, at, items, text
+from vcsched.kube.workloads.status import SUSPENDED
 
 MOST_STREAMS = 200
 """Each is a connection, and macOS allows a process 256 files."""
 RETRIES = 5
+TURN_S = 1.0
+"""How long a log that has no answer yet holds up the next ones."""
+SILENCE_S = 2.0
+"""How much later its node is reported."""
+PROBE_S = 5.0
+"""The pause between probes of nodes whose followed logs are silent, and the time that they have to answer."""
+_MOST_PROBES = 10  # at a time
 
+_UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out|handshake timeout|connection lost")
+_REMOVED = re.compile(r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated')
 _COLOUR = re.compile(r"(\x1b\[[0-9;]*m)")
 _STAMPED = re.compile(r"(\d{4}-\S+) (.*)", re.DOTALL)
 
@@ -28,7 +40,12 @@ class Logs:
 
     def __init__(self, job: Progress, *, follow: bool, tail: int | None = None) -> None:
         self._job, self._follow, self._tail = job, follow, tail
-        self._streams = asyncio.Semaphore(MOST_STREAMS if follow else 1)
+        self._streams = asyncio.Semaphore(MOST_STREAMS)
+        self._turn = nullcontext() if follow else asyncio.Lock()
+        self._slow_nodes: set[str] = set()
+        self._readers: list[asyncio.Task[None]] = []  # those that `_tasks` have started, and the probes
+        self._logs: dict[tuple[str, str, int], tuple[Obj, _Printer]] = {}  # those being read, with their pods
+        self._checked_at: dict[str, float] = {}  # by node, the time of its last line or probe
         self._tasks: dict[tuple[str, str, int], asyncio.Task[None]] = {}  # by pod uid, container and restarts
         self._running: set[tuple[str, str, int]] = set()
         self._seen: list[Obj] = []  # the metadata and conditions of the pods of `_tasks`
@@ -39,6 +56,8 @@ class Logs:
     async def print(self) -> bool:
         """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read."""
         job = self._job
+        if self._follow:
+            self._readers.append(asyncio.create_task(self._probe_silent_nodes()))
         try:
             while not job.end and (self._follow or not self._tasks):
                 await job.refresh(follows_update=True)
@@ -63,9 +82,10 @@ class Logs:
                 say(failed)
             return self._unread < len(self._tasks)
         finally:
-            for task in self._tasks.values():
+            tasks = [*self._tasks.values(), *self._readers]
+            for task in tasks:
                 task.cancel()
-            await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+            await asyncio.gather(*tasks, return_exceptions=True)
 
     def _start_streams(self) -> None:
         before, self._running = len(self._running), set()
@@ -83,7 +103,11 @@ class Logs:
                     conditions = items(pod, "status.conditions")
                     self._seen.append({"metadata": pod["metadata"], "status": {"conditions": conditions}})
                     error = start_error(each)
-                    work = self._say_unstarted(prefix, error) if error else self._read(pod, key, prefix, self._tail)
+                    work = (
+                        self._say_unstarted(prefix, error)
+                        if error
+                        else self._read_in_turn(pod, key, prefix, self._tail)
+                    )
                     self._tasks[key] = asyncio.create_task(work)
         self._tail = None  # what starts later is new as a whole
         if self._follow and before <= MOST_STREAMS < len(self._running):
@@ -122,42 +146,111 @@ class Logs:
         self._unread += 1
         say(f"[{prefix}] the container could not start: {error}")
 
-    async def _read(self, pod: Obj, key: tuple[str, str, int], prefix: str, tail: int | None) -> None:
-        """Print one log. Proxies and kubelets close long streams, so it is resumed after the time of its last line."""
-        path = f"{KINDS[Pod].path(self._job.namespace, pod['metadata']['name'])}/log"
-        query = {"container": key[1], "timestamps": "true", "follow": str(self._follow).lower()}
-        log, failures, was_read = _Printer(prefix), 0, False
+    async def _read_in_turn(self, pod: Obj, key: tuple[str, str, int], prefix: str, tail: int | None) -> None:
+        """Print one log, and let the next one begin when it has ended or its node is slow to answer."""
+        log, node = _Printer(prefix), text(pod, "spec.nodeName")
         async with self._streams:
-            while True:
-                was_running = self._follow and key in self._running
-                start = {"sinceTime": log.last} if log.last else {} if tail is None else {"tailLines": str(tail)}
-                log.resume()
-                try:
-                    async for lines in self._job.client.lines(path, query | start, 0, 0, is_log=True):
-                        failures = 0 if self._follow else failures
-                        for line in lines:
-                            log.print(line.decode(errors="replace"))
-                    was_read = True
-                    if not was_running:
-                        if log.remark and not log.last:
-                            self._give_up(pod, log, log.remark)
-                        return
-                except ApiError as error:
-                    if error.status == 403:
-                        raise
-                    if not error.worth_a_retry or (failures >= RETRIES and not was_running):
-                        if not (log.last or was_read) or error.worth_a_retry:
-                            self._give_up(pod, log, error.message)
-                        return
-                    if (failures := failures + 1) == RETRIES and was_running:
-                        say(f"Warning: retrying the log of pod {pod['metadata']['name']}: {error.message}")
-                await asyncio.sleep(1)
-                if (*key[:2], key[2] + 1) in self._tasks:  # the container has restarted, and the path leads to that run
+            async with self._turn:
+                reading = asyncio.create_task(self._read(pod, key, log, tail))
+                self._readers.append(reading)
+                self._logs[key] = pod, log
+                reading.add_done_callback(lambda _: self._logs.pop(key))
+                await asyncio.sleep(0)  # the first request imports aiohttp, which must not use up its turn
+                await asyncio.wait([reading], timeout=0 if node in self._slow_nodes else TURN_S)
+                if log.has_answer or reading.done():
+                    return await reading
+                self._slow_nodes.add(node)
+            await asyncio.wait([reading], timeout=SILENCE_S)
+            if not (log.has_answer or reading.done()):
+                self._say_delayed(pod, log, _no_answer(pod))
+            return await reading
+
+    async def _read(self, pod: Obj, key: tuple[str, str, int], log: _Printer, tail: int | None) -> None:
+        """Print one log. Proxies and kubelets close long streams, so it is resumed after the time of its last line."""
+        path, node = self._path(pod), text(pod, "spec.nodeName")
+        query = {"container": key[1], "timestamps": "true", "follow": str(self._follow).lower()}
+        failures, was_read = 0, False
+        while True:
+            was_running = self._follow and key in self._running
+            start = {"sinceTime": log.last} if log.last else {} if tail is None else {"tailLines": str(tail)}
+            log.resume()
+            try:
+                async for lines in self._job.client.lines(path, query | start, 0, 0, is_log=True):
+                    failures = 0 if self._follow else failures
+                    log.has_answer, log.delay = True, ""
+                    self._slow_nodes.discard(node)
+                    self._checked_at[node] = time.monotonic()
+                    for line in lines:
+                        log.print(line.decode(errors="replace"))
+                was_read = True
+                if not was_running:
+                    if log.remark and not log.last:
+                        self._give_up(pod, log, log.remark)
                     return
+            except ApiError as error:
+                if error.status == 403:
+                    raise
+                is_down = _is_node_down(error)
+                cause = _no_answer(pod) if is_down else error.message
+                log.has_answer = log.has_answer or not is_down
+                if not error.worth_a_retry or ((is_down or failures >= RETRIES) and not was_running):
+                    if not (log.last or was_read) or error.worth_a_retry:
+                        self._give_up(pod, log, cause)
+                    return
+                if ((failures := failures + 1) == RETRIES or is_down) and was_running:
+                    self._say_delayed(pod, log, cause)
+            await asyncio.sleep(1)
+            if (*key[:2], key[2] + 1) in self._tasks:  # the container has restarted, and the path leads to that run
+                return
+
+    def _path(self, pod: Obj) -> str:
+        return f"{KINDS[Pod].path(self._job.namespace, pod['metadata']['name'])}/log"
+
+    async def _probe_silent_nodes(self) -> None:
+        """Report nodes that die while they are followed. Their streams stay open, and Kubernetes needs about 50 s."""
+        while True:
+            since = time.monotonic()
+            await asyncio.sleep(PROBE_S)
+            silent: dict[str, list[tuple[str, Obj, _Printer]]] = {}
+            for key, (pod, log) in self._logs.items():
+                if self._checked_at.get(node := text(pod, "spec.nodeName"), since) < since:
+                    silent.setdefault(node, []).append((key[1], pod, log))
+            due = sorted(silent, key=self._checked_at.__getitem__)[:_MOST_PROBES]
+            self._checked_at |= dict.fromkeys(due, since)
+            await asyncio.gather(*(self._probe(silent[node]) for node in due))
+
+    async def _probe(self, logs: list[tuple[str, Obj, _Printer]]) -> None:
+        """Ask a node for an empty log. `logs` has its followed containers, with their pods and printers."""
+        container, pod, _ = logs[0]
+        try:
+            query = {"container": container, "tailLines": "0"}
+            async for _batch in self._job.client.lines(self._path(pod), query, PROBE_S, 0):
+                pass
+        except ApiError as error:
+            for _, pod, log in logs if _is_node_down(error) else ():
+                self._say_delayed(pod, log, _no_answer(pod))
+
+    def _say_delayed(self, pod: Obj, log: _Printer, cause: str) -> None:
+        if cause != log.delay:
+            log.delay = cause
+            say(f"Warning: waiting for the log of {self._job.called(pod)}: {cause}")
 
     def _give_up(self, pod: Obj, log: _Printer, cause: str) -> None:
         self._unread += not log.last
-        say(f"Warning: the log of pod {pod['metadata']['name']} cannot be read: {cause}")
+        if _REMOVED.search(cause):
+            is_suspended = self._job.found.source.status_of(self._job.obj).state == SUSPENDED
+            cause = "it was deleted with its container" + ", since the job is suspended" * is_suspended
+        said = f"Warning: the log of {self._job.called(pod)} cannot be read: {cause}"
+        say("; ".join(filter(None, (said, self._job.kept_output() if self._unread <= 1 else ""))))
+
+
+def _is_node_down(error: ApiError) -> bool:
+    """Return whether the API server cannot reach the kubelet. It may try for longer than the client waits."""
+    return error.reason == "Timeout" or (error.status >= 500 and bool(_UNREACHABLE.search(error.message)))
+
+
+def _no_answer(pod: Obj) -> str:
+    return f"its node {text(pod, 'spec.nodeName')} does not answer"
 
 
 class _Printer:
@@ -168,6 +261,8 @@ class _Printer:
         self.last, self._count = "", 0  # the latest time, and how many lines were printed with it
         self._resumed_at, self._to_skip = "", 0
         self.remark = ""  # a line without a time is the kubelet's, about a container that is gone
+        self.has_answer = False
+        self.delay = ""  # the cause that was announced since the last answer
 
     def resume(self) -> None:
         """Expect a new connection to repeat what has been printed."""

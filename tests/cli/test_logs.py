@@ -191,7 +191,6 @@ def test_a_node_that_does_not_answer_is_named_and_holds_up_no_other_rank(run, mo
 
     monkeypatch.setattr(Client, "lines", lines)
     monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), reported.set()))
-    monkeypatch.setattr(streams, "TURN_S", 0.01)
     monkeypatch.setattr(streams, "SILENCE_S", 0.05)
 
     done = run(line, ("Complete", ended(0), ended(0)))

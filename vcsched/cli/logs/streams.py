@@ -21,10 +21,8 @@ from vcsched.kube.workloads.status import SUSPENDED
 MOST_STREAMS = 200
 """Each is a connection, and macOS allows a process 256 files."""
 RETRIES = 5
-TURN_S = 1.0
-"""How long a log that has no answer yet holds up the next ones."""
-SILENCE_S = 2.0
-"""How much later its node is reported."""
+SILENCE_S = 3.0
+"""How long a log that has no answer yet holds up the next ones, before its node is reported."""
 PROBE_S = 5.0
 """The pause between probes of nodes whose followed logs are silent, and the time that they have to answer."""
 _MOST_PROBES = 10  # at a time
@@ -155,14 +153,11 @@ class Logs:
                 self._readers.append(reading)
                 self._logs[key] = pod, log
                 reading.add_done_callback(lambda _: self._logs.pop(key))
-                await asyncio.sleep(0)  # the first request imports aiohttp, which must not use up its turn
-                await asyncio.wait([reading], timeout=0 if node in self._slow_nodes else TURN_S)
+                await asyncio.wait([reading], timeout=0 if node in self._slow_nodes else SILENCE_S)
                 if log.has_answer or reading.done():
                     return await reading
                 self._slow_nodes.add(node)
-            await asyncio.wait([reading], timeout=SILENCE_S)
-            if not (log.has_answer or reading.done()):
-                self._say_delayed(pod, log, _no_answer(pod))
+            self._say_delayed(pod, log, _no_answer(pod))
             return await reading
 
     async def _read(self, pod: Obj, key: tuple[str, str, int], log: _Printer, tail: int | None) -> None:

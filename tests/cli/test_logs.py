@@ -180,14 +180,15 @@ def test_a_log_that_a_suspension_has_deleted_is_named(run):
     [None, ApiError(0, "Timeout", "silent"), ApiError(500, "", "dial tcp 10.0.0.2:10250: connect: no route to host")],
 )
 def test_a_node_that_does_not_answer_is_named_and_holds_up_no_other_rank(run, monkeypatch, line, error):
-    reported = asyncio.Event()
+    reported, other_printed = asyncio.Event(), asyncio.Event()
 
     async def lines(_, path, *__, **___):
         if "t-0" in path:
-            await asyncio.wait_for(reported.wait(), 10)
+            await asyncio.wait_for(asyncio.gather(reported.wait(), other_printed.wait()), 10)
             if error:
                 raise error
         yield [b"2026-01-01T00:00:01Z hello"]
+        other_printed.set()
 
     monkeypatch.setattr(Client, "lines", lines)
     monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), reported.set()))
@@ -195,11 +196,9 @@ def test_a_node_that_does_not_answer_is_named_and_holds_up_no_other_rank(run, mo
 
     done = run(line, ("Complete", ended(0), ended(0)))
 
-    assert done.output.splitlines() == [
-        "[1] hello",
-        "Warning: waiting for the log of rank 0: its node n0 does not answer",
-        "Warning: the log of rank 0 cannot be read: its node n0 does not answer" if error else "[0] hello",
-    ]
+    *first, last = done.output.splitlines()
+    assert sorted(first) == ["Warning: waiting for the log of rank 0: its node n0 does not answer", "[1] hello"]
+    assert last == ("Warning: the log of rank 0 cannot be read: its node n0 does not answer" if error else "[0] hello")
 
 
 def test_a_node_that_dies_while_it_is_followed_is_named_and_a_silent_one_is_not(run, monkeypatch):

@@ -57,9 +57,19 @@ def test_an_eviction_that_the_budget_knows_of_takes_nothing_from_it() -> None:
     assert victims(world) == tasks(world, "web")[:2]
 
 
-@pytest.mark.parametrize("selector", [{}, {"matchExpressions": [{"key": "app", "operator": "Never"}]}])
-def test_a_budget_that_selects_everybody_or_cannot_be_read_is_none(selector: object) -> None:
-    world = world_of(allowed=0)
+def test_an_empty_selector_covers_the_namespace_as_in_the_eviction_api() -> None:
+    world = world_of(allowed=1)
+    world.get("PodDisruptionBudget", "web")["spec"]["selector"] = {}
+
+    assert victims(world) == tasks(world, "web")[:1]
+
+
+@pytest.mark.parametrize(
+    ("selector", "strict"),
+    [({}, True), (None, False), ({"matchExpressions": [{"key": "app", "operator": "Never"}]}, False)],
+)
+def test_a_missing_or_unreadable_selector_covers_no_pod_nor_does_an_empty_one_in_volcano(selector, strict) -> None:
+    world = world_of(allowed=0, strict=strict)
     world.get("PodDisruptionBudget", "web")["spec"]["selector"] = selector
 
     assert victims(world) == tasks(world, "web")

@@ -159,7 +159,7 @@ class Compatibility:
         True,
         "All evictions of a session share one disruption budget, pods without a budget can be evicted, and under "
         "shuffle the pdb plugin only filters the victims of other plugins. With `true`, each vote has the whole "
-        "budget, and pods without labels are never evicted.",
+        "budget, pods without labels are never evicted, and an empty selector matches no pod.",
     )
     single_pod_victims: bool = _switch(
         "singlePodVictims",

@@ -2,8 +2,8 @@
 
 A budget is shared by all evictions of a session, those of earlier sessions included that its status does not show
 yet; pods without a budget may always be evicted, and of shuffle's victims only those that other plugins have named
-are considered. With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, and the plugin
-offers shuffle every pod that a budget allows to evict (`pdbStrict`).
+are considered. With `pdbStrict` each vote has the whole budget, pods without labels are never evicted, an empty
+selector matches no pod, and the plugin offers shuffle every pod that a budget allows to evict.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from vcsched.framework.reporting.needs import needs_of
 from vcsched.kube.objects import PodDisruptionBudget
 from vcsched.model import readiness
 from vcsched.model.protection import is_waived
-from vcsched.model.rules.selectors import LabelRule, compile_label_selector
+from vcsched.model.rules.selectors import EVERYBODY, LabelRule, compile_label_selector
 
 if TYPE_CHECKING:
     from vcsched.conf.arguments import Arguments
@@ -68,7 +68,7 @@ class Budgets(Ledger):
     def begin(self, ssn: Session) -> None:
         """Called when a session opens; budgets are read when they are first needed."""
         self._all = ssn.cluster.budgets
-        self._now = ssn.steady
+        self._now, self._ignores_empty = ssn.steady, ssn.compat.pdb_strict
         self._by_namespace = None
 
     def of(self, task: Task) -> list[Budget]:
@@ -112,7 +112,7 @@ class Budgets(Ledger):
             known = self._rules.get(key)
             if known is None or known[0] is not selector:
                 known = self._rules[key] = (selector, compile_label_selector(selector))
-            if known[1].requirements:  # an empty selector, like an unreadable one, is no budget
+            if known[1].requirements or (known[1] == EVERYBODY and not self._ignores_empty):
                 found.setdefault(obj.metadata.namespace, []).append(Budget(key, obj, known[1]))
         return found
 

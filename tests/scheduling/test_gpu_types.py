@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.scheduling.mixed import GPU, H100, T4, TREE, Mixed
+from tests.scheduling.mixed import GPU, GUIDE, H100, T4, TREE, Mixed
 from vcsched.kube import keys
 from vcsched.simulator.devices import DRIVER
 
@@ -567,3 +567,15 @@ def test_a_new_guarantee_of_all_gpus_of_a_type_is_reclaimed(plugin, evicts, reso
     world.submit("a", types, pods=2)
 
     assert (world.pods_by_type("a"), len(world.victims())) == ({"h100": 2}, 4)
+
+
+@pytest.mark.parametrize(("resource", "t4"), [(GPU, 0), (GPU, 3), (H100, 3)])
+def test_a_guarantee_above_the_part_by_weight_is_reclaimed_from_two_teams(resource, t4):
+    world = Mixed(conf=GUIDE, h100=6 - t4, t4=t4).teams("bc")
+    for team in "bc":
+        world.submit(team, jobs=3)
+    world.queue("a", guarantee={resource: 24})
+
+    world.submit("a", pods=3)
+
+    assert (world.placed("a"), len(world.victims())) == (3, 3)

@@ -2,10 +2,10 @@
 
 Each round divides what remains among the queues that are not satisfied yet. A queue gets at most what it requests and
 at most its limit; the rest goes into the next round. A queue is satisfied when it has all it requests, or when a
-round gave it nothing. It always gets its guarantee, even beyond its requests. Guarantees are not reserved beforehand,
-so the sum of what queues deserve may exceed the cluster.
+round gave it nothing. It always gets its guarantee, even beyond its requests. If the sum then exceeds the cluster,
+guarantees could not be reclaimed, so they are set aside first; not so under `sharesAreLimits`.
 
-The numbers equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
+The numbers of `water_fill` equal Volcano's to the last bit: remaining times (weight / weights), added queue by queue.
 """
 
 from __future__ import annotations
@@ -82,6 +82,17 @@ def water_fill(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> Flo
     return everything.T
 
 
+def _fill_beside_guarantees(total: FloatArray, queues: Vessels, tolerance: FloatArray) -> FloatArray:
+    """Like `water_fill`, but a guarantee above a queue's part is set aside, and the other queues divide the rest."""
+    aside = nothing = np.zeros_like(queues.guarantee)
+    while True:
+        others = queues._replace(request=np.where(aside > 0, 0.0, queues.request), guarantee=nothing)
+        deserved: FloatArray = aside + water_fill(np.maximum(total - aside.sum(axis=1), 0.0), others, tolerance)
+        if not (is_short := deserved < queues.guarantee).any():
+            return deserved
+        aside = np.where(is_short, queues.guarantee, aside)
+
+
 def _parts(weight: FloatArray) -> FloatArray | None:
     """Return each queue's part of a round, float64[Q, 1]; None if no queue has a weight."""
     weights = weight.sum()
@@ -134,6 +145,10 @@ def divide(
         if (rivals.request.sum(axis=1) > size).any():
             vessels.request[:, inside] = np.minimum(rivals.request, water_fill(size, rivals, tolerance))
     deserved, limit = np.zeros_like(requested), np.zeros_like(requested)
-    deserved[:, rows] = water_fill(np.maximum(total - kept_free[:, ~takes_part].sum(axis=1), 0.0), vessels, tolerance)
+    divided = np.maximum(total - kept_free[:, ~takes_part].sum(axis=1), 0.0)
+    filled = water_fill(divided, vessels, tolerance)
+    if (is_over := kept_free.any(axis=1) & (filled.sum(axis=1) - divided >= tolerance)).any():
+        filled[is_over] = _fill_beside_guarantees(divided * is_over, vessels, tolerance)[is_over]
+    deserved[:, rows] = filled
     limit[:, rows] = most
     return deserved, limit

@@ -578,4 +578,19 @@ def test_a_guarantee_above_the_part_by_weight_is_reclaimed_from_two_teams(resour
 
     world.submit("a", pods=3)
 
-    assert (world.placed("a"), len(world.victims())) == (3, 3)
+    assert sorted(world.pods_by_type(team).total() for team in "bc") == [1, 2]
+    # The team that loses all its H100s reclaims a T4 node in turn.
+    assert (world.placed("a"), len(world.victims())) == (3, 4 if resource == H100 else 3)
+
+
+@pytest.mark.parametrize(("plugin", "evicts"), [("proportion", "reclaim,"), ("capacity", "gangreclaim,")])
+@pytest.mark.parametrize("gpus", [4, 8])
+def test_a_gang_without_a_type_reclaims_the_one_that_it_is_guaranteed(plugin, evicts, gpus):
+    world = Mixed(plugin, evicts, GUIDE, h100=3, t4=3).teams("bc", deserved={GPU: 12})
+    for team, gpu_type in ("b", "h100"), ("c", "t4"):
+        world.submit(team, gpu_type, jobs=24 // gpus, gpus=gpus)
+    world.queue("a", guarantee={H100: 24})
+
+    world.submit("a", pods=3)
+
+    assert (world.pods_by_type("a"), len(world.victims())) == ({"h100": 3}, 24 // gpus)

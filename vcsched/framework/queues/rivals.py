@@ -18,7 +18,7 @@ class Rivals:
     """Compares requests in one session, and caches their main resources until it ends."""
 
     def __init__(self, ssn: Session) -> None:
-        self.columns, self._names = ssn.type_columns, ssn.space.names
+        self.columns, self._names, self._queues = ssn.type_columns, ssn.space.names, ssn.queue_table
         self._main: dict[Request, dict[int, float]] = {}
 
     def main(self, request: Request) -> dict[int, float]:
@@ -37,14 +37,21 @@ class Rivals:
 
     def remaining(self, reclaimer: Task, victim: Request, headroom: Callable[[int], float]) -> list[int]:
         """Return the victim's types that the reclaimer accepts, if its queue's `headroom` of another is too small for
-        its gang. It may reclaim these as if it named them."""
+        its gang, or its guarantee of them covers the gang. It may reclaim these as if it named them."""
         types, names = reclaimer.request.types, self._names
         if types is None:
             return []
-        limited = [column for column in types.scope if not victim.get(names[column]) and headroom(column) < inf]
+        held = [column for column in types.scope if victim.get(names[column])]
+        limited = [column for column in types.scope if column not in held and headroom(column) < inf]
         if any(headroom(c) < still_needed(reclaimer).get(self.columns.base_of(c), 0.0) for c in limited):
-            return [column for column in types.scope if victim.get(names[column])]
-        return []
+            return held
+        return [column for column in held if self._is_guaranteed(reclaimer, column)]
+
+    def _is_guaranteed(self, task: Task, column: int) -> bool:
+        queue, cells = None if task.job is None else task.job.queue, self._queues.cells
+        if queue is None or not (guarantee := cells.guarantee[column][queue.row]):
+            return False
+        return cells.charged[column][queue.row] + still_needed(task).get(self.columns.base_of(column), 0.0) <= guarantee
 
     def gives_way(self, victim: Request, column: int, is_over: Callable[[int], bool]) -> bool:
         """Return whether a pod goes for a job that is judged in this column. A pod with fewer types to choose from must

@@ -153,6 +153,19 @@ def test_a_suspension_is_named_all_along_a_chain_until_it_ends(world):
     assert "suspended" not in why(world, "c") + why(world, "d")
 
 
+def test_the_reported_reason_follows_a_suspension_within_seconds(world):
+    first = submit(world, "a")
+    submit(world, "b", "a")
+    submit(world, "c", "b")
+
+    for is_suspended in True, False:
+        world.create(first | {"spec": first["spec"] | {"suspend": is_suspended}})
+        world.now += 10
+        world.create()
+
+        assert ("suspended" in world.gang_of("c-0").verdict.sentence) == is_suspended
+
+
 @pytest.mark.parametrize("fate", ["has failed", "was deleted"])
 def test_a_bad_end_is_named_and_releases_only_those_that_take_any_end(world, fate):
     first = submit(world, "first")

@@ -373,4 +373,6 @@ def _summary(obstacles: list[Why], has_deadline: bool) -> Why:
             return why
     others = f", and for {counted(len(obstacles) - 1, 'more job')}" if len(obstacles) > 1 else ""
     facts = next((why for why in obstacles if why.facts["others"]), obstacles[0]).facts
-    return messages.WAITS(**(facts | {"others": f"{facts['others']}{others}{messages.DEADLINE_RUNS * has_deadline}"}))
+    why = messages.WAITS(**(facts | {"others": f"{facts['others']}{others}{messages.DEADLINE_RUNS * has_deadline}"}))
+    why.context = f"{facts['job']}{facts['others']}"  # `logs` reads the PodGroup
+    return why

@@ -201,3 +201,20 @@ def test_following_names_an_eviction_and_warns_if_it_completes_the_job(run, is_d
     assert said.count("job/t: a disruption stops ranks 0-1: reclaim for b\n") == is_disrupted
     assert ("ranks 0-1 exited with 0 after a disruption" in said) == is_disrupted
     assert "exited with 0" not in run("logs -f t", *[("", evicted)] * 3, ("Complete", ended(0))).stderr
+
+
+@pytest.mark.parametrize("policy", [None, {"rules": [{"succeededCount": 1}]}])
+def test_following_warns_if_a_deleted_rank_completes_unless_a_success_policy_stopped_it(run, policy):
+    deleted = {"spec": {"successPolicy": policy}, "pods": {"deletionTimestamp": "2026-01-01T00:01:00Z"}}
+
+    said = run("logs -f t", *[(deleted, {"phase": "Running"})] * 3, ("Complete",)).stderr
+
+    assert ("rank 0 exited with 0" in said) == (policy is None)
+
+
+def test_following_does_not_call_an_eviction_a_failure(run):
+    evicted = {"phase": "Failed", "conditions": [{"type": keys.DISRUPTION_TARGET, "status": "True"}]}
+
+    said = run("logs -f t", *[({"spec": {"backoffLimit": 1}}, evicted)] * 4, ("Complete", ended(0))).stderr
+
+    assert (said.count("rank 0 has stopped and is restarted"), "failed" in said) == (1, False)

@@ -28,7 +28,9 @@ PROBE_S = 5.0
 _MOST_PROBES = 10  # at a time
 
 _UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out|handshake timeout|connection lost")
-_REMOVED = re.compile(r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated')
+_REMOVED = re.compile(
+    r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated|pods ".*" not found'
+)
 _COLOUR = re.compile(r"(\x1b\[[0-9;]*m)")
 _STAMPED = re.compile(r"(\d{4}-\S+) (.*)", re.DOTALL)
 
@@ -49,6 +51,7 @@ class Logs:
         self._seen: list[Obj] = []  # the metadata and conditions of the pods of `_tasks`
         self._unread = 0
         self._retried: set[str] = set()  # the names of the pods whose retry was announced
+        self._deleted: dict[str, Obj] = {}  # by uid, the pods that were deleted while they ran
         self._disrupted: dict[str, Obj] = {}  # by uid, the pods whose disruption was announced
 
     async def print(self) -> bool:
@@ -112,22 +115,25 @@ class Logs:
             say(f"Warning: {MOST_STREAMS} containers are followed at a time; choose others with `logs --rank`")
 
     def _say_disruptions(self) -> None:
-        """Announce each eviction or lost node once, for all the pods that it ends."""
+        """Announce each eviction or lost node once, for all the pods that it ends, and note deleted pods."""
         by_cause: dict[str, list[Obj]] = {}
         for pod in self._job.pods:
             for each in items(pod, "status.conditions") if pod["metadata"]["uid"] not in self._disrupted else ():
                 if (each.get("type"), each.get("status")) == (keys.DISRUPTION_TARGET, "True"):
                     self._disrupted[pod["metadata"]["uid"]] = pod
                     by_cause.setdefault(each.get("message") or each.get("reason", ""), []).append(pod)
+            is_deleted = at(pod, "metadata.deletionTimestamp") and at(pod, "status.phase") == "Running"
+            if is_deleted and not at(self._job.obj, "spec.successPolicy"):  # which deletes the pods that are left
+                self._deleted[pod["metadata"]["uid"]] = pod
         for cause, pods in by_cause.items():
             say(f"{self._job.found}: a disruption stops {self._job.called(*pods)}: {cause}")
 
     def _warn_of_unfinished(self) -> None:
-        """Name the disrupted pods that an Indexed Job has counted as completed."""
-        job = self._job
-        later = {job.rank(pod) for pod in self._seen if pod["metadata"]["uid"] not in self._disrupted}
+        """Name the disrupted or deleted pods that an Indexed Job has counted as completed."""
+        job, stopped = self._job, self._disrupted | self._deleted
+        later = {job.rank(pod) for pod in self._seen if pod["metadata"]["uid"] not in stopped}
         later |= {job.rank(pod) for pod in job.pods if not at(pod, "metadata.deletionTimestamp")}  # a refused eviction
-        pods = [pod for pod in self._disrupted.values() if job.rank(pod) not in later]
+        pods = [pod for pod in stopped.values() if job.rank(pod) not in later]
         if pods and job.is_indexed and job.end == "completed":
             advice = "exit with 143 after SIGTERM to be restarted"
             say(f"Warning: {job.called(*pods)} exited with 0 after a disruption, which counts as completed; {advice}")
@@ -136,9 +142,12 @@ class Logs:
         """Announce each retry once, after the last line of the pod that failed."""
         job, unfinished = self._job, {key[0] for key, task in self._tasks.items() if not task.done()}
         for end in job.retried_failures():
-            if end.pod not in self._retried and job.pod_of(end)["metadata"]["uid"] not in unfinished:
+            if end.pod not in self._retried and (pod := job.pod_of(end))["metadata"]["uid"] not in unfinished:
                 self._retried.add(end.pod)
-                say(f"{job.found}: {job.blame([end])} and is retried")
+                if pod["metadata"]["uid"] in self._disrupted:
+                    say(f"{job.found}: {job.called(pod)} has stopped and is restarted")
+                else:
+                    say(f"{job.found}: {job.blame([end])} and is retried")
 
     async def _say_unstarted(self, prefix: str, error: str) -> None:
         self._unread += 1

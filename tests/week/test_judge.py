@@ -120,6 +120,20 @@ def test_an_eviction_beside_idle_nodes_has_all_its_flaws_counted(cluster_of, sto
     assert sums["evictions"] == dict.fromkeys(expected, 1)
 
 
+@pytest.mark.parametrize(("a100", "needless"), [(1, 0), (2, 1)])
+def test_a_protected_preemptor_fits_an_idle_type_only_within_its_share(cluster_of, stop_scheduling, a100, needless):
+    cluster = cluster_of("shipped", h100=2, a100=a100)
+    victim = cluster.submit("victim", "a", size=2, gpus=8, model="h100")
+    cluster.run(MINUTE)
+    stop_scheduling()
+    sums, preemptor = Judge(cluster).findings.sums, cluster.submit("preemptor", "b", gpus=8, is_protected=True)
+
+    cluster.nodes.drain(victim.pods[0].node)
+    cluster.on_session(victim.pods[:1], preemptor.pods)
+
+    assert sums["evictions"][evictions.NEEDLESS] == needless
+
+
 def test_what_was_freed_for_an_earlier_preemptor_is_not_free_for_a_later_one(cluster_of):
     cluster = cluster_of("impatient", h100=4)
     for number in range(4):

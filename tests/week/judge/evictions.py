@@ -65,5 +65,8 @@ def _is_within_shares(view, victim, evicted):
 
 def _all_fit(view, jobs, free):
     for job in jobs:
-        free = free and view.fit(job, free)
-    return bool(free)
+        barred = view.barred_nodes(job)
+        if not (left := view.fit(job, {node: amounts for node, amounts in free.items() if node not in barred})):
+            return False
+        free = free | left
+    return True

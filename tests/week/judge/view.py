@@ -71,20 +71,28 @@ class View:
         """Return whether a job is not preemptable, and its team's share does not cover it beside others like it."""
         if not job.is_protected:
             return False
-        by_type, covered = defaultdict(set), set()
-        for node in self.in_service:
-            if self.size[node].gpus and self.allows(job, node):
-                by_type[self.nodes[node]["metadata"]["labels"][MODEL]].add(node)
-        for nodes in by_type.values():
-            covered |= nodes if self._share_covers(job, nodes) else set()
-        if not covered or not self._share_covers(job, set().union(*by_type.values())):
+        by_type = self._nodes_by_type(job)
+        covered = {node for nodes in by_type if self._share_covers(job, nodes, job.pending_gpus) for node in nodes}
+        if not covered or not self._share_covers(job, set().union(*by_type), job.pending_gpus):
             return True
         return bool(self.fit(job, self.free)) and not self.fit(job, {node: self.free[node] for node in covered})
 
-    def _share_covers(self, job, nodes):
+    def barred_nodes(self, job):
+        """Return the nodes of the types of which a protected job's share does not cover even one pod."""
+        by_type = self._nodes_by_type(job) if job.is_protected else []
+        return {node for nodes in by_type if not self._share_covers(job, nodes, job.gpus) for node in nodes}
+
+    def _nodes_by_type(self, job):
+        by_type = defaultdict(set)
+        for node in self.in_service:
+            if self.size[node].gpus and self.allows(job, node):
+                by_type[self.nodes[node]["metadata"]["labels"][MODEL]].add(node)
+        return list(by_type.values())
+
+    def _share_covers(self, job, nodes, gpus):
         part = sum(self.size[node].gpus for node in nodes) / self.gpus
         held = gpus_by_team(pod for pod in self.bound if pod.job.is_protected and pod.node in nodes)
-        return held[job.team] + job.pending_gpus <= part * self.share(job.team)
+        return held[job.team] + gpus <= part * self.share(job.team)
 
     def overfilled(self):
         """Return the nodes whose pods request more than their capacity. A running pod may keep an unhealthy GPU."""

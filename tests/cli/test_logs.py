@@ -13,7 +13,7 @@ from tests.cli.test_kubectl import _nothing_else, serve  # noqa: F401
 from tests.workloads.operators import definition, made, pod, template
 from tests.workloads.test_captured import CAPTURED
 from vcsched.cli.explain import command as explain
-from vcsched.cli.logs import progress, streams
+from vcsched.cli.logs import probes, progress, streams
 from vcsched.cli.main import main
 from vcsched.kube import keys
 from vcsched.kube.http.client import Client
@@ -197,8 +197,37 @@ def test_a_node_that_does_not_answer_is_named_and_holds_up_no_other_rank(run, mo
     done = run(line, ("Complete", ended(0), ended(0)))
 
     *first, last = done.output.splitlines()
-    assert sorted(first) == ["Warning: waiting for the log of rank 0: its node n0 does not answer", "[1] hello"]
+    warning = "Warning: waiting for the log of rank 0: its node n0 does not answer"
+    assert first == (["[1] hello", warning] if "-f" in line else [warning, "[1] hello"])
     assert last == ("Warning: the log of rank 0 cannot be read: its node n0 does not answer" if error else "[0] hello")
+
+
+def test_a_node_that_has_returned_is_not_named_for_its_next_container(run, monkeypatch):
+    returned = asyncio.Event()
+
+    async def lines(*_, **__):
+        if not returned.is_set():
+            await asyncio.wait_for(returned.wait(), 10)
+            raise ApiError(404, "NotFound", "gone")
+        await asyncio.sleep(0.01)
+        yield [b"2026-01-01T00:00:01Z hello"]
+
+    async def refresh(job, refresh=progress.Progress.refresh, **options):
+        if job.pods:
+            await asyncio.wait_for(returned.wait(), 10)
+            monkeypatch.setattr(streams, "SILENCE_S", 10)
+        await refresh(job, **options)
+
+    monkeypatch.setattr(Client, "lines", lines)
+    monkeypatch.setattr(progress.Progress, "refresh", refresh)
+    monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), returned.set()))
+    monkeypatch.setattr(streams, "SILENCE_S", 0.05)
+    restarted = ended(0)
+    restarted["containerStatuses"][0]["restartCount"] = 1
+
+    done = run("logs -f job/t --rank 0", ("", RUNS), ("", RUNS), ("Complete", restarted))
+
+    assert (done.stdout, done.stderr.count("does not answer")) == ("[0] hello\n", 1)
 
 
 def test_a_node_that_dies_while_it_is_followed_is_named_and_a_silent_one_is_not(run, monkeypatch):
@@ -213,7 +242,7 @@ def test_a_node_that_dies_while_it_is_followed_is_named_and_a_silent_one_is_not(
 
     monkeypatch.setattr(Client, "lines", lines)
     monkeypatch.setattr(streams, "say", lambda text: (progress.say(text), reported.set()))
-    monkeypatch.setattr(streams, "PROBE_S", 0.01)
+    monkeypatch.setattr(probes, "PROBE_S", 0.01)
 
     done = run("logs -f t", ("Complete", ended(0), ended(0)))
 

@@ -330,6 +330,9 @@ class Progress:
         if 1 < len(first := self.first_failures()) <= _MOST_COMPARED:
             await asyncio.gather(*map(self._read_last_line, first))
 
+    def log_path(self, pod: Obj) -> str:
+        return f"{KINDS[Pod].path(self.namespace, pod['metadata']['name'])}/log"
+
     async def _read_last_line(self, end: Exit) -> None:
         query = {
             "container": crashed_container(self.pod_of(end)).get("name", ""),
@@ -337,7 +340,7 @@ class Progress:
             "timestamps": "true",
         }
         with suppress(ApiError, ValueError):  # its time stays unknown
-            line = await self.client.get(f"{KINDS[Pod].path(self.namespace, end.pod)}/log", query)
+            line = await self.client.get(self.log_path(self.pod_of(end)), query)
             self._last_lines[end.pod] = datetime.fromisoformat(line.partition(b" ")[0].decode()).timestamp()
 
     def _exit(self, pod: Obj) -> Exit:

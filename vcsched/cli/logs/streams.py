@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import re
-import time
 from contextlib import nullcontext
 
 import click
 
 from vcsched.cli.logs.gaps import gaps
+from vcsched.cli.logs.probes import NodeProbes, is_node_down
 from vcsched.cli.logs.progress import Progress, say, start_error
 from vcsched.kube import keys
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at, items, text
 from vcsched.kube.workloads.status import SUSPENDED
@@ -23,11 +22,7 @@ MOST_STREAMS = 200
 RETRIES = 5
 SILENCE_S = 3.0
 """How long a log that has no answer yet holds up the next ones, before its node is reported."""
-PROBE_S = 5.0
-"""The pause between probes of nodes whose followed logs are silent, and the time that they have to answer."""
-_MOST_PROBES = 10  # at a time
 
-_UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out|handshake timeout|connection lost")
 _REMOVED = re.compile(
     r'unable to retrieve container logs|failed to try resolving symlinks|in pod ".*" is terminated|pods ".*" not found'
 )
@@ -45,7 +40,7 @@ class Logs:
         self._slow_nodes: set[str] = set()
         self._readers: list[asyncio.Task[None]] = []  # those that `_tasks` have started, and the probes
         self._logs: dict[tuple[str, str, int], tuple[Obj, _Printer]] = {}  # those being read, with their pods
-        self._checked_at: dict[str, float] = {}  # by node, the time of its last line or probe
+        self._probes = NodeProbes(job)
         self._tasks: dict[tuple[str, str, int], asyncio.Task[None]] = {}  # by pod uid, container and restarts
         self._running: set[tuple[str, str, int]] = set()
         self._seen: list[Obj] = []  # the metadata and conditions of the pods of `_tasks`
@@ -58,7 +53,7 @@ class Logs:
         """Wait for the job's start, and print its logs; with `follow`, until its end. Return whether any was read."""
         job = self._job
         if self._follow:
-            self._readers.append(asyncio.create_task(self._probe_silent_nodes()))
+            self._readers.append(asyncio.create_task(self._report_dead_nodes()))
         try:
             while not job.end and (self._follow or not self._tasks):
                 await job.refresh(follows_update=True)
@@ -162,7 +157,8 @@ class Logs:
                 self._readers.append(reading)
                 self._logs[key] = pod, log
                 reading.add_done_callback(lambda _: self._logs.pop(key))
-                await asyncio.wait([reading], timeout=0 if node in self._slow_nodes else SILENCE_S)
+                is_slow = node in self._slow_nodes and not self._follow  # a followed one may have returned
+                await asyncio.wait([reading], timeout=0 if is_slow else SILENCE_S)
                 if log.has_answer or reading.done():
                     return await reading
                 self._slow_nodes.add(node)
@@ -171,7 +167,7 @@ class Logs:
 
     async def _read(self, pod: Obj, key: tuple[str, str, int], log: _Printer, tail: int | None) -> None:
         """Print one log. Proxies and kubelets close long streams, so it is resumed after the time of its last line."""
-        path, node = self._path(pod), text(pod, "spec.nodeName")
+        path, node = self._job.log_path(pod), text(pod, "spec.nodeName")
         query = {"container": key[1], "timestamps": "true", "follow": str(self._follow).lower()}
         failures, was_read = 0, False
         while True:
@@ -183,7 +179,7 @@ class Logs:
                     failures = 0 if self._follow else failures
                     log.has_answer, log.delay = True, ""
                     self._slow_nodes.discard(node)
-                    self._checked_at[node] = time.monotonic()
+                    self._probes.note_answer(node)
                     for line in lines:
                         log.print(line.decode(errors="replace"))
                 was_read = True
@@ -194,7 +190,7 @@ class Logs:
             except ApiError as error:
                 if error.status == 403:
                     raise
-                is_down = _is_node_down(error)
+                is_down = is_node_down(error)
                 cause = _no_answer(pod) if is_down else error.message
                 log.has_answer = log.has_answer or not is_down
                 if not error.worth_a_retry or ((is_down or failures >= RETRIES) and not was_running):
@@ -207,32 +203,11 @@ class Logs:
             if (*key[:2], key[2] + 1) in self._tasks:  # the container has restarted, and the path leads to that run
                 return
 
-    def _path(self, pod: Obj) -> str:
-        return f"{KINDS[Pod].path(self._job.namespace, pod['metadata']['name'])}/log"
-
-    async def _probe_silent_nodes(self) -> None:
-        """Report nodes that die while they are followed. Their streams stay open, and Kubernetes needs about 50 s."""
-        while True:
-            since = time.monotonic()
-            await asyncio.sleep(PROBE_S)
-            silent: dict[str, list[tuple[str, Obj, _Printer]]] = {}
-            for key, (pod, log) in self._logs.items():
-                if self._checked_at.get(node := text(pod, "spec.nodeName"), since) < since:
-                    silent.setdefault(node, []).append((key[1], pod, log))
-            due = sorted(silent, key=self._checked_at.__getitem__)[:_MOST_PROBES]
-            self._checked_at |= dict.fromkeys(due, since)
-            await asyncio.gather(*(self._probe(silent[node]) for node in due))
-
-    async def _probe(self, logs: list[tuple[str, Obj, _Printer]]) -> None:
-        """Ask a node for an empty log. `logs` has its followed containers, with their pods and printers."""
-        container, pod, _ = logs[0]
-        try:
-            query = {"container": container, "tailLines": "0"}
-            async for _batch in self._job.client.lines(self._path(pod), query, PROBE_S, 0):
-                pass
-        except ApiError as error:
-            for _, pod, log in logs if _is_node_down(error) else ():
-                self._say_delayed(pod, log, _no_answer(pod))
+    async def _report_dead_nodes(self) -> None:
+        async for node in self._probes.dead_nodes(lambda: [(pod, key[1]) for key, (pod, _) in self._logs.items()]):
+            for pod, log in self._logs.values():
+                if text(pod, "spec.nodeName") == node:
+                    self._say_delayed(pod, log, _no_answer(pod))
 
     def _say_delayed(self, pod: Obj, log: _Printer, cause: str) -> None:
         if cause != log.delay:
@@ -246,11 +221,6 @@ class Logs:
             cause = "it was deleted with its container" + ", since the job is suspended" * is_suspended
         said = f"Warning: the log of {self._job.called(pod)} cannot be read: {cause}"
         say("; ".join(filter(None, (said, self._job.kept_output() if self._unread <= 1 else ""))))
-
-
-def _is_node_down(error: ApiError) -> bool:
-    """Return whether the API server cannot reach the kubelet. It may try for longer than the client waits."""
-    return error.reason == "Timeout" or (error.status >= 500 and bool(_UNREACHABLE.search(error.message)))
 
 
 def _no_answer(pod: Obj) -> str:

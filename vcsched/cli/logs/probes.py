@@ -1,0 +1,56 @@
+"""Finds nodes that die while their logs are followed. The streams stay open, and Kubernetes needs about 50 s."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import time
+from collections.abc import AsyncIterator, Callable
+from itertools import compress
+
+from vcsched.cli.logs.progress import Progress
+from vcsched.kube.http.errors import ApiError
+from vcsched.kube.workloads.outline import Obj, text
+
+PROBE_S = 5.0
+"""The pause between probes of nodes whose followed logs are silent, and the time that they have to answer."""
+_MOST_PROBES = 10  # at a time
+
+_UNREACHABLE = re.compile("no route to host|is unreachable|i/o timeout|timed out|handshake timeout|connection lost")
+
+
+class NodeProbes:
+    """Asks silent nodes for an empty log, first those that were checked longest ago."""
+
+    def __init__(self, job: Progress) -> None:
+        self._job = job
+        self._checked_at: dict[str, float] = {}  # by node, the time of its last line or probe
+
+    def note_answer(self, node: str) -> None:
+        self._checked_at[node] = time.monotonic()
+
+    async def dead_nodes(self, followed: Callable[[], list[tuple[Obj, str]]]) -> AsyncIterator[str]:
+        """Yield a node whenever its probe fails. `followed` returns the current pods, each with a container's name."""
+        while True:
+            since = time.monotonic()
+            await asyncio.sleep(PROBE_S)
+            targets = {text(pod, "spec.nodeName"): (pod, container) for pod, container in followed()}
+            silent = [node for node in targets if self._checked_at.get(node, since) < since]
+            due = sorted(silent, key=self._checked_at.__getitem__)[:_MOST_PROBES]
+            self._checked_at |= dict.fromkeys(due, since)
+            for node in compress(due, await asyncio.gather(*(self._fails(*targets[node]) for node in due))):
+                yield node
+
+    async def _fails(self, pod: Obj, container: str) -> bool:
+        query = {"container": container, "tailLines": "0"}
+        try:
+            async for _batch in self._job.client.lines(self._job.log_path(pod), query, PROBE_S, 0):
+                pass
+        except ApiError as error:
+            return is_node_down(error)
+        return False
+
+
+def is_node_down(error: ApiError) -> bool:
+    """Return whether the API server cannot reach the kubelet. It may try for longer than the client waits."""
+    return error.reason == "Timeout" or (error.status >= 500 and bool(_UNREACHABLE.search(error.message)))

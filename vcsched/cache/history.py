@@ -71,7 +71,7 @@ class History:
             if len(self._parked) > _MOST_PARKED:
                 del self._parked[next(iter(self._parked))]
 
-    def restore(self, job: Job, owner: Workload | None) -> None:
+    def restore(self, job: Job, owner: Workload | None = None) -> None:
         """Count the succeeded pods that an earlier scheduler or the job's owner reported and that are gone. Their roles
         and sub-groups are unknown."""
         if not self.is_kept or job.obj is None or job.min_available <= 1:

@@ -51,8 +51,9 @@ class Cluster:
     def set_weight(self, team, weight):
         self._api.patch(self.queues()[team], {"spec": {"weight": weight}})
 
-    def set_capability(self, team, gpus, model=""):
-        self._api.patch(self.queues()[team], {"spec": {"capability": {f"{GPU}:{model}" if model else GPU: str(gpus)}}})
+    def set_capability(self, team, gpus, model="", **others):
+        capability = {f"{GPU}:{model}" if model else GPU: str(gpus), **others}
+        self._api.patch(self.queues()[team], {"spec": {"capability": capability}})
 
     def set_protection_limit(self, team, limit):
         self._api.patch(self.queues()[team], {"metadata": {"annotations": {"vcsched.io/protection-limit": limit}}})

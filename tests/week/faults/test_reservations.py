@@ -201,3 +201,15 @@ def test_an_owner_leaves_no_free_node_to_a_borrower_on_a_guess(cluster_of):
     owner = cluster.submit("owner", "b", gpus=8)
 
     assert cluster.starts(owner, 20 * MINUTE), cluster.why(owner)
+
+
+@pytest.mark.parametrize("resource", ["cpu", "memory"])
+def test_a_gang_starts_in_a_queue_whose_capability_of_0_means_no_limit(cluster_of, resource):
+    cluster = cluster_of("shipped", h100=4, period_s=MINUTE)
+    cluster.set_capability("a", 16, **{resource: "0"})
+    keep_submitting(cluster, "a", 30 * MINUTE, gpus=4, work_s=HOUR)
+    cluster.run(35 * MINUTE)
+
+    gang = cluster.submit("gang", "a", size=2, gpus=8)
+
+    assert cluster.starts(gang, 3 * HOUR), cluster.why(gang)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
+from vcsched.columns.space import MEMORY
 from vcsched.model.amounts import resources
 from vcsched.model.amounts.quantity import QuantityError
 from vcsched.model.queue import Queue
@@ -83,4 +84,6 @@ def _read(cache: SchedulerCache, queue: Queue) -> str:
         cells = getattr(table.cells, field)
         for name, amount in amounts.items():
             cells[index[name]][row] = amount
+    always = table.capability[: MEMORY + 1, row]
+    always[always <= 0] = math.inf  # 0 CPUs or bytes means no limit
     return "; ".join(flaw for _, flaw in limits.values() if flaw)

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.space import PODS
 from vcsched.kube import keys
 from vcsched.model.queue import ROOT
 
@@ -83,8 +83,6 @@ class Capabilities:
 
     def _most(self, queue: Queue) -> list[float]:
         most = self._state.queue_table.capability[:, queue.row].copy()
-        always = most[: MEMORY + 1]
-        always[always <= 0] = np.inf  # 0 CPUs or bytes means no limit
         if not self._limits_pods or queue.name == ROOT:  # Volcano writes the size of the cluster into the root
             most[PODS] = np.inf
         amounts: list[float] = most.tolist()

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
 
-from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.space import PODS
 from vcsched.columns.table import BoolArray, FloatArray
 from vcsched.framework.queues.capabilities import Capabilities
 from vcsched.framework.queues.node_groups import Groups, allowed_groups, capacity_of_groups, shared_groups
@@ -258,9 +258,7 @@ class Usable:
             return True
         if job.min_resources and queue.obj.spec.capability and job.pending_phase:
             for name, amount in (job.min_resources | (job.min_types or {})).items():
-                column = state.space.index[name]
-                most = state.queue_table.cells.capability[column][queue.row]
-                if amount > (math.inf if most <= 0 and column <= MEMORY else most):
+                if amount > state.queue_table.cells.capability[state.space.index[name]][queue.row]:
                     return True
         return False
 

@@ -62,7 +62,7 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
     """Limits without a hierarchy, where only guarantees affect other queues."""
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
-    capability = _without_empty(table.capability[:, :n])
+    capability = table.capability[:, :n].copy()
     guaranteed = guarantee[:, table.alive[:n]].sum(axis=1)
     # guarantees must be left on nodes that are in service
     left = np.maximum(ssn.total - guaranteed - np.where(guaranteed > 0, ssn.usable.out_of_service, 0.0), 0.0)
@@ -82,7 +82,7 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
     table, n = ssn.queue_table, ssn.queue_table.n
     guarantee = ssn.usable.guarantees()
     deserved, named = _stated(ssn, queues, guarantee)
-    capability = _without_empty(table.capability[:, :n])
+    capability = table.capability[:, :n].copy()
     most = capability.copy()
     if ROOT in tree.paths:
         root = tree.paths[ROOT][0]
@@ -117,14 +117,6 @@ def _open_root(total: FloatArray, capability: FloatArray, most: FloatArray, root
     else:
         most[:, root] = np.where(given == np.inf, 0.0, given)
         most[: MEMORY + 1, root] = given[: MEMORY + 1]
-
-
-def _without_empty(capability: FloatArray) -> FloatArray:
-    """A copy in which a capability of 0 for cpu or memory means no limit."""
-    capability = capability.copy()
-    always = capability[: MEMORY + 1]
-    always[always <= 0] = np.inf
-    return capability
 
 
 def _stated(ssn: Session, queues: Iterable[Queue], guarantee: FloatArray) -> tuple[FloatArray, BoolArray]:

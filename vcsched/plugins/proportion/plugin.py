@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from vcsched.columns.space import MEMORY, PODS
+from vcsched.columns.space import PODS
 from vcsched.framework.plugin import PERMIT, REJECT, Plugin, compare
 from vcsched.framework.queues.charge_filter import ChargeFilter
 from vcsched.framework.queues.crowding import Crowding
@@ -375,9 +375,7 @@ class Proportion(Plugin):
         """Whether the queue is open and could hold the task on a cluster of any size."""
         capability, row = self._ssn.queue_table.cells.capability, queue.row
         for column, amount in task.request.items:
-            most = capability[column][row]
-            is_limited = column != PODS and (most > 0 or column > MEMORY)  # 0 CPUs or bytes means no limit
-            if amount > 0 and is_limited and self._charged[column][row] + amount > most:
+            if amount > 0 and column != PODS and self._charged[column][row] + amount > capability[column][row]:
                 return False
         return self._is_open(queue)
 

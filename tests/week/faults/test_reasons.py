@@ -110,3 +110,25 @@ def test_a_job_is_told_of_another_teams_reservation_that_its_priority_does_not_p
     require(job.is_waiting and View(cluster).causes(job) == ["fits"], "the job fits idle nodes")
     assert "held for" in cluster.why(job)
     assert "held for" in cluster.pod_reason(job)
+
+
+@pytest.mark.parametrize("model", ["a100", "h100"])
+def test_the_best_rack_of_a_full_cluster_has_the_gpu_type_of_the_gang(cluster_of, model):
+    cluster = cluster_of("shipped", h100=4, a100=4)
+    cluster.submit("all", "b", size=8, gpus=8)
+    cluster.run(MINUTE)
+    gang = cluster.submit("gang", "a", size=2, gpus=8, model=model, one_rack=True)
+
+    cluster.run(MINUTE)
+
+    assert f"the best, rack-{model[0]}0, has 0" in cluster.why(gang)
+
+
+def test_helps_does_not_raise_a_capability_of_0_that_means_no_limit(cluster_of):
+    cluster = cluster_of("shipped", h100=2)
+    cluster.set_capability("a", 4, cpu="0", memory="0")
+    job = cluster.submit("job", "a", gpus=8)
+
+    cluster.run(MINUTE)
+
+    assert cluster.helps(job) == ["raise the capability of queue a by nvidia.com/gpu 4"]

@@ -186,12 +186,13 @@ def _more_share(cluster_state: ClusterState, job: Job, needed: list[Task], field
 
 
 def _raised(cluster_state: ClusterState, job: Job, wanted: dict[str, float], field: str) -> Idea | None:
-    """Raise a field of the job's queue, and of each one above it, by what is missing."""
+    """Raise a field of the job's queue, and of each one above it, by what is missing. 0 CPUs or bytes is no limit."""
     assert job.queue is not None
     raised: list[Object] = []
     said = []
     for queue in _way(cluster_state.queues, job.queue):
-        limits = resources.amounts(getattr(queue.obj.spec, field) or {})
+        stated = resources.amounts(getattr(queue.obj.spec, field) or {})
+        limits = {name: n for name, n in stated.items() if n or name not in (resources.CPU, resources.MEMORY)}
         held = _held(cluster_state, queue, job)
         short = {
             name: held.get(name, 0.0) + wanted[name] - limit

@@ -76,6 +76,9 @@ rules:
   - apiGroups: [kubeflow.org]
     resources: [pytorchjobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs, mpijobs, notebooks]
     verbs: [list, watch]
+  # With the same flag: what admission will add to pods that do not exist yet.
+  - { apiGroups: [""], resources: [limitranges], verbs: [list, watch] }
+  - { apiGroups: [node.k8s.io], resources: [runtimeclasses], verbs: [list, watch] }
   # The CPUs of nodes, as an agent on each reports them; read if the plugin numa-aware is configured.
   - apiGroups: [nodeinfo.volcano.sh]
     resources: [numatopologies]

@@ -61,11 +61,6 @@ def test_a_disabled_plugin_is_refused_also_where_it_is_implied():
     assert "ssh is disabled" in validation.flaws(read(job(task("master"), plugins={"mpi": []})), {"ssh"})[0]
 
 
-def test_a_gang_that_includes_a_waiting_task_is_warned_of():
-    [text] = validation.warnings(read(job(task("a"), task("b", dependsOn={"name": ["a"]}))))
-    assert "set it to 1 or less" in text
-
-
 @pytest.mark.parametrize(("least", "cpu"), [(1, "10"), (2, "20"), (3, "21"), (4, "31"), (5, "32")])
 def test_min_resources_counts_the_pods_of_highest_priority(least, cpu):
     low = task("low", 3, pod_spec({"cpu": 1}), minAvailable=1)

@@ -60,6 +60,8 @@ JOBSET_NAME = "jobset.sigs.k8s.io/jobset-name"
 JOBSET_JOB_KEY = "jobset.sigs.k8s.io/job-key"
 JOBSET_PRIORITY = "jobset.sigs.k8s.io/priority"  # placement is exclusive among pods with an equal value
 JOBSET_NODE_SELECTOR = "alpha.jobset.sigs.k8s.io/node-selector"  # annotation: exclusive placement on labelled nodes
+JOBSET_NAMESPACED_JOB = "alpha.jobset.sigs.k8s.io/namespaced-job"  # the label of those nodes
+JOBSET_NO_SCHEDULE = "alpha.jobset.sigs.k8s.io/no-schedule"  # and their taint
 JOBSET_EXCLUSIVE = "alpha.jobset.sigs.k8s.io/exclusive-topology"  # annotation of a JobSet or of a Job template
 LWS_NAME = "leaderworkerset.sigs.k8s.io/name"
 LWS_GROUP_INDEX = "leaderworkerset.sigs.k8s.io/group-index"
@@ -140,6 +142,9 @@ SAFE_TO_FORCE_DELETE = "vcsched.io/safe-to-force-delete"
 """Pod, owner or PodGroup annotation: `true` lets the scheduler end pods on an unreachable node; `false` forbids it."""
 KUEUE_SAFE_TO_FORCE_DELETE = "kueue.x-k8s.io/safe-to-forcefully-delete"
 """Pod annotation: Read as `vcsched.io/safe-to-force-delete`."""
+TASK_STAGES = "vcsched.io/task-stages"
+"""PodGroup annotation, set by the vcjob controller: a pod of each task as JSON, if the minimum includes a task with
+`dependsOn`."""
 GPU_NODES = "vcsched.io/gpu-nodes"
 """PodGroup annotation, set by the vcjob controller: the `nodeSelector`, `affinity` and `tolerations` of its GPU pods as
 JSON. It tells the scheduler the job's GPU types before the pods exist."""
@@ -265,6 +270,8 @@ LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 TAINT_NOT_READY = "node.kubernetes.io/not-ready"
 TAINT_UNREACHABLE = "node.kubernetes.io/unreachable"
+NAMESPACE_SELECTORS = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")  # annotations
+NAMESPACE_TOLERATIONS = "scheduler.alpha.kubernetes.io/defaultTolerations"  # annotation
 JOB_CONTROLLER = "kubernetes.io/job-controller"
 BATCH_JOB_NAME = "batch.kubernetes.io/job-name"
 BATCH_CONTROLLER_UID = "batch.kubernetes.io/controller-uid"

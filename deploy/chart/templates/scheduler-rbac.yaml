@@ -31,6 +31,7 @@
   "^apps/|^/replicationcontrollers " (not (regexMatch "WorkLoadSupport=[fF0]" $flags))
   "/(csidrivers|csistoragecapacities) " (not (regexMatch "--csi-storage=[fF0]" $flags))
   "^scheduling.(x-)?k8s.io/(podgroups|compositepodgroups|workloads)" (contains "groups" $gangsFrom)
+  "/(limitranges|runtimeclasses) " (contains "owners" $gangsFrom)
   "^batch/.* watch|^(jobset|leaderworkerset).x-k8s.io/|(kubeflow.org|ray.io|sparkoperator.k8s.io|grove.io|knative.dev|devfile.io|argoproj.io|tekton.dev)/" (contains "owners" $gangsFrom)
 }}
 {{- $rules := .Values.custom.scheduler_extra_rules }}

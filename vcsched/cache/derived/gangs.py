@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from vcsched.cache.derived import ray, stages
+from vcsched.cache.derived import ray, stages, vcjobs
 from vcsched.cache.derived.membership import Member, Workloads, name_of, parent_of
 from vcsched.cache.derived.podgroup import Obstacle, completed, derive, is_of_operator, leaves
 from vcsched.cache.handlers import podgroups, pods
@@ -20,6 +20,7 @@ from vcsched.kube.generated_groups import generated_name
 from vcsched.kube.link import Event, Reference
 from vcsched.kube.objects import KINDS, Object, Pod, PodGroup, Workload, key_of
 from vcsched.kube.workloads import kinds
+from vcsched.kube.workloads.admission import AdmissionRules
 from vcsched.model import podflags
 from vcsched.model.derived import Derived
 
@@ -38,6 +39,7 @@ class DerivedGangs:
 
     def __init__(self, cache: SchedulerCache) -> None:
         self.workloads = Workloads(cache.options.gangs_from)
+        self.admission = AdmissionRules()
         self.unused: dict[str, PodGroup | None] = {}
         self._cache = cache
         self._readers: dict[Name, list[Job]] = {}  # the jobs whose pods looked a name up
@@ -124,8 +126,11 @@ class DerivedGangs:
     # ---------------------------------------------------------------- PodGroups of operators
 
     def completed(self, group: PodGroup) -> PodGroup:
-        """Return a PodGroup as it is to be scheduled. One of an operator is completed again as its pods come."""
+        """Return a PodGroup as it is to be scheduled. One of an operator, or of a vcjob in stages, is completed
+        again as its pods come."""
         job = self._cache.groups.job(key_of(group))
+        if keys.TASK_STAGES in group.metadata.annotations:
+            return self._of_vcjob(job, group)
         if job not in self._given and not ray.is_made_by_kuberay(group):
             return group
         self._given[job] = group
@@ -141,6 +146,16 @@ class DerivedGangs:
             self._last, self.workloads.looked_up = None, []
             group = ray.completed(group, tasks, self.workloads)
             self._track(job)
+        self._stale.pop(job, None)  # by its own placeholders
+        return group
+
+    def _of_vcjob(self, job: Job, group: PodGroup) -> PodGroup:
+        self._cache.groups.on_drop = self._dropped  # also without --gangs-from
+        self._given[job] = group
+        try:
+            group = vcjobs.completed(self._cache, job, group, _existing(job))
+        except Obstacle as obstacle:
+            self._cache.placeholders.give_up(job, str(obstacle))
         self._stale.pop(job, None)  # by its own placeholders
         return group
 

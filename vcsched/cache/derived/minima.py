@@ -51,5 +51,7 @@ def role_minima(job: Job, origin: Workload, roles: list[Role]) -> dict[str, int]
             least = min(least, readiness.valid(counts))
         elif is_awaited and role.exclusive:
             least = min(least, max(least // role.replica_size, readiness.valid(counts)))
+        elif role.most_pending and counts[PENDING] and role.name not in foreseen:
+            least = min(least, max(role.most_pending, readiness.valid(counts)))
         minima[role.name] = least
     return minima

@@ -32,7 +32,7 @@ def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[T
     job.stages = stages = job.stages or Stages()
     stages.is_exclusive = any(role.exclusive for role in origin.roles)
     if follows_roles(origin, member.chain, tasks):
-        _await_roles(cache, job, stages, origin, roles_of(origin, tasks))
+        await_roles(cache, job, stages, origin, roles_of(origin, tasks))
     elif {task.role for task in tasks} <= {role.name for role in origin.roles}:
         cache.placeholders.drop(job)
     else:
@@ -40,13 +40,13 @@ def follow(cache: SchedulerCache, job: Job, member: Member | None, tasks: list[T
         cache.placeholders.give_up(job, f"the label {label} of a pod names none of its roles")
 
 
-def _await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workload, roles: list[Role]) -> None:
+def await_roles(cache: SchedulerCache, job: Job, stages: Stages, origin: Workload, roles: list[Role]) -> None:
     """Note which roles have started, and keep placeholders for the others."""
     live = live_pods(job)
     stages.started = started = _started(roles, live, stages.started)
     awaited = [role for role in roles if (role.template or role.flaw) and role.name not in started]
-    # Only a JobSet goes on from pods that have ended.
-    goes_on = any(task.status != SUCCEEDED or origin.source == kinds.JOB_SET.name for task in live)
+    # Only a JobSet and a vcjob go on from pods that have ended.
+    goes_on = any(task.status != SUCCEEDED or origin.source in (kinds.JOB_SET.name, kinds.VCJOB.name) for task in live)
     forecast = FromTemplates(cache, origin, awaited, live[0]) if awaited and goes_on and not origin.is_stopped else None
     is_waiting = any(task.status == PENDING and task.role not in started for task in live)
     cache.placeholders.update(job, forecast, is_waiting=is_waiting)

@@ -42,6 +42,7 @@ from vcsched.kube.objects import (
     VolcanoJob,
     Workload,
 )
+from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +65,8 @@ HANDLERS: dict[type, Handler] = {
     HyperNode: Handler(hypernodes.upsert, hypernodes.delete),
     Namespace: Handler(namespaces.upsert, namespaces.delete),
     Workload: Handler(workloads.upsert, workloads.delete),
+    LimitRange: Handler(workloads.upsert_admission_rule, workloads.delete_admission_rule),
+    RuntimeClass: Handler(workloads.upsert_admission_rule, workloads.delete_admission_rule),
     **{
         kind: Handler(workloads.upsert_for(kind), workloads.delete_for(kind))
         for kind in (Service, ReplicationController, ReplicaSet, StatefulSet)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from vcsched.cache.groups import minimum_of
+from vcsched.kube.keys import TASK_STAGES
 from vcsched.model.limits import group_excess
 
 if TYPE_CHECKING:
@@ -30,7 +31,7 @@ def upsert(cache: SchedulerCache, obj: PodGroup) -> str:
             cache.groups.remove(known)
         return f"{excess}; its pods are not scheduled"
     if known is None or known.obj is None or not is_older(obj, known.obj):
-        if cache.options.gangs_from:
+        if cache.options.gangs_from or TASK_STAGES in obj.metadata.annotations or (known and known.stages):
             obj = cache.derived.completed(obj)
         if known is None or not _says_the_same(known, obj):
             return "; ".join(_flaws(cache, cache.groups.apply(obj), obj))

@@ -308,7 +308,7 @@ def insert(cache: SchedulerCache, task: Task, status: int) -> None:
     cluster_state.tasks[task.uid] = task
     if task.job_key:
         job = cache.groups.job(task.job_key)
-        if cache.options.gangs_from:
+        if cache.options.gangs_from or job.stages is not None:
             cache.derived.joined(job, task)
         cache.groups.make_bare(job, task)
         cache.groups.join(task, job)

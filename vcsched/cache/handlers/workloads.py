@@ -1,5 +1,5 @@
 """Services and workload controllers: their selectors are what default spreading counts by (spec 06 §3.7).
-Gangs are derived from `Workload`s (spec 10)."""
+Gangs are derived from `Workload`s (spec 10). LimitRanges and RuntimeClasses complete their placeholders."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Workload
+    from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 
 
 def upsert_for(kind: type) -> Callable[[SchedulerCache, Any], None]:
@@ -38,6 +39,17 @@ def delete_for(kind: type) -> Callable[[SchedulerCache, str, str], None]:
             cache.cluster_state.counters.workload_changed(key.partition("/")[0])
 
     return delete
+
+
+def upsert_admission_rule(cache: SchedulerCache, obj: LimitRange | RuntimeClass) -> None:
+    cache.derived.admission.add(obj)
+    cache.placeholders.rebuild(obj.metadata.namespace)
+
+
+def delete_admission_rule(cache: SchedulerCache, key: str, uid: str) -> None:
+    namespace, _, name = key.rpartition("/")
+    cache.derived.admission.remove(namespace, name)
+    cache.placeholders.rebuild(namespace)
 
 
 def upsert(cache: SchedulerCache, obj: Workload) -> None:

@@ -163,6 +163,12 @@ class Placeholders:
         if (gang := self._gangs.pop(job, None)) is not None:
             self._release(job, gang)
 
+    def rebuild(self, namespace: str) -> None:
+        """Have the pending placeholders in a namespace made again; with "" those in all."""
+        for job, gang in list(self._gangs.items()):
+            if namespace in ("", job.namespace):
+                self._remove(gang, [slot for slot, task in gang.placeholders.items() if task.status == PENDING])
+
     def _release(self, job: Job, gang: StagedGang) -> None:
         job.awaits_stage = False
         self._holding.pop(job, None)

@@ -9,20 +9,21 @@ import msgspec
 from msgspec.structs import replace
 
 from vcsched.cache.stages import sequences
+from vcsched.cache.stages.observed import ObservedAdmission
 from vcsched.cache.stages.placeholders import Slot, Unforeseeable
 from vcsched.kube import keys
-from vcsched.kube.objects import Pod, Toleration, decode
+from vcsched.kube.objects import Pod, decode
+from vcsched.kube.objects.workload import TemplateTraits
 from vcsched.kube.workloads import kinds
-from vcsched.kube.workloads.defaults import default_pod
 from vcsched.kube.workloads.pods import pod_of
 from vcsched.kube.workloads.references import has_podgroup, reference_to
-from vcsched.model.amounts.requests import pod_request
 from vcsched.model.status import SUCCEEDED
 from vcsched.model.topology.ranks import rank_of
 
 if TYPE_CHECKING:
     from vcsched.cache.cache import SchedulerCache
     from vcsched.kube.objects import Workload
+    from vcsched.kube.objects.pod import Volume
     from vcsched.kube.objects.workload import Role
     from vcsched.model.task import Task
 
@@ -47,6 +48,8 @@ class FromTemplates:
         self._roles = {role.name: role for role in roles}
         self.most = sum(role.minimum for role in roles)
         self.obstacle = ""
+        traits = next(role.traits for role in origin.roles if role.name == sibling.role)
+        self._observed = ObservedAdmission(cache, sibling, traits or TemplateTraits())
 
     def slots(self, present: list[Task]) -> list[Slot]:
         found: list[Slot] = []
@@ -77,6 +80,8 @@ class FromTemplates:
         state, before = self._cache.cluster_state, [peaks[name] for name in role.after if name in peaks]
         if not before:
             return {}
+        if keys.JOBSET_NAMESPACED_JOB in pod.spec.node_selector:  # each Job has nodes of its own
+            count = min(count, role.replica_size)
         if shortage := sequences.shortage(state, role, pod, count):
             self.obstacle = shortage
             return {}
@@ -86,13 +91,14 @@ class FromTemplates:
         if slot.role.flaw:
             raise Unforeseeable(slot.role.flaw)
         origin, sibling = self._origin, self._sibling.pod
-        source, gang = kinds.BY_NAME[origin.source], sibling.metadata.labels.get(keys.LWS_GROUP_INDEX, "")
+        source, namespace = kinds.BY_NAME.get(origin.source, kinds.VCJOB), origin.metadata.namespace
+        gang = sibling.metadata.labels.get(keys.LWS_GROUP_INDEX, "")
         try:
             template = msgspec.json.decode(slot.role.template)
-            made = pod_of(source, origin.metadata.name, gang, slot.role, template, slot.number)
+            made = pod_of(source, namespace, origin.metadata.name, gang, slot.role, template, slot.number)
             made["metadata"]["labels"] |= {k: value for k, value in sibling.metadata.labels.items() if k in _OF_GANG}
-            default_pod(made)
-            pod = self._as_admitted(decode(Pod, msgspec.json.encode(made)))
+            self._cache.derived.admission.apply(made, namespace)
+            pod = self._observed.apply(decode(Pod, msgspec.json.encode(made)), slot.role.traits or TemplateTraits())
         except (AttributeError, KeyError, TypeError, ValueError, msgspec.DecodeError) as error:
             raise Unforeseeable(f"the template of role {slot.role.name} cannot be read: {error}") from None
         name = "-".join(filter(None, (f"(future) {origin.metadata.name}", gang, slot.role.name, str(slot.number))))
@@ -102,41 +108,26 @@ class FromTemplates:
         meta = replace(
             pod.metadata,
             name=name,
-            namespace=origin.metadata.namespace,
+            namespace=namespace,
             uid=f"{origin.metadata.uid} {name}",
             creation_timestamp=sibling.metadata.creation_timestamp,
             annotations=pod.metadata.annotations | copied,
-            owner_references=(reference_to(origin),),
+            owner_references=sibling.metadata.owner_references if source is kinds.VCJOB else (reference_to(origin),),
         )
-        pod = replace(pod, metadata=meta, status=replace(pod.status, phase="Pending"))
+        spec = replace(pod.spec, volumes=self._existing_volumes(pod), scheduling_gates=(), node_name="")
+        pod = replace(pod, metadata=meta, spec=spec, status=replace(pod.status, phase="Pending"))
         return pod if slot.beyond is None else sequences.reduced(pod, dict(slot.beyond))
 
-    def _as_admitted(self, pod: Pod) -> Pod:
-        """Return a pod with what admission is likely to add, and without volumes that do not exist yet. In doubt it
-        fits too many nodes: one that fits too few would keep its gang waiting for ever."""
-        spec, sibling, claims = pod.spec, self._sibling.pod.spec, self._cache.cluster_state.storage.claims
-        # As the admission plugin ExtendedResourceToleration does.
-        added = [
-            Toleration(key=name, operator="Exists", effect="NoSchedule") for name in pod_request(pod) if "/" in name
-        ]
-        volumes = [
+    def _existing_volumes(self, pod: Pod) -> tuple[Volume, ...]:
+        """Return the volumes whose claims exist. The others may be created together with the pod."""
+        claims = self._cache.cluster_state.storage.claims
+        return tuple(
             volume
-            for volume in spec.volumes
+            for volume in pod.spec.volumes
             if (source := volume.persistent_volume_claim) is not None
             and (claim := claims.get(f"{self._sibling.namespace}/{source.claim_name}")) is not None
             and claim.exists
-        ]
-        admitted = replace(
-            spec,
-            scheduler_name=spec.scheduler_name or sibling.scheduler_name,
-            priority=sibling.priority,
-            preemption_policy=sibling.preemption_policy,
-            tolerations=tuple(dict.fromkeys((*spec.tolerations, *sibling.tolerations, *added))),
-            volumes=tuple(volumes),
-            scheduling_gates=(),
-            node_name="",
         )
-        return replace(pod, spec=admitted)
 
 
 def _missing(role: Role, tasks: list[Task]) -> list[int]:

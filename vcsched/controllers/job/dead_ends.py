@@ -43,7 +43,7 @@ def _is_changing(job: Job, pods: Collection[JobPod]) -> bool:
 
 def _blocked(job: Job, present: Counter[str], failed: Counter[str]) -> list[str]:
     """Name the tasks that lack pods and whose `dependsOn` can no longer be met, causes before their effects."""
-    graph = {task.name: task.depends_on.name if task.depends_on else () for task in job.spec.tasks}
+    graph = {task.name: task.prerequisites for task in job.spec.tasks}
     blocked = []
     can_be_ready: dict[str, bool] = {}
     for name in TopologicalSorter(graph).static_order():

@@ -4,19 +4,24 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable
+from graphlib import TopologicalSorter
 
 from vcsched.controllers import kinds, min_runtime, quota
 from vcsched.controllers.cluster import decode, encode
+from vcsched.controllers.job.plugins import plugins_of
 from vcsched.controllers.job.plugins.base import Plugin
 from vcsched.controllers.job.spec import Job, Task
 from vcsched.controllers.objects import Obj, annotations_of, at, labels_of, owned_meta, picked, without_empty
 from vcsched.kube import keys
+from vcsched.kube.workloads import task_stages
 from vcsched.model.amounts.gpu_types import is_gpu
 
 SYNCED_FIELDS = ("minMember", "minResources", "minTaskMember", "subGroupPolicy", "priorityClassName")
 """The fields of the PodGroup's spec that follow changes of the job."""
 
 _LONGEST_GPU_NODES = 8192  # characters; all annotations of an object share one limit
+_NOT_INHERITED = (keys.LAST_APPLIED, keys.TASK_STAGES)
+_OF_CONTAINERS = ("name", "resources", "ports", "restartPolicy")  # what placement depends on
 _COPIED_LABELS = (keys.PREEMPTABLE, keys.COOLDOWN_TIME)
 _COPIED_ANNOTATIONS = (*_COPIED_LABELS, keys.REVOCABLE_ZONE, keys.JDB_MIN_AVAILABLE, keys.JDB_MAX_UNAVAILABLE)
 
@@ -27,8 +32,8 @@ def group_name(job: Job) -> str:
 
 def pod_group(job: Job, priority_of: Callable[[str], int]) -> Obj:
     """Return the PodGroup of a job. `priority_of` gives the value of a PriorityClass by name."""
-    annotations = {name: text for name, text in annotations_of(job.obj).items() if name != keys.LAST_APPLIED}
-    annotations |= min_runtime.inherited(job.obj) | _gpu_nodes(job)
+    annotations = {name: text for name, text in annotations_of(job.obj).items() if name not in _NOT_INHERITED}
+    annotations |= min_runtime.inherited(job.obj) | _gpu_nodes(job) | _stages(job)
     for task in job.spec.tasks:  # fairshare orders the job before it has pods
         annotations = picked(labels_of(task.template) | annotations_of(task.template), [keys.USER]) | annotations
     meta = owned_meta(kinds.JOB, job.obj, group_name(job)) | {"labels": labels_of(job.obj), "annotations": annotations}
@@ -108,6 +113,39 @@ def _gpu_nodes(job: Job) -> dict[str, str]:
         stated.append(without_empty({**picked(spec, ["nodeSelector", "tolerations"]), "affinity": affinity}))
     is_known = any(stated) and all(each == stated[0] for each in stated)
     return {keys.GPU_NODES: text} if is_known and len(text := json.dumps(stated[0])) <= _LONGEST_GPU_NODES else {}
+
+
+def _stages(job: Job) -> dict[str, str]:
+    """Return the annotation that describes a job's stages, if its minimum includes a task with `dependsOn`."""
+    graph = {task.name: task.prerequisites for task in job.spec.tasks}
+    if not any(graph.values()):
+        return {}
+    tasks = [job.tasks[name] for name in TopologicalSorter(graph).static_order()]
+    sized = list(zip(tasks, job.gang_sizes(tasks), strict=True))
+    if not any(size and task.prerequisites for task, size in sized):
+        return {}
+    plugins = plugins_of(job)
+    stages = [
+        task_stages.TaskStage(
+            name=task.name,
+            minimum=size,
+            is_late=bool(task.prerequisites),
+            partition_size=task.partition_policy.partition_size if task.partition_policy else 0,
+            pod=_for_placement(pod(job, task, 0, group_name(job), {}, plugins)),
+        )
+        for task, size in sized
+        if task.replicas
+    ]
+    return {keys.TASK_STAGES: task_stages.encode(stages)}
+
+
+def _for_placement(built: Obj) -> Obj:
+    """Return a pod without its commands and environment, which may be long or confidential."""
+    spec = built["spec"]
+    for name in ("initContainers", "containers"):
+        spec[name] = [picked(container, _OF_CONTAINERS) for container in spec.get(name, ())]
+    spec["volumes"] = [volume for volume in spec.get("volumes", ()) if "persistentVolumeClaim" in volume]
+    return {"metadata": picked(built["metadata"], ["labels", "annotations"]), "spec": spec}
 
 
 def _min_resources(job: Job, priority_of: Callable[[str], int]) -> quota.Amounts:

@@ -14,6 +14,7 @@ from vcsched.controllers.job.plugins.base import Companion, Plugin
 from vcsched.controllers.job.spec import Job
 from vcsched.controllers.objects import (
     Obj,
+    annotations_of,
     at,
     is_deleting,
     is_owned_by,
@@ -24,6 +25,7 @@ from vcsched.controllers.objects import (
     picked,
     without_empty,
 )
+from vcsched.kube.keys import TASK_STAGES
 
 
 class Waiting(Exception):
@@ -54,7 +56,10 @@ class Resources:
         patch = merge_patch(old, new)
         if quota.amounts(old.get("minResources")) == quota.amounts(new.get("minResources")):
             patch.pop("minResources", None)
-        if changes := without_empty({"spec": patch}) | manifests.annotation_changes(group, job.obj):
+        changes = without_empty({"spec": patch}) | manifests.annotation_changes(group, job.obj)
+        if (stages := annotations_of(wanted).get(TASK_STAGES)) != annotations_of(group).get(TASK_STAGES):
+            changes.setdefault("metadata", {"annotations": {}})["annotations"][TASK_STAGES] = stages
+        if changes:
             await self._cluster.patch(kinds.POD_GROUP, group, changes)
 
     async def sync_claims(self, job: Job, status: Obj) -> None:

@@ -67,6 +67,11 @@ class Task(Wire, frozen=True, kw_only=True):
         """The containers of the template, with its init containers."""
         return [*self.pod_spec.get("initContainers", ()), *self.pod_spec.get("containers", ())]
 
+    @property
+    def prerequisites(self) -> tuple[str, ...]:
+        """The tasks that `dependsOn` names."""
+        return self.depends_on.name if self.depends_on else ()
+
     def may_start(self, is_ready: Mapping[str, bool]) -> bool:
         """Whether `dependsOn` is met, given which tasks are ready."""
         if self.depends_on is None or not self.depends_on.name:

@@ -35,7 +35,7 @@ def flaws(job: Job, disabled_plugins: Collection[str] = ()) -> list[str]:
     found += _policy_flaws("spec.policies", spec.policies)
     for position, task in enumerate(spec.tasks):
         found += _task_flaws(f"spec.tasks[{position}]", job, task)
-    if why := graph_flaw({task.name: task.depends_on.name if task.depends_on else () for task in spec.tasks}):
+    if why := graph_flaw({task.name: task.prerequisites for task in spec.tasks}):
         found.append(f"spec.tasks: dependsOn {why}")
     found += _volume_flaws(job)
     for name in spec.plugins:
@@ -52,13 +52,6 @@ def warnings(job: Job) -> list[str]:
     found += _unheard("spec.policies", job.spec.policies, job.spec.tasks)
     for position, task in enumerate(job.spec.tasks):
         found += _unheard(f"spec.tasks[{position}].policies", task.policies, [task])
-    waiting = [task for task in job.spec.tasks if task.depends_on and task.depends_on.name]
-    at_start = job.replicas - sum(task.replicas for task in waiting)
-    if waiting and job.spec.min_available > at_start:
-        found.append(
-            f"spec.minAvailable is {job.spec.min_available}, but only {at_start} pods exist before dependsOn is met, "
-            f"so the gang cannot start; set it to {at_start} or less"
-        )
     return found
 
 

@@ -34,6 +34,7 @@ from vcsched.kube.objects import (
     Service,
     StatefulSet,
 )
+from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.settings import IOSettings, LeaseSettings, Member
 from vcsched.search.sampling import SamplingFlags
 
@@ -64,6 +65,8 @@ def kinds_of(options: Options, gates: FeatureGates) -> tuple[type[Object], ...]:
         kinds += _WORKLOADS
     if gates.is_on("NamespaceQueue"):
         kinds.append(NamespaceQueue)
+    if "owners" in options.gangs_from:
+        kinds += (LimitRange, RuntimeClass)
     if options.is_sharded:
         kinds.append(NodeShard)
     return tuple(kinds)

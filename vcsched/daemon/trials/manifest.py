@@ -32,8 +32,9 @@ from vcsched.kube.objects import (
     ResourceSlice,
     decode,
 )
+from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.workloads import kinds
-from vcsched.kube.workloads.defaults import default_pod
+from vcsched.kube.workloads.admission import AdmissionRules
 
 __all__ = ["Entry", "ManifestError", "read_manifest"]
 
@@ -42,7 +43,17 @@ _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
     (KINDS[kind].api_version, KINDS[kind].kind): kind
     for kind in (Pod, PodGroup, Queue, Node, HyperNode, PriorityClass, *_DEVICES)
 }
-_CLUSTER_SCOPED = ("Queue", "Node", "HyperNode", "PriorityClass", "DeviceClass", "ResourceSlice", "DeviceTaintRule")
+_RULES: Mapping[str, type[LimitRange | RuntimeClass]] = {"LimitRange": LimitRange, "RuntimeClass": RuntimeClass}
+_CLUSTER_SCOPED = (
+    "Queue",
+    "RuntimeClass",
+    "Node",
+    "HyperNode",
+    "PriorityClass",
+    "DeviceClass",
+    "ResourceSlice",
+    "DeviceTaintRule",
+)
 _KNOWN = ", ".join(dict.fromkeys(("Pod", "PodGroup", *(kind for _, kind in CONTROLLERS))))
 _GROUPS = frozenset(kind for kind, source in kinds.BY_KIND.items() if source.family == kinds.GROUPS)
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")
@@ -94,13 +105,18 @@ class Entry:
 
 
 def read_manifest(
-    text: str, namespace: str, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass]
+    text: str,
+    namespace: str,
+    schedulers: tuple[str, ...],
+    classes: Mapping[str, PriorityClass],
+    rules: AdmissionRules | None = None,
 ) -> list[Entry]:
-    """Return the objects of a manifest that scheduling depends on. Raises `ManifestError` if it cannot be tried."""
+    """Return the objects of a manifest that scheduling depends on, and add its LimitRanges and RuntimeClasses to
+    `rules`. Raises `ManifestError` if it cannot be tried."""
     try:
         items = islice((item for document in _documents(text) for item in _items(document)), MOST_VALUES)
         given = [_named(obj, namespace, number) for number, obj in enumerate(items) if _matters(obj)]
-        return _entries(given, schedulers, dict(classes))
+        return _entries(given, schedulers, dict(classes), rules or AdmissionRules())
     except go_yaml.YamlError as error:
         raise ManifestError(f"line {error.line}: {error}") from None
     except yaml.YAMLError as error:
@@ -150,7 +166,7 @@ def _matters(obj: Obj) -> bool:
     version, kind = _kind(obj)
     if (version, kind) in _GROUPS:
         return True
-    if (version, kind) in _KIND_OF or is_predictable(_kind(obj)) or kind in ("LimitRange", "PersistentVolumeClaim"):
+    if (version, kind) in _KIND_OF or is_predictable(_kind(obj)) or kind in (*_RULES, "PersistentVolumeClaim"):
         return True
     where = f"{kind} {obj.get('metadata', {}).get('name', '')}".strip()
     if kind == "ResourceQuota":
@@ -178,21 +194,23 @@ def _named(obj: Obj, namespace: str, number: int) -> Obj:
     return {"spec": {}, **obj, "metadata": meta}
 
 
-def _entries(given: list[Obj], schedulers: tuple[str, ...], classes: dict[str, PriorityClass]) -> list[Entry]:
-    ranges = [obj for obj in given if obj["kind"] == "LimitRange"]
-    entries = [Entry(obj) for obj in given if obj["kind"] != "LimitRange"]
+def _entries(
+    given: list[Obj], schedulers: tuple[str, ...], classes: dict[str, PriorityClass], rules: AdmissionRules
+) -> list[Entry]:
+    for rule in [obj for obj in given if obj["kind"] in _RULES]:
+        rules.add(msgspec.convert(rule, _RULES[rule["kind"]]))
+    entries = [Entry(obj) for obj in given if obj["kind"] not in _RULES]
     for entry in entries:
         if entry.kind == "PriorityClass":
             classes[entry.name] = msgspec.convert(entry.given, PriorityClass)
     encoded = _expanded(entries, classes)
     for entry, made in zip(entries, encoded, strict=True):
-        own = [each for each in ranges if each["metadata"]["namespace"] == entry.namespace]
         for number, raw in enumerate(made):
             obj = msgspec.json.decode(raw)  # a deep copy, since pods share their template
             if _kind(obj) not in kinds.BY_KIND:  # pods refer to these
                 obj["metadata"]["uid"] = f"{entry.given['metadata']['uid']}-{number}"
             try:
-                entry.objects.append(_stored(obj, schedulers, classes, own))
+                entry.objects.append(_stored(obj, schedulers, classes, rules))
             except (ManifestError, msgspec.ValidationError) as error:
                 raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
             if obj["kind"] == "Pod":
@@ -227,7 +245,9 @@ def _created(entry: Entry, classes: Mapping[str, PriorityClass]) -> Iterator[Obj
         raise ManifestError(f"{entry.kind} {entry.name}: {error}") from None
 
 
-def _stored(obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass], ranges: list[Obj]) -> Object:
+def _stored(
+    obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, PriorityClass], rules: AdmissionRules
+) -> Object:
     """Return an object as the API server would store it."""
     obj["metadata"] |= {"creationTimestamp": datetime.now(UTC).isoformat(), "resourceVersion": ""}
     if (source := kinds.BY_KIND.get(_kind(obj))) is not None:
@@ -243,7 +263,7 @@ def _stored(obj: Obj, schedulers: tuple[str, ...], classes: Mapping[str, Priorit
         default_priority(obj["spec"], classes)
         if keys.JOBSET_JOB_KEY in (labels := obj["metadata"].get("labels", {})):  # as JobSet's webhook does
             labels[keys.JOBSET_PRIORITY] = str(obj["spec"]["priority"])
-        default_pod(obj, ranges)
+        rules.apply(obj, obj["metadata"]["namespace"])
         obj["status"] = {"phase": "Pending"}
     else:
         default_spec(obj)

@@ -67,7 +67,9 @@ def _of_manifest(life: Life, args: Mapping[str, Any]) -> list[Planned]:
     cluster_state, schedulers = life.cache.cluster_state, life.cache.options.scheduler_names
     namespace = args.get("namespace", "default")
     try:
-        entries = read_manifest(args["manifest"], namespace, schedulers, cluster_state.priority_classes)
+        entries = read_manifest(
+            args["manifest"], namespace, schedulers, cluster_state.priority_classes, life.cache.derived.admission
+        )
         for entry in entries:
             if (own := entry.namespace) and own in life.hidden:
                 raise ForbiddenError(f"this token may not plan in namespace {own}; if it may list there, give -n {own}")

@@ -21,6 +21,7 @@ Classes = Mapping[str, "PriorityClass"]
 
 LATE = "comes late"
 """Marks a pod that a trial does not create, since the scheduler has to start the gang without seeing it."""
+_RAY_SUBMITTER: Obj = {"requests": {"cpu": "500m", "memory": "200Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}}
 
 
 def why_no_pods(obj: Obj) -> str:
@@ -105,7 +106,7 @@ def _vcjob(obj: Obj, classes: Classes) -> Iterator[Obj]:
     group = manifests.pod_group(job, lambda name: classes[name].value if name in classes else 0)
     yield {"apiVersion": keys.SCHEDULING_API, "kind": "PodGroup", **group}
     for task in job.spec.tasks:
-        if task.depends_on is None or not task.depends_on.name:
+        if not task.prerequisites:
             for index in range(task.replicas):
                 pod = manifests.pod(job, task, index, manifests.group_name(job), {}, ())
                 yield {"apiVersion": "v1", "kind": "Pod", **pod}
@@ -115,12 +116,12 @@ def _operated(obj: Obj, _: Classes) -> Iterator[Obj]:
     """The pods of an operator's kind, from the rule that gives the scheduler its gang. Those that the operator creates
     late are marked, and the Jobs or StatefulSets in between are left out."""
     source = kinds.BY_KIND[obj["apiVersion"], obj["kind"]]
-    outline, numbers = source.rule(obj), itertools.count()
+    outline, numbers, meta = source.rule(obj), itertools.count(), obj["metadata"]
     for gang in range(outline.gangs):
         for pods in outline.pod_sets:
             role, template = pods.role(), kinds.template_of(source, obj, pods)
             for number in range(pods.count):
-                made = pod_of(source, obj["metadata"]["name"], str(gang), role, template, number)
+                made = pod_of(source, meta["namespace"], meta["name"], str(gang), role, template, number)
                 marks = {LATE: "true"} if role.is_late(number) else {}
                 yield _pod({**obj, "spec": {"template": made}}, next(numbers), {}, marks)
 
@@ -132,6 +133,9 @@ def _wrapper(path: str, kind: str) -> Callable[[Obj, Classes], Iterator[Obj]]:
         meta = obj["metadata"]
         if not (spec := mapping(obj, path)):
             raise ManifestError(f"{path} is missing")
+        if at(obj, "spec.submissionMode") == "SidecarMode":  # of a RayJob
+            head = owners.with_sidecar(mapping(spec, "headGroupSpec.template"), "ray-job-submitter", _RAY_SUBMITTER)
+            spec = spec | {"headGroupSpec": {"template": head}}
         reference = {"apiVersion": obj["apiVersion"], "kind": obj["kind"], "name": meta["name"], "uid": meta["uid"]}
         own = {**meta, "uid": f"{meta['uid']}-of", "ownerReferences": [{**reference, "controller": True}]}
         inner = {"apiVersion": obj["apiVersion"], "kind": kind, "metadata": own, "spec": spec}

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from vcsched.kube.keys import NODE_INFO_GROUP, SCHEDULING_GROUP, SHARD_GROUP, TOPOLOGY_GROUP
+from vcsched.kube.objects.admission import LimitRange, RuntimeClass
 from vcsched.kube.objects.base import Object
 from vcsched.kube.objects.devices import (
     DeviceClass,
@@ -90,6 +91,8 @@ KINDS: dict[type[Object], Resource] = {
     Service: Resource("", "v1", "services", True, "Service"),
     ReplicationController: Resource("", "v1", "replicationcontrollers", True, "ReplicationController"),
     ResourceQuota: Resource("", "v1", "resourcequotas", True, "ResourceQuota"),
+    LimitRange: Resource("", "v1", "limitranges", True, "LimitRange"),
+    RuntimeClass: Resource("node.k8s.io", "v1", "runtimeclasses", False, "RuntimeClass"),
     ReplicaSet: Resource("apps", "v1", "replicasets", True, "ReplicaSet"),
     StatefulSet: Resource("apps", "v1", "statefulsets", True, "StatefulSet"),
     PodDisruptionBudget: Resource("policy", "v1", "poddisruptionbudgets", True, "PodDisruptionBudget"),
@@ -120,7 +123,7 @@ KINDS: dict[type[Object], Resource] = {
 
 _MANY = frozenset({PersistentVolumeClaim, PersistentVolume, VolumeAttachment, ResourceSlice, ResourceClaim, Workload})
 
-OPTIONAL = frozenset({ResourceClaimTemplate, DeviceTaintRule})
+OPTIONAL = frozenset({ResourceClaimTemplate, DeviceTaintRule, LimitRange, RuntimeClass})
 """Kinds that Volcano's role may not read and that pods are placed without, so that a missing right is no fault."""
 
 OLDER_VERSIONS: dict[type[Object], tuple[str, ...]] = {DeviceTaintRule: ("v1beta2",)}

@@ -10,6 +10,15 @@ from vcsched.kube.objects.base import Object, Quantities, Wire
 from vcsched.kube.objects.pod import PodCondition
 
 
+class TemplateTraits(Wire, frozen=True, kw_only=True):
+    """What a pod template states itself, in the fields to which admission adds."""
+
+    containers: tuple[str, ...] = ()  # names, also of init containers
+    tolerated: tuple[str, ...] = ()  # keys
+    runtime_class: str = ""
+    injection: tuple[str, ...] = ()  # the labels and annotations that address injectors of sidecars
+
+
 class Role(Wire, frozen=True, kw_only=True):
     """The pods of one template.
 
@@ -17,7 +26,8 @@ class Role(Wire, frozen=True, kw_only=True):
     the minimum once the role has started. A replica (a Job of a JobSet, the hosts of one Ray worker) has `replica_size`
     pods. With `exclusive`, a node label, each replica has a domain to itself, and gets its other pods when the first
     has a node. `finished` counts the pods of completed replicas. `template` is JSON, and is kept only for a role
-    with pods that come late; `flaw` says why such a role has none.
+    with pods that come late; `flaw` says why such a role has none. All roles of a gang in stages have `traits`.
+    The operator creates no further pod while `most_pending` are pending; 0 is no limit.
     """
 
     name: str = ""
@@ -30,6 +40,8 @@ class Role(Wire, frozen=True, kw_only=True):
     finished: int = 0
     template: str = ""
     flaw: str = ""
+    traits: TemplateTraits | None = None
+    most_pending: int = 0
 
     @property
     def is_staged(self) -> bool:

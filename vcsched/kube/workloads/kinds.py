@@ -15,6 +15,7 @@ from vcsched.kube import keys
 from vcsched.kube.objects import Object, ObjectMeta, Resource, Workload
 from vcsched.kube.objects.workload import Role
 from vcsched.kube.workloads import deferred, groups, owners, status
+from vcsched.kube.workloads.admission import traits_of
 from vcsched.kube.workloads.outline import MOST, FieldError, Obj, Outline, PodSet, at, items, mapping, text
 from vcsched.kube.workloads.spark import spark_template
 from vcsched.kube.workloads.summary import summary_of
@@ -136,6 +137,9 @@ SOURCES: tuple[Source, ...] = (
 REPLICATED = (_owner("ReplicaSet", "apps", "v1"), _owner("StatefulSet", "apps", "v1"))
 """Owners that the scheduler watches anyway, for their selectors."""
 
+VCJOB = Source("vcjob", "Job", "batch.volcano.sh", ("v1alpha1",), "jobs", reader=status.vcjob)
+"""No gang is derived from a vcjob, since its controller creates a PodGroup. So it is in none of the tables."""
+
 BY_NAME: dict[str, Source] = {}
 BY_KIND: dict[tuple[str, str], Source] = {}
 """By API version and kind, as an owner reference has them."""
@@ -254,8 +258,9 @@ def _roles(source: Source, obj: Obj, pod_sets: list[PodSet]) -> tuple[Role, ...]
         except (TypeError, ValueError, OverflowError) as error:  # the operator may understand what we cannot
             return tuple(replace(role, flaw=str(error)) if role.is_staged else role for role in roles if role.name)
         for number, role in enumerate(roles):
-            if role.is_staged and (names[number] or not any(names)):
-                roles[number] = replace(role, template=msgspec.json.encode(templates[number]).decode())
+            is_kept = role.is_staged and (names[number] or not any(names))
+            template = msgspec.json.encode(templates[number]).decode() if is_kept else ""
+            roles[number] = replace(role, template=template, traits=traits_of(templates[number]))
     return tuple(role for role in roles if role.name)
 
 

@@ -30,6 +30,7 @@ class PodSet:
     replica_size: int = 1
     exclusive: str = ""
     finished: int = 0
+    most_pending: int = 0
 
     @property
     def least(self) -> int:
@@ -46,6 +47,7 @@ class PodSet:
             replica_size=max(1, self.replica_size),
             exclusive=self.exclusive,
             finished=min(MOST, self.finished),
+            most_pending=self.most_pending,
         )
 
 

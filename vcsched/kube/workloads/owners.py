@@ -8,6 +8,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from vcsched.kube import keys
+from vcsched.kube.workloads import spark
 from vcsched.kube.workloads.outline import (
     MOST,
     FieldError,
@@ -29,6 +30,7 @@ RENDEZVOUS = "worker 0"
 _CODES_OF_EVICTED = (1, 137, 143)  # after the loss of a peer, SIGKILL and SIGTERM
 _RESTART_POLICIES = {"pytorchReplicaSpecs": "OnFailure", "paddleReplicaSpecs": "OnFailure", "jaxReplicaSpecs": "Never"}
 """The defaults of those kinds of training-operator that follow the policy for a terminating pod."""
+_RAY_AUTOSCALER: Obj = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 _HEADS = ("master", "chief", "launcher", RENDEZVOUS)
 
 
@@ -94,11 +96,14 @@ def job_set(obj: Obj) -> Outline:
         name, template = text(part, "name"), mapping(part, "template")
         size = _at_once(mapping(template, "spec"))
         given = mapping(obj, "metadata.annotations") | mapping(template, "metadata.annotations")
+        pod = mapping(template, "spec.template")
+        if keys.JOBSET_NODE_SELECTOR in given and keys.JOBSET_EXCLUSIVE in given:
+            pod = _annotated(pod, {keys.JOBSET_NODE_SELECTOR: given[keys.JOBSET_NODE_SELECTOR]})
         pod_sets.append(
             PodSet(
                 name,
                 count(part, "replicas", 1) * size,
-                mapping(template, "spec.template"),
+                pod,
                 is_deferred=(in_order and number > 0) or bool(part.get("dependsOn")),
                 after=_completed_before(part, pod_sets),
                 replica_size=size,
@@ -107,6 +112,11 @@ def job_set(obj: Obj) -> Outline:
             )
         )
     return Outline(pod_sets)
+
+
+def _annotated(template: Obj, added: Obj) -> Obj:
+    meta = mapping(template, "metadata")
+    return template | {"metadata": meta | {"annotations": mapping(meta, "annotations") | added}}
 
 
 def _completed_before(part: Obj, earlier: list[PodSet]) -> tuple[str, ...]:
@@ -139,8 +149,7 @@ def leader_worker_set(obj: Obj) -> Outline:
             keys.LWS_SUBGROUP_EXCLUSIVE: of_subgroups,
         }
         for pods in outline.pod_sets:
-            meta = mapping(pods.template, "metadata")
-            pods.template = pods.template | {"metadata": meta | {"annotations": mapping(meta, "annotations") | added}}
+            pods.template = _annotated(pods.template, added)
     return outline
 
 
@@ -193,6 +202,11 @@ def ray_cluster(obj: Obj) -> Outline:
     """A RayCluster is its head and the least workers of each group. What its autoscaler adds is surplus."""
     pod_sets = [PodSet(RAY_HEAD, 1, mapping(obj, "spec.headGroupSpec.template"))]
     is_scaled = bool(at(obj, "spec.enableInTreeAutoscaling"))
+    if is_scaled:
+        stated = at(obj, "spec.autoscalerOptions.resources")
+        pod_sets[0].template = with_sidecar(
+            pod_sets[0].template, "autoscaler", _RAY_AUTOSCALER if stated is None else stated
+        )
     for group in items(obj, "spec.workerGroupSpecs"):
         least, hosts = count(group, "minReplicas", 0), count(group, "numOfHosts", 1)
         wanted = max(least, count(group, "replicas", 0))
@@ -203,26 +217,34 @@ def ray_cluster(obj: Obj) -> Outline:
     return Outline(pod_sets, priority_class=mapping(obj, "metadata.labels").get(keys.RAY_PRIORITY_CLASS, ""))
 
 
+def with_sidecar(template: Obj, name: str, resources: Obj) -> Obj:
+    """Return a pod template with one more container."""
+    containers = [*items(template, "spec.containers"), {"name": name, "resources": resources}]
+    return template | {"spec": mapping(template, "spec") | {"containers": containers}}
+
+
 def spark_application(obj: Obj) -> Outline:
     """The driver of a SparkApplication creates the executors. With dynamic allocation it may withdraw all that exceed
     `minExecutors`, also before they have started, so those are surplus."""
-    spec = mapping(obj, "spec")
-    conf = mapping(spec, "sparkConf")
+    spec, conf = mapping(obj, "spec"), spark.properties(obj)
 
-    def setting(path: str, name: str) -> int:
-        return count(spec, path, 0) or number_in(conf.get(f"spark.{name}")) or 0
+    def setting(fields: Obj, name: str) -> int:
+        return count(fields, name, number_in(conf.get(name)) or 0)
 
-    executors, later = setting("executor.instances", "executor.instances"), None
-    if at(spec, "dynamicAllocation.enabled") or conf.get("spark.dynamicAllocation.enabled") == "true":
-        later = setting("dynamicAllocation.minExecutors", "dynamicAllocation.minExecutors")
-        initial = setting("dynamicAllocation.initialExecutors", "dynamicAllocation.initialExecutors")
-        executors = max(executors, initial, later)
-    least = None if later is None else max(1, later)
+    executors = PodSet(
+        "executor", max(1, setting(spec, "executor.instances")), mapping(spec, "executor"), is_deferred=True
+    )
+    fields = spec if at(spec, "dynamicAllocation.enabled") else {}
+    if fields or spark.is_on(conf, "dynamicAllocation.enabled"):
+        executors.later = setting(fields, "dynamicAllocation.minExecutors")
+        executors.minimum = max(1, executors.later)
+        executors.count = max(executors.count, executors.later, setting(fields, "dynamicAllocation.initialExecutors"))
+    limits = [
+        number_in(conf.get(f"kubernetes.allocation.{name}")) for name in ("maxPendingPods", "maxPendingPodsPerRp")
+    ]
+    executors.most_pending = min(filter(None, limits), default=0)
     return Outline(
-        [
-            PodSet("driver", 1, mapping(spec, "driver")),
-            PodSet("executor", max(1, executors), mapping(spec, "executor"), least, is_deferred=True, later=later),
-        ],
+        [PodSet("driver", 1, mapping(spec, "driver")), executors],
         priority_class=text(spec, "batchSchedulerOptions.priorityClassName"),
         annotations={keys.QUEUE_NAME: text(spec, "batchSchedulerOptions.queue")},
     )

@@ -16,13 +16,17 @@ _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _EQUAL_PRIORITY: Obj = {"namespaceSelector": {}, "matchLabelKeys": [keys.JOBSET_PRIORITY]}
 
 
-def pod_of(source: kinds.Source, owner: str, gang: str, role: Role, template: Obj, number: int) -> Obj:
+def pod_of(source: kinds.Source, namespace: str, owner: str, gang: str, role: Role, template: Obj, number: int) -> Obj:
     """Return metadata and spec of a role's pod, with what its operator adds. `gang` is the index of the replica, for an
     owner with several gangs. The result shares values with the template."""
     pod = _Pod(template)
     pod.labels |= {name: value for name, value in ((source.role_label, role.name), (source.label, owner)) if name}
     if source is kinds.JOB_SET:
-        _of_job_set(pod, owner, role, number)
+        _of_job_set(pod, namespace, owner, role, number)
+    elif source is kinds.VCJOB:
+        pod.labels[keys.TASK_INDEX] = pod.annotations[keys.TASK_INDEX] = str(number)
+        if keys.PARTITION_ID in pod.labels:
+            pod.labels[keys.PARTITION_ID] = str(number // role.replica_size)
     elif source is kinds.LEADER_WORKER_SET:
         pod.labels[keys.LWS_GROUP_INDEX] = gang
         _of_leader_worker_set(pod, f"{owner}-{gang}", role, 0 if role.name == owners.LEADER else number + 1)
@@ -51,11 +55,17 @@ class _Pod:
         self.spec["affinity"] = mapping(self.spec, "affinity") | {"podAntiAffinity": apart}
 
 
-def _of_job_set(pod: _Pod, owner: str, role: Role, number: int) -> None:
+def _of_job_set(pod: _Pod, namespace: str, owner: str, role: Role, number: int) -> None:
     replica, index = divmod(number, role.replica_size)
     job = f"{owner}-{role.name}-{replica}"
     pod.labels |= {keys.JOBSET_NAME: owner, keys.JOBSET_JOB_INDEX: str(replica), keys.COMPLETION_INDEX: str(index)}
     pod.labels |= {"job-name": job, keys.BATCH_JOB_NAME: job}
+    if keys.JOBSET_NODE_SELECTOR in pod.annotations:
+        toleration = {"key": keys.JOBSET_NO_SCHEDULE, "operator": "Exists", "effect": "NoSchedule"}
+        pod.spec["tolerations"] = [*items(pod.spec, "tolerations"), toleration]
+        pod.spec["nodeSelector"] = mapping(pod.spec, "nodeSelector") | {
+            keys.JOBSET_NAMESPACED_JOB: f"{namespace}_{job}"
+        }
     if role.exclusive:
         pod.annotations[keys.JOBSET_EXCLUSIVE] = role.exclusive
         if not index:

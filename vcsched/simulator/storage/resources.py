@@ -93,6 +93,7 @@ _BUILT_IN: tuple[Resource, ...] = (
     Resource("batch", "v1", "Job", "jobs", status=True, categories=ALL),
     Resource("coordination.k8s.io", "v1", "Lease", "leases"),
     Resource("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies", short=("netpol",)),
+    Resource("node.k8s.io", "v1", "RuntimeClass", "runtimeclasses", False),
     Resource("policy", "v1", "PodDisruptionBudget", "poddisruptionbudgets", short=("pdb",), status=True),
     Resource(_RBAC, "v1", "ClusterRoleBinding", "clusterrolebindings", False),
     Resource(_RBAC, "v1", "ClusterRole", "clusterroles", False),

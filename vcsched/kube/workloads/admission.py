@@ -1,0 +1,57 @@
+"""What a cluster's LimitRanges and RuntimeClasses add to a new pod, and what its template had before admission."""
+
+from __future__ import annotations
+
+import re
+
+import msgspec
+
+from vcsched.kube.objects.admission import LimitRange, RuntimeClass
+from vcsched.kube.objects.workload import TemplateTraits
+from vcsched.kube.workloads.defaults import default_pod
+from vcsched.kube.workloads.outline import Obj, items, mapping, text
+
+_OF_INJECTORS = re.compile("inject|sidecar|gcsfuse|dapr|linkerd|istio")
+"""Matches the labels and annotations by which a pod opts in to a sidecar, opts out of it, or sizes it."""
+
+
+class AdmissionRules:
+    """The LimitRanges by namespace and name, and the RuntimeClasses by name."""
+
+    def __init__(self) -> None:
+        self.limit_ranges: dict[str, dict[str, LimitRange]] = {}
+        self.runtime_classes: dict[str, RuntimeClass] = {}
+
+    def add(self, obj: LimitRange | RuntimeClass) -> None:
+        if isinstance(obj, LimitRange):
+            self.limit_ranges.setdefault(obj.metadata.namespace, {})[obj.metadata.name] = obj
+        else:
+            self.runtime_classes[obj.metadata.name] = obj
+
+    def remove(self, namespace: str, name: str) -> None:
+        """Forget a LimitRange, or without a namespace a RuntimeClass."""
+        if not namespace:
+            self.runtime_classes.pop(name, None)
+        elif self.limit_ranges.get(namespace, {}).pop(name, None) and not self.limit_ranges[namespace]:
+            del self.limit_ranges[namespace]
+
+    def apply(self, pod: Obj, namespace: str) -> None:
+        """Fill in the defaults of a new pod and what these objects add, in place."""
+        ranges, spec = self.limit_ranges.get(namespace, {}).values(), pod["spec"]
+        default_pod(pod, [{"spec": msgspec.to_builtins(each.spec)} for each in ranges])
+        if (runtime := self.runtime_classes.get(text(spec, "runtimeClassName"))) is not None:
+            spec["overhead"] = runtime.overhead.pod_fixed
+            spec["nodeSelector"] = mapping(spec, "nodeSelector") | runtime.scheduling.node_selector
+            spec["tolerations"] += msgspec.to_builtins(runtime.scheduling.tolerations)
+
+
+def traits_of(template: Obj) -> TemplateTraits:
+    """Return what is needed of a template to tell what admission has added to one of its pods."""
+    marks = mapping(template, "metadata.labels") | mapping(template, "metadata.annotations")
+    containers = items(template, "spec.initContainers") + items(template, "spec.containers")
+    return TemplateTraits(
+        containers=tuple(text(each, "name") for each in containers),
+        tolerated=tuple(text(each, "key") for each in items(template, "spec.tolerations")),
+        runtime_class=text(template, "spec.runtimeClassName"),
+        injection=tuple(sorted(f"{key}={value}" for key, value in marks.items() if _OF_INJECTORS.search(key))),
+    )

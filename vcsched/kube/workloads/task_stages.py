@@ -1,0 +1,50 @@
+"""The annotation in which the vcjob controller tells the scheduler of tasks that wait for others (`dependsOn`).
+
+It is on the PodGroup, so it arrives together with the minima that it qualifies, and other vcjobs cost nothing.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+import msgspec
+from msgspec.structs import replace
+
+from vcsched.kube.objects.base import Wire
+from vcsched.kube.objects.workload import Role
+from vcsched.kube.workloads.admission import traits_of
+from vcsched.kube.workloads.outline import MOST
+
+_LONGEST = 65_536  # bytes; all annotations of an object share one limit
+
+
+class TaskStage(Wire, frozen=True, kw_only=True, omit_defaults=True):
+    """One task. `minimum` of its pods belong to the gang, and `pod` is the first of them."""
+
+    name: str
+    minimum: Annotated[int, msgspec.Meta(ge=0, le=MOST)] = 0
+    is_late: bool = False
+    partition_size: int = 0
+    pod: dict[str, Any] | None = None
+
+
+def encode(tasks: list[TaskStage]) -> str:
+    """Return the value of the annotation. It has no pods if it would be too long with them."""
+    raw = msgspec.json.encode(tasks, order="deterministic")
+    return (raw if len(raw) <= _LONGEST else msgspec.json.encode([replace(each, pod=None) for each in tasks])).decode()
+
+
+def roles_in(annotation: str) -> tuple[Role, ...]:
+    """Return a role for each task in the annotation. Raises `msgspec.DecodeError`."""
+    return tuple(
+        Role(
+            name=task.name,
+            minimum=task.minimum,
+            is_deferred=task.is_late,
+            replica_size=max(1, task.partition_size),
+            template=msgspec.json.encode(task.pod).decode() if task.is_late and task.pod else "",
+            flaw=f"the templates of its tasks exceed {_LONGEST >> 10} KiB" if task.is_late and not task.pod else "",
+            traits=traits_of(task.pod or {}),
+        )
+        for task in msgspec.json.decode(annotation, type=list[TaskStage])
+    )

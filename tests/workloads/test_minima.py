@@ -161,9 +161,9 @@ def test_a_derived_gang_has_every_field_of_a_generated_podgroup(world):
     assert world.gang_of().topology.highest_tier_allowed == 1
 
 
-@pytest.mark.parametrize(("cpu", "is_scaled", "has_note"), [(3, False, True), (3, True, False), (5, False, False)])
+@pytest.mark.parametrize(("cpu", "is_scaled", "has_note"), [(3, False, True), (3.5, True, False), (5, False, False)])
 def test_plan_says_when_kuberays_volcano_mode_would_need_more(world, cpu, is_scaled, has_note):
-    world.nodes(1, cpu=cpu)
+    world.nodes(1, cpu=cpu, memory="8Gi")
     world.session()
 
     (answer,) = planned(world, yaml.safe_dump(sample("RayCluster", enableInTreeAutoscaling=is_scaled)))

@@ -13,13 +13,13 @@ from vcsched.cli.cluster import Cluster, connected
 from vcsched.cli.options import ALL_NAMESPACES, CLUSTER, NAMESPACE, SELECTOR, checked_name, default_namespace, together
 from vcsched.cli.targets import SHORT_NAMES, kind_of, suggested_kind
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, Pod, Resource, VolcanoJob
+from vcsched.kube.objects import KINDS, Pod, Resource
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads import deferred, kinds, status
 from vcsched.kube.workloads.discovery import served
 from vcsched.kube.workloads.outline import Obj, at, items, number_in
 
-VCJOB = kinds.Source("vcjob", "Job", KINDS[VolcanoJob].group, (KINDS[VolcanoJob].version,), "jobs", reader=status.vcjob)
+VCJOB = kinds.VCJOB
 COMMAND = Resource("bus.volcano.sh", "v1alpha1", "commands", True, "Command")
 _SOURCES = {each.name: each for each in (*kinds.SOURCES, VCJOB) if each.family == kinds.OWNERS}
 POD = kinds.Source("pod", "Pod", "", ("v1",), "pods")

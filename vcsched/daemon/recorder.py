@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from vcsched.cache.dumper.values import annotations_of
 from vcsched.daemon.questions.questions import Failed
 from vcsched.formats import RECORDING
+from vcsched.kube.keys import TASK_STAGES
 from vcsched.kube.link import Deleted, Upsert
 from vcsched.kube.objects import KINDS, HyperNode, Node, Object, Pod, PodGroup, PriorityClass, Queue, key_of
 
@@ -144,6 +145,7 @@ class Recorder:
                 and (job := task.job) is not None
                 and (job.derived or job.stages)
                 and job.obj is not None
+                and TASK_STAGES not in job.obj.metadata.annotations  # the PodGroup of a vcjob has all its minima
             ):
                 gangs.setdefault(job.key, Gang(job.obj, {})).roles[uid] = task.role
         self._changed = []

@@ -80,9 +80,8 @@ class FromTemplates:
         state, before = self._cache.cluster_state, [peaks[name] for name in role.after if name in peaks]
         if not before:
             return {}
-        if keys.JOBSET_NAMESPACED_JOB in pod.spec.node_selector:  # each Job has nodes of its own
-            count = min(count, role.replica_size)
-        if shortage := sequences.shortage(state, role, pod, count):
+        is_per_job = keys.JOBSET_NAMESPACED_JOB in pod.spec.node_selector  # each Job has nodes of its own
+        if shortage := sequences.shortage(state, role, pod, min(count, role.replica_size) if is_per_job else count):
             self.obstacle = shortage
             return {}
         return sequences.freed_for(state, pod, count, before, sequences.limits_of(state, self._sibling.job))

@@ -44,16 +44,7 @@ _KIND_OF: Mapping[tuple[str, str], type[Object]] = {
     for kind in (Pod, PodGroup, Queue, Node, HyperNode, PriorityClass, *_DEVICES)
 }
 _RULES: Mapping[str, type[LimitRange | RuntimeClass]] = {"LimitRange": LimitRange, "RuntimeClass": RuntimeClass}
-_CLUSTER_SCOPED = (
-    "Queue",
-    "RuntimeClass",
-    "Node",
-    "HyperNode",
-    "PriorityClass",
-    "DeviceClass",
-    "ResourceSlice",
-    "DeviceTaintRule",
-)
+_CLUSTER_SCOPED = {KINDS[kind].kind for kind in (*_KIND_OF.values(), *_RULES.values()) if not KINDS[kind].namespaced}
 _KNOWN = ", ".join(dict.fromkeys(("Pod", "PodGroup", *(kind for _, kind in CONTROLLERS))))
 _GROUPS = frozenset(kind for kind, source in kinds.BY_KIND.items() if source.family == kinds.GROUPS)
 _INERT = ("ConfigMap", "Secret", "CustomResourceDefinition", "PodTemplate", "JobTemplate")

@@ -4,8 +4,8 @@
 
 from __future__ import annotations
 
+from vcsched.kube.objects.affinity import Toleration
 from vcsched.kube.objects.base import Object, Quantities, Wire, part
-from vcsched.kube.objects.pod import Toleration
 
 
 class LimitRangeItem(Wire, frozen=True, kw_only=True):

@@ -7,7 +7,6 @@ operator's webhook then applies the other fields. Properties from `spark-default
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from vcsched.kube.workloads.outline import FieldError, Obj, PodSet, at, items, mapping, text
 
@@ -91,7 +90,7 @@ def _memory_mib(app: Obj, conf: Obj, role: str) -> int:
         total += _mebibytes(conf, f"{role}.memoryOverhead")
     else:
         factor = app.get("memoryOverheadFactor") or (0.4 if is_python or is_r else 0.1)
-        factor = conf.get(f"{role}.memoryOverheadFactor", conf.get("kubernetes.memoryOverheadFactor", factor))
+        factor = conf.get(f"{role}.memoryOverheadFactor") or conf.get("kubernetes.memoryOverheadFactor") or factor
         is_fixed = text(app, "sparkVersion").startswith(("2.", "3."))
         least = 384 if is_fixed else _mebibytes(conf, f"{role}.minMemoryOverhead", "384m")
         total += max(least, int(total * float(factor)))
@@ -104,7 +103,7 @@ def _memory_mib(app: Obj, conf: Obj, role: str) -> int:
 
 def _mebibytes(conf: Obj, name: str, default: str = "0", unit: str = "m") -> int:
     """Return a size; `unit` is that of a bare number. Raises `FieldError`."""
-    size: Any = conf.get(name, default)
+    size = conf.get(name, default)
     if (found := re.fullmatch(r"(\d+)(b|[kmgtp]i?b?)?", str(size).strip().lower())) is None:
         raise FieldError(f"spark.{name} is {size!r:.60}; write it as Spark does, such as 512m or 4g")
     return int(int(found[1]) * 1024.0 ** (_UNITS.index((found[2] or unit)[0]) - 2))

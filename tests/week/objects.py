@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from tests.week.clock import DAY
 
 GPU, MODEL, RACK = "nvidia.com/gpu", "nvidia.com/gpu.product", "example.com/rack"
+ZONE = "topology.kubernetes.io/zone"
 CORDONED, UNREACHABLE = "node.kubernetes.io/unschedulable", "node.kubernetes.io/unreachable"
 PRIORITIES = {"low": 10, "normal": 100, "high": 1000}
 
@@ -23,7 +24,10 @@ class Job:
     memory_gi: int = 1
     model: str = ""  # selects nodes by GPU type
     tolerates: bool = True  # the taint of GPU nodes, if it asks for GPUs
+    tolerates_all: bool = False
     one_rack: bool = False
+    one_zone: bool = False
+    zone: str = ""  # selects nodes by zone
     priority: str = "normal"
     work_s: float = 30 * DAY  # from the last checkpoint to the end
     estimate_s: int = 0
@@ -34,6 +38,7 @@ class Job:
     timeout_s: int = 0  # the other ranks exit so long after one is lost; with 0 they wait for it
     is_protected: bool = False  # not preemptable
     min_runtime_s: int = 0
+    annotations: dict[str, str] = field(default_factory=dict)  # further ones of its pods
     array: str = ""  # the name of the Job whose task this is
 
     # Set by the Job controller.
@@ -48,6 +53,11 @@ class Job:
     # Set by its program.
     starts: int = 0
     running_since: float = 0  # 0 unless all its pods run
+
+    @property
+    def topology(self):
+        """The label in which all its nodes must agree, or ""."""
+        return RACK if self.one_rack else ZONE * self.one_zone
 
     @property
     def pending(self):
@@ -71,7 +81,8 @@ class Job:
         return self.gpus * len(self.pending)
 
     def __str__(self):
-        wishes = ", ".join(filter(None, [self.model, "one rack" * self.one_rack, f"{self.priority} priority"]))
+        domain = "one rack" if self.one_rack else "one zone" * self.one_zone
+        wishes = ", ".join(filter(None, [self.model, domain, f"{self.priority} priority"]))
         return f"{self.name} ({self.size} x {self.gpus} GPUs, {self.cpu} CPUs, {self.memory_gi}Gi; {wishes})"
 
 

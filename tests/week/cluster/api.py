@@ -5,7 +5,6 @@ from collections import defaultdict, deque
 from vcsched.simulator.http.patch import merge_patch
 from vcsched.simulator.storage import admission
 from vcsched.simulator.storage.registry import Registry
-from vcsched.simulator.storage.resources import BY_KIND
 from vcsched.simulator.storage.store import Store
 
 VOLCANO = "scheduling.volcano.sh/v1beta1"
@@ -19,25 +18,22 @@ class Api:
         self.registry.store.listeners.append(self._deliver)
         self._watchers = defaultdict(list)
         self._undelivered = deque()
-
-    @property
-    def version(self):
-        return self.registry.store.rv
+        self.version = 0  # counts changes, except for the heartbeat in Cluster Autoscaler's ConfigMap
 
     def list(self, api_version, kind):
         """Return the objects of a kind, by "namespace/name" or by name."""
-        table = self.registry.store.table(BY_KIND[api_version, kind].table)
+        table = self.registry.store.table(self.registry.by_kind[api_version, kind].table)
         return {key: version.obj for key, version in table.objects.items()}
 
     def get(self, api_version, kind, name, namespace=""):
-        return self.registry.get(BY_KIND[api_version, kind], namespace, name).obj
+        return self.registry.get(self.registry.by_kind[api_version, kind], namespace, name).obj
 
     def create(self, obj):
-        resource, namespace, _ = _address(obj)
+        resource, namespace, _ = self._address(obj)
         return self.registry.create(resource, namespace, obj).obj
 
     def patch(self, obj, patch):
-        self.registry.update(*_address(obj), lambda old: merge_patch(old, patch), patch=True)
+        self.registry.update(*self._address(obj), lambda old: merge_patch(old, patch), patch=True)
 
     def set_status(self, obj, conditions=None, reason="", **fields):
         """Merge fields into a status. `conditions` maps the types of conditions to their new status."""
@@ -49,19 +45,20 @@ class Api:
                 status = status | {"conditions": admission.set_condition(status.get("conditions", []), new)}
             return old | {"status": status}
 
-        self.registry.update(*_address(obj), change, subresource="status")
+        self.registry.update(*self._address(obj), change, subresource="status")
 
-    def delete(self, obj):
-        self.registry.delete(*_address(obj), {})
+    def delete(self, obj, **options):
+        self.registry.delete(*self._address(obj), options)
 
     def watch(self, api_version, kind, watcher):
         """Call `watcher(old, new)` at each change, with None for a version that does not exist.
 
         A watcher's own writes are delivered after it has returned, so that all watchers see the same order.
         """
-        self._watchers[BY_KIND[api_version, kind].table].append(watcher)
+        self._watchers[self.registry.by_kind[api_version, kind].table].append(watcher)
 
     def _deliver(self, table, change):
+        self.version += table.name != "configmaps"
         self._undelivered.append((table, change))
         if len(self._undelivered) > 1:
             return
@@ -71,6 +68,6 @@ class Api:
                 watcher(change.old and change.old.obj, None if change.type == "DELETED" else change.version.obj)
             self._undelivered.popleft()
 
-
-def _address(obj):
-    return BY_KIND[obj["apiVersion"], obj["kind"]], obj["metadata"].get("namespace", ""), obj["metadata"].get("name")
+    def _address(self, obj):
+        meta = obj["metadata"]
+        return self.registry.by_kind[obj["apiVersion"], obj["kind"]], meta.get("namespace", ""), meta.get("name")

@@ -36,7 +36,7 @@ class Cluster:
         self._api.create(manifests.namespace("kube-system"))
         for name, value in PRIORITIES.items():
             self._api.create(manifests.priority_class(name, value))
-        self._loop.spawn(run_controllers(self._client))
+        self._start_controllers()
         self._start_scheduler()
 
     def close(self):
@@ -54,6 +54,10 @@ class Cluster:
     def set_capability(self, team, gpus, model="", **others):
         capability = {f"{GPU}:{model}" if model else GPU: str(gpus), **others}
         self._api.patch(self.queues()[team], {"spec": {"capability": capability}})
+
+    def set_guarantee(self, team, gpus):
+        amounts = {GPU: str(gpus)}
+        self._api.patch(self.queues()[team], {"spec": {"guarantee": {"resource": amounts}, "deserved": amounts}})
 
     def set_protection_limit(self, team, limit):
         self._api.patch(self.queues()[team], {"metadata": {"annotations": {"vcsched.io/protection-limit": limit}}})
@@ -96,6 +100,9 @@ class Cluster:
     def helps(self, job):
         return self._scheduler.helps(job)
 
+    def when(self, job):
+        return self._scheduler.when(job)
+
     def pod_reason(self, job):
         """Return the reason in `kubectl describe pod`, without Volcano's text before it."""
         return job.pending[0].condition("PodScheduled").get("message", "").partition(" — ")[2]
@@ -125,13 +132,17 @@ class Cluster:
     def _session(self):
         pods = dict(self._job_controller.pods)
         writes = self._scheduler.session()
-        evicted = [pods[write.uid] for write in writes if isinstance(write, Evict)]
-        nominated = [pods[write.uid] for write in writes if isinstance(write, PodStatus) and write.nominated]
+        of_jobs = [write for write in writes if isinstance(write, Evict | PodStatus) and write.uid in pods]
+        evicted = [pods[write.uid] for write in of_jobs if isinstance(write, Evict)]
+        nominated = [pods[write.uid] for write in of_jobs if isinstance(write, PodStatus) and write.nominated]
         self.evicted += dict.fromkeys(pod.job for pod in evicted)
         if any(isinstance(write, Bind | Evict) for write in writes):
             self._follow_up()
         if self.on_session:
             self.on_session(evicted, nominated)
+
+    def _start_controllers(self):
+        self._loop.spawn(run_controllers(self._client))
 
     def _start_scheduler(self):
         self._scheduler = Replica(self._conf, self._seed, self.clock, self._loop, self._client)

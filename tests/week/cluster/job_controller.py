@@ -42,7 +42,7 @@ class JobController:
             task.state = "Deleted"
         self._api.delete(self._object(job))
         for obj in (*self._api.list(VOLCANO, "PodGroup").values(), *self._api.list("v1", "Pod").values()):
-            if obj["metadata"]["ownerReferences"][0]["uid"] == job.uid:
+            if any(owner["uid"] == job.uid for owner in obj["metadata"].get("ownerReferences", ())):
                 self._api.delete(obj)
         for task in job.tasks:
             self._forget_if_gone(task)

@@ -3,39 +3,47 @@
 from copy import deepcopy
 
 from tests.week.cluster.api import VOLCANO
-from tests.week.objects import GPU, MODEL, RACK
+from tests.week.objects import GPU, MODEL, RACK, ZONE
 
 _INDEX = "batch.kubernetes.io/job-completion-index"
 
 
 def namespace(name, queue=""):
     annotations = {"scheduling.volcano.sh/queue-name": queue} if queue else {}
-    return _object("v1", "Namespace", {"name": name, "annotations": annotations})
+    return api_object("v1", "Namespace", {"name": name, "annotations": annotations})
 
 
 def queue(name, weight, limits_protections):
     meta = {"name": name, "annotations": {"vcsched.io/protection-limit": "1h"} if limits_protections else {}}
-    return _object(VOLCANO, "Queue", meta, spec={"weight": weight, "allowedNamespaces": [name]})
+    return api_object(VOLCANO, "Queue", meta, spec={"weight": weight, "allowedNamespaces": [name]})
 
 
 def priority_class(name, value):
-    return _object("scheduling.k8s.io/v1", "PriorityClass", {"name": name}, value=value)
+    return api_object("scheduling.k8s.io/v1", "PriorityClass", {"name": name}, value=value)
 
 
-def node(name, model="", rack="rack-0", gpus=8, cpu=96, memory_gi=1024, taint=""):
+def definition(api_version, kind, scope):
+    """Return a CustomResourceDefinition without a schema."""
+    (group, version), plural = api_version.split("/"), f"{kind.lower()}s"
+    versions = [{"name": version, "served": True}]
+    spec = {"group": group, "scope": scope, "names": {"kind": kind, "plural": plural}, "versions": versions}
+    return api_object("apiextensions.k8s.io/v1", "CustomResourceDefinition", {"name": f"{plural}.{group}"}, spec=spec)
+
+
+def node(name, model="", rack="rack-0", gpus=8, cpu=96, memory_gi=1024, taint="", zone=""):
     """Return a node. Only one with a `model` has GPUs, and their taint."""
-    labels = {"kubernetes.io/hostname": name, RACK: rack} | ({MODEL: model} if model else {})
+    labels = _non_empty({"kubernetes.io/hostname": name, RACK: rack, MODEL: model, ZONE: zone})
     size = {"cpu": str(cpu), "memory": f"{memory_gi}Gi", "pods": "110"} | ({GPU: str(gpus)} if model else {})
     taints = [{"key": key, "effect": "NoSchedule"} for key in (model and GPU, taint) if key]
     status = {"allocatable": size, "capacity": size, "conditions": [{"type": "Ready", "status": "True"}]}
-    return _object("v1", "Node", {"name": name, "labels": labels}, spec={"taints": taints}, status=status)
+    return api_object("v1", "Node", {"name": name, "labels": labels}, spec={"taints": taints}, status=status)
 
 
 def daemon_pod(node_name):
     owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "agent", "uid": "agent", "controller": True}
     meta = {"name": f"agent-{node_name}", "namespace": "kube-system", "ownerReferences": [owner]}
     container = {"name": "main", "image": "agent", "resources": {"requests": {"cpu": "1", "memory": "2Gi"}}}
-    return _object("v1", "Pod", meta, spec={"nodeName": node_name, "containers": [container]})
+    return api_object("v1", "Pod", meta, spec={"nodeName": node_name, "containers": [container]})
 
 
 def indexed_job(job):
@@ -45,12 +53,12 @@ def indexed_job(job):
         "parallelism": job.size * len(job.tasks),
         "backoffLimit": 6 * job.size,
         "podReplacementPolicy": "Failed" if job.failure_policy else "TerminatingOrFailed",
-        "template": _template(job),
+        "template": pod_template(job),
     }
     if job.failure_policy:
         rule = {"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}
         spec["podFailurePolicy"] = {"rules": [rule]}
-    return _object("batch/v1", "Job", {"name": job.array or job.name, "namespace": job.team}, spec=spec)
+    return api_object("batch/v1", "Job", {"name": job.array or job.name, "namespace": job.team}, spec=spec)
 
 
 def job_pod(owner, index):
@@ -62,14 +70,14 @@ def job_pod(owner, index):
         "annotations": template["metadata"]["annotations"] | {_INDEX: str(index)},
         "ownerReferences": [{"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": uid, "controller": True}],
     }
-    return _object("v1", "Pod", meta, spec=template["spec"])
+    return api_object("v1", "Pod", meta, spec=template["spec"])
 
 
-def _template(job):
+def pod_template(job):
     annotations = {
         "scheduling.volcano.sh/group-min-member": (job.annotated or job.array) and str(job.size),
         "volcano.sh/running-estimate": job.estimate_s and f"{job.estimate_s}s",
-        "vcsched.io/topology-required": job.one_rack and RACK,
+        "vcsched.io/topology-required": job.topology,
         "vcsched.io/safe-to-force-delete": job.force_delete and "true",
         "volcano.sh/preemptable": job.is_protected and "false",
         "vcsched.io/min-runtime": job.min_runtime_s and f"{job.min_runtime_s}s",
@@ -80,12 +88,18 @@ def _template(job):
         "schedulerName": "volcano",
         "restartPolicy": "Never",
         "priorityClassName": job.priority,
-        "nodeSelector": {MODEL: job.model} if job.model else {},
+        "nodeSelector": _non_empty({MODEL: job.model, ZONE: job.zone}),
         "tolerations": [{"key": GPU, "operator": "Exists"}] if job.gpus and job.tolerates else [],
         "containers": [{"name": "main", "image": "work", "resources": resources}],
     }
-    return {"metadata": {"annotations": {key: text for key, text in annotations.items() if text}}, "spec": spec}
+    if job.tolerates_all:
+        spec["tolerations"] = [{"operator": "Exists"}]
+    return {"metadata": {"annotations": _non_empty(annotations) | job.annotations}, "spec": spec}
 
 
-def _object(api_version, kind, metadata, **fields):
+def _non_empty(texts):
+    return {key: text for key, text in texts.items() if text}
+
+
+def api_object(api_version, kind, metadata, **fields):
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata, **fields}

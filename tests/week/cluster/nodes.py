@@ -17,22 +17,34 @@ class Nodes:
 
     def add(self, name, *arguments, **options):
         """Add a node and its DaemonSet pod; the arguments are those of `manifests.node`."""
-        self._api.create(manifests.node(name, *arguments, **options))
-        self.daemon_pods.append(self._api.create(manifests.daemon_pod(name)))
+        self.register(manifests.node(name, *arguments, **options))
+
+    def register(self, node):
+        self._api.create(node)
+        self.daemon_pods.append(self._api.create(manifests.daemon_pod(node["metadata"]["name"])))
         self._api.set_status(self.daemon_pods[-1], phase="Running")
 
+    def remove(self, name):
+        """Delete a node, and its pods as the pod garbage collector does."""
+        self._api.delete(self._node(name))
+        self.daemon_pods = [pod for pod in self.daemon_pods if pod["spec"]["nodeName"] != name]
+        for pod in self._api.list("v1", "Pod").values():
+            if pod["spec"].get("nodeName") == name:
+                self._api.set_status(pod, {"DisruptionTarget": "True"}, "DeletionByPodGC")
+                self._api.delete(pod, gracePeriodSeconds=0)
+
     def drain(self, name):
-        self._set_taint(name, CORDONED, ["NoSchedule"], unschedulable=True)
+        self.set_taint(name, CORDONED, ["NoSchedule"], unschedulable=True)
         self._evict(name, "EvictionByEvictionAPI")
 
     def uncordon(self, name):
-        self._set_taint(name, CORDONED, [], unschedulable=None)
+        self.set_taint(name, CORDONED, [], unschedulable=None)
 
     def fail(self, name):
         """Silence a kubelet. Its pods are deleted after five minutes, and stay Terminating until it is back."""
         self._kubelets.silent.add(name)
         self._api.set_status(self._node(name), {"Ready": "Unknown"})
-        self._set_taint(name, UNREACHABLE, ["NoSchedule", "NoExecute"])
+        self.set_taint(name, UNREACHABLE, ["NoSchedule", "NoExecute"])
         for pod in self._pods_on(name):
             self._api.set_status(pod.obj, {"Ready": "False"})
         self._clock.after(_TOLERATION_S, self._evict_if_silent, name)
@@ -41,7 +53,7 @@ class Nodes:
         """Reboot a failed node, which ends its pods."""
         self._kubelets.silent.discard(name)
         self._api.set_status(self._node(name), {"Ready": "True"})
-        self._set_taint(name, UNREACHABLE, [])
+        self.set_taint(name, UNREACHABLE, [])
         for pod in self._pods_on(name):
             self._kubelets.end(pod, "Failed")
 
@@ -57,7 +69,7 @@ class Nodes:
             self._api.set_status(pod.obj, {"DisruptionTarget": "True"}, reason)
             self._api.delete(pod.obj)
 
-    def _set_taint(self, name, key, effects, **spec):
+    def set_taint(self, name, key, effects, **spec):
         taints = [each for each in self._node(name)["spec"]["taints"] if each["key"] != key]
         taints += [{"key": key, "effect": effect} for effect in effects]
         self._api.patch(self._node(name), {"spec": {"taints": taints, **spec}})

@@ -4,7 +4,7 @@ import math
 from collections import Counter, defaultdict
 from typing import NamedTuple
 
-from tests.week.objects import CORDONED, GPU, MODEL, RACK, UNREACHABLE
+from tests.week.objects import CORDONED, GPU, MODEL, UNREACHABLE
 
 
 class Amounts(NamedTuple):
@@ -121,7 +121,7 @@ class View:
         """
 
         def rack_of(node):
-            return self.nodes[node]["metadata"]["labels"][RACK] if job.one_rack and not any_rack else ""
+            return self.nodes[node]["metadata"]["labels"][job.topology] if job.topology and not any_rack else ""
 
         pods, slots = [pod.obj for pod in job.pending], defaultdict(list)
         request, racks = _request(pods[0]), {rack_of(pod.node) for pod in job.placed}

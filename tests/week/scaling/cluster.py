@@ -1,0 +1,39 @@
+"""The week's cluster with node pools and an autoscaler."""
+
+from tests.week.cluster import manifests
+from tests.week.cluster.cluster import Cluster
+from tests.week.cluster.controllers import run_controllers
+from tests.week.scaling.cloud import Cloud
+from tests.week.scaling.cluster_autoscaler import ClusterAutoscaler
+from tests.week.scaling.karpenter import Karpenter
+from tests.week.scaling.workloads import Workloads
+
+AUTOSCALERS = {kind.NAME: kind for kind in (Karpenter, ClusterAutoscaler)}
+NAMESPACE = "volcano-system"
+
+
+class ScalingCluster(Cluster):
+    """The scheduler is not told of the autoscaler, and has to detect it.
+
+    `past_request_pods` has the last version of each pod that was ever in the scheduler's namespace, by UID.
+    """
+
+    def __init__(self, conf, autoscaler, pools, **options):
+        self.past_request_pods = {}
+        self._kind, self._pools = AUTOSCALERS[autoscaler], pools
+        super().__init__(conf, **options)
+
+    def request_pods(self):
+        return [pod for pod in self._api.list("v1", "Pod").values() if pod["metadata"]["namespace"] == NAMESPACE]
+
+    def _start_controllers(self):
+        self._api.create(manifests.namespace(NAMESPACE))
+        self._api.watch("v1", "Pod", self._pod_changed)
+        self.cloud = Cloud(self._api, self.clock, self.nodes, self._pools)
+        self.autoscaler = self._kind(self._api, self.clock, self.cloud)
+        self.workloads = Workloads(self._api, self.clock)
+        self._loop.spawn(run_controllers(self._client, vcjobs=True))
+
+    def _pod_changed(self, _, pod):
+        if pod and pod["metadata"]["namespace"] == NAMESPACE:
+            self.past_request_pods[pod["metadata"]["uid"]] = pod

@@ -14,7 +14,6 @@ from vcsched.cli.logs.progress import Progress, crashed_container, say, start_er
 from vcsched.cli.logs.streams import echo
 from vcsched.cli.workloads import find_one, served_kinds
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.objects import KINDS, Pod
 from vcsched.kube.printable import printable
 from vcsched.kube.workloads.outline import Obj, at
 from vcsched.kube.workloads.status import FAILED
@@ -75,10 +74,9 @@ class FailedJob:
                     echo("  ", line.rstrip("\r").rpartition("\r")[2])
 
     def _read(self, cluster: Cluster, pod: Obj) -> bytes | ApiError:
-        path = f"{KINDS[Pod].path(self._job.namespace, pod['metadata']['name'])}/log"
         query = {"container": crashed_container(pod).get("name", ""), "tailLines": str(LINES)}
         try:
-            return cluster.run(cluster.client.get(path, query))
+            return cluster.run(cluster.client.get(self._job.log_path(pod), query))
         except ApiError as error:
             return error
 

@@ -140,6 +140,17 @@ rules:
     resources: [configmaps]
     resourceNames: [volcano-vgpu-device-config]
     verbs: [get]
+  # Unless --node-autoscaling is false: detect an autoscaler, and read its events about pods.
+  - apiGroups: [karpenter.sh]
+    resources: [nodepools]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [cluster-autoscaler-status]
+    verbs: [list, watch]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list, watch]
   # Whether somebody who asks over the network why a gang waits may see it.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -175,6 +186,10 @@ rules:
     resources: [leases]
     resourceNames: [volcano]
     verbs: [get, update]
+  # Request pods, which ask an autoscaler for nodes. admission/request-pods.yaml allows no others.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create]
   # The history of the plugin fairshare, if it has persistState.
   - apiGroups: [""]
     resources: [configmaps]

@@ -8,3 +8,4 @@ resources:
   - jobs.yaml
   - pods.yaml
   - queues.yaml
+  - request-pods.yaml

@@ -44,6 +44,8 @@ custom:
   scheduler_user_fairshare_enable: false
   # Which pods are ended on a dead node, where they may still run (docs/tasks/node-failures.md).
   scheduler_force_delete: ~ # annotated (the default), batch (those of all batch jobs) or never
+  # Whether an autoscaler adds nodes (docs/tasks/autoscaling.md).
+  scheduler_node_autoscaling: auto # auto (detect Karpenter and the Cluster Autoscaler), true or false
   scheduler_schedule_period: 1s
   # What forms gangs beside Volcano's PodGroups (docs/concepts/workloads.md). When replacing Volcano, set it to [].
   scheduler_gangs_from: [groups, owners]

@@ -2,7 +2,8 @@
 
 A job that states no `minResources` is admitted without a vote. So is a partially bound gang: an earlier scheduler had
 admitted it, and stopped before it wrote the phase. A released gang keeps its admission too. Plugins vote on all other
-jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them.
+jobs. A rejection for lack of resources does not count if `preempt` or `reclaim` could free them, or an
+autoscaler add them.
 
 A rejected job is blocked on the retry conditions that the voters give. When a condition is met, its jobs are voted on
 in job order, but only until admissions have used up what was freed. So a session's cost does not grow with the backlog.
@@ -15,6 +16,7 @@ from typing import TYPE_CHECKING, ClassVar
 from vcsched.eviction.admission import EvictionProspects
 from vcsched.eviction.entitlements import Entitlements
 from vcsched.eviction.obtainable import Obtainable
+from vcsched.framework.autoscaling.admission import could_get_nodes
 from vcsched.framework.turns import Turns
 
 if TYPE_CHECKING:
@@ -56,7 +58,7 @@ class Enqueue:
         if job.partially_bound or job.keeps_place or is_exempt or ssn.job_enqueueable(job):
             ssn.admit(job)
             self._prospects.admitted(job)
-        elif self._prospects.could_make_room(job) and ssn.job_enqueueable.despite_shortage(job):
+        elif self._could_get_room(ssn, job) and ssn.job_enqueueable.despite_shortage(job):
             ssn.refusals.withdraw(job)
             ssn.admit(job)
             self._prospects.admitted(job)
@@ -66,3 +68,6 @@ class Enqueue:
             for hint in self._prospects.hints:
                 ssn.retry_on_hint(job, hint)
             ssn.block(job, self.name)
+
+    def _could_get_room(self, ssn: Session, job: Job) -> bool:
+        return self._prospects.could_make_room(job) or could_get_nodes(ssn, job)

@@ -16,6 +16,7 @@ from typing import Any
 
 from vcsched.cache.accounting import Accounting
 from vcsched.cache.affinity.counters import PodCounters
+from vcsched.cache.autoscaling.autoscaler import Autoscaler
 from vcsched.cache.class_quotas import ClassQuotas
 from vcsched.cache.cluster_state import ClusterState
 from vcsched.cache.compaction import compact_if_due
@@ -54,6 +55,7 @@ from vcsched.cache.writes.outbox import Outbox
 from vcsched.cache.writes.status_writer import StatusWriter
 from vcsched.kube.keys import AFTER, GROUP_NAME, REASON_INVALID, REPLACED_JOB
 from vcsched.kube.link import (
+    Autoscalers,
     Deleted,
     Event,
     Inbound,
@@ -61,6 +63,7 @@ from vcsched.kube.link import (
     Measured,
     Question,
     Reference,
+    ScaleUpAnswer,
     Synced,
     Unreadable,
     Unwatched,
@@ -139,6 +142,7 @@ class SchedulerCache:
         self.dependencies = Dependencies(self)
         self.replacements = Replacements(self)
         self.class_quotas = ClassQuotas(self)
+        self.autoscaler = Autoscaler(self)
         self.shards = Shards(self.options.sharding_name, self.outbox, self.cluster_state, clock)
         if self.options.sharding_mode != "none":
             self.binder.use_intents(self.options.sharding_name, clock)
@@ -194,6 +198,8 @@ class SchedulerCache:
                 self._refuse_unread(message)  # type: ignore[arg-type]
             elif kind is Measured:
                 loads.take(self, message.loads)  # type: ignore[union-attr]
+            elif kind is Autoscalers or kind is ScaleUpAnswer:
+                self.autoscaler.take(message)  # type: ignore[arg-type]
             elif kind is Question:
                 self.questions.append(message)  # type: ignore[arg-type]
         self.derived.settle()
@@ -326,6 +332,8 @@ class SchedulerCache:
         cluster_state.counters.sweep()
         cluster_state.held.begin_session()
         cluster_state.gpu_types.settle()
+        if self.autoscaler.is_on:
+            self.autoscaler.refresh()
         cluster_state.review()
         cluster_state.lengths.observe(cluster_state.touched.values(), self.clock())
         stale = cluster_state.stale_contributions

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from vcsched.kube.link import Reference
+
+_UNKNOWN_POD = Reference("Pod", "volcano-system", "", "")
+
 
 @dataclass(frozen=True, slots=True)
 class CacheOptions:
@@ -31,6 +35,11 @@ class CacheOptions:
     ignored_provisioners: tuple[str, ...] = ()  # whose volumes do not count for the limits of nodes
 
     force_delete: str = "annotated"  # or "batch" or "never": the pods that are ended on a dead node
+
+    node_autoscaling: str = "auto"  # or "true" or "false"
+    node_wait_s: float = 900.0  # how long a job waits for an autoscaler's nodes
+    request_scheduler: str = "volcano-node-request"  # the scheduler name of request pods
+    own_pod: Reference = _UNKNOWN_POD  # owns the request pods, in its namespace
 
     @property
     def component(self) -> str:

@@ -37,17 +37,21 @@ def without_effect(fields: Obj, daemon: str, token: str) -> str:
     try:
         answer = ask(daemon, token, "/queues", {}) if settings else {}
         groups = ask(daemon, token, "/nodes", {})["groups"] if any(is_typed(name) for _, name in settings) else []
-        excesses = list(_above_cluster(fields, answer.get("offered", []), daemon, token))
+        warnings = (
+            [] if answer.get("autoscaled") else list(_above_cluster(fields, answer.get("offered", []), daemon, token))
+        )
     except click.ClickException as error:
         click.echo(f"Warning: the scheduler has not checked the queue: {error.message}", err=True)
         return ""
     for field, name in settings:
         if name and (flaw := _not_offered(name, answer.get("offered", [name]), groups)):
-            return f"--{field}: {flaw}"
+            if not answer.get("autoscaled"):
+                return f"--{field}: {flaw}"
+            warnings.append(f"--{field}: at present {flaw}")
         is_required = field == "deserved" and "guarantee" in fields  # admission wants it to cover the guarantee
         if not is_required and (cause := answer.get("ignored", {}).get(field)):
             return f"--{field} would be ignored: {cause}"
-    warn(excesses)
+    warn(warnings)
     return ""
 
 

@@ -81,7 +81,9 @@ def _lines(answer: dict[str, Any], wide: bool) -> Iterator[str]:
         return
     if answer["seconds"] is None:
         why = answer["why"]
-        if why and why["stage"] not in ("no pods", "pod failed", "gang incomplete", "quota"):  # not simulated
+        if _stage(answer) == "waiting for nodes":
+            yield f"{name} starts when its new nodes are ready: {why['sentence']}"
+        elif why and why["stage"] not in ("no pods", "pod failed", "gang incomplete", "quota"):  # not simulated
             yield f"{name} will not start unless something changes: {why['sentence']}"
         else:
             yield f"{name}: no estimate" + (f"; {why['sentence']}" if why else "")

@@ -40,8 +40,8 @@ def _is_growing(ssn: Session, job: Job) -> bool:
 
 
 def _may_evict(ssn: Session, job: Job) -> bool:
-    """Nothing is evicted for a gang whose replacement pods have not been created yet, or for a job that has just lost
-    its freed resources to another scheduler."""
+    """Nothing is evicted for a gang whose replacement pods have not been created yet, for a job that has just lost
+    its freed resources to another scheduler, or for one that waits for new nodes."""
     state = ssn.cluster_state
     if (job.key not in state.placeable and job.key not in state.best_effort) or job in ssn.cache.successors.expected:
         return False
@@ -49,7 +49,7 @@ def _may_evict(ssn: Session, job: Job) -> bool:
     if pause is not None and not ssn.compat.ignores_foreign_nominations:
         ssn.wake_in(pause.until - ssn.steady)
         return False
-    return may_be_placed(ssn, job)
+    return may_be_placed(ssn, job) and not ssn.awaits_nodes(job)
 
 
 def pending_jobs(ssn: Session) -> list[Job]:

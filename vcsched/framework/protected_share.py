@@ -233,11 +233,12 @@ class ProtectedShare(Plugin):
         return tuple(self._accounts.of[self._units[task.job].queue].pools.get(task, []))
 
     def _limiting(self, task: Task) -> Account | None:
-        """Return the account that a pod must fit to start. A gang that runs may replace lost pods."""
+        """Return the account that a pod must fit to start. A gang that runs may replace lost pods, and a share of
+        today's nodes keeps no pod from new ones."""
         job = task.job
         if job is None or not self.counts(task) or (job.partially_bound and not job.is_whole()):
             return None
-        return self._accounts.of[self._units[job].queue]
+        return None if self._ssn.cache.autoscaler.adds_nodes_for(task) else self._accounts.of[self._units[job].queue]
 
     def _refusing(self, task: Task) -> Amounts:
         """Return what keeps a pod from starting, with its request: one resource, or all the GPU types it accepts."""
@@ -306,7 +307,7 @@ class ProtectedShare(Plugin):
         """Return why the share does not cover the next protected pods of a job beside these amounts, or None."""
         unit: list[Task] = next((unit for unit in account.jobs[job].stated if len(placed_among(unit)) < len(unit)), [])
         pending = [task for task in unit if task.status == PENDING]
-        if not pending or job.partially_bound:
+        if not pending or job.partially_bound or any(map(self._ssn.cache.autoscaler.adds_nodes_for, pending)):
             return None
         wanted = account.wanted(pending)
         if (key := account.exceeded(held, wanted)) is None:

@@ -16,6 +16,7 @@ from vcsched.cache.writes.evictions import DELETED
 from vcsched.conf.arguments import Arguments
 from vcsched.conf.eviction_policy import EvictionPolicy
 from vcsched.conf.node_health import health_policy
+from vcsched.framework.autoscaling.plugin import Autoscaling
 from vcsched.framework.blocked_jobs import BlockedJobs
 from vcsched.framework.combining import Opening
 from vcsched.framework.faults import FAULTS, Faults
@@ -93,6 +94,7 @@ class Scheduler:
         self._queue_gates = QueueGates(Arguments())
         self._protected_share = ProtectedShare(Arguments())
         self._pod_limit = PodLimit(Arguments())
+        self._autoscaling = Autoscaling(Arguments())
         self._health_reporter = HealthReporter(cache)
         self._health_rules = Opening(HealthRules.name, -1, _always), HealthRules(Arguments())
         self.configure(configuration)
@@ -148,6 +150,7 @@ class Scheduler:
         self.cache.queue_access.configure(not configuration.compatibility.ignores_allowed_namespaces)
         self.cache.placeholders.configure(max([plugin.stage_hold_s for _, plugin in plugins], default=0.0))
         self.cache.cluster_state.health.configure(health_policy(configuration))
+        self.cache.autoscaler.is_allowed = configuration.compatibility.profile != "reference"
         self.cache.forms.failed = self._key_failed
         self.cache.set_shape_keys(
             plugin.shape_key for _, plugin in plugins if type(plugin).shape_key is not Plugin.shape_key
@@ -201,6 +204,8 @@ class Scheduler:
             )
         if self._pod_limit.is_needed(self.diagnoser.capabilities):
             plugins.append((Opening(PodLimit.name, len(self.configuration.tiers), _always), self._pod_limit))
+        if self.cache.autoscaler.detect() or self._autoscaling.was_on:
+            plugins.append((Opening(Autoscaling.name, len(self.configuration.tiers), _always), self._autoscaling))
         ssn = Session(
             self.cache,
             self.configuration,

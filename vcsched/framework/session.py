@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from vcsched.conf.compat import Compatibility
     from vcsched.conf.configuration import Configuration
     from vcsched.conf.eviction_policy import EvictionPolicy
+    from vcsched.framework.autoscaling.scale_ups import ScaleUps
     from vcsched.framework.blocked_jobs import BlockedJobs
     from vcsched.framework.queues.admitted import AdmittedJobs
     from vcsched.framework.queues.statuses import QueueStatuses
@@ -140,6 +141,7 @@ class Session(SessionAliases):
         self.diagnoser = diagnoser
         self.limited.over_capabilities = diagnoser.over_capabilities
         self.review = review
+        self.scale_ups: ScaleUps | None = None  # set on a cluster with an autoscaler
         self.keeps_minimum: Callable[[Job], bool] | None = None  # a plugin's exception to `pass_over`
         self.open_trials = 0  # while there is one, the queues' limits are judged apart from the nodes
         self.would_reclaim: Callable[[Queue, dict[int, float]], bool] | None = None  # for pods that do not exist yet
@@ -354,6 +356,10 @@ class Session(SessionAliases):
             return False
         return job.invalid is None
 
+    def awaits_nodes(self, job: Job) -> bool:
+        """Return whether nothing may be evicted for a job, because an autoscaler may add its nodes."""
+        return self.scale_ups is not None and not self.scale_ups.may_evict(job)
+
     def queue_less(self, a: Queue, b: Queue) -> bool:
         return orders.queue_less(self, a, b)
 
@@ -392,6 +398,11 @@ class Session(SessionAliases):
     def type_columns(self) -> TypeColumns:
         """The resource columns of GPU types."""
         return self.cluster_state.gpu_types.columns
+
+    @property
+    def attainable(self) -> FloatArray:
+        """`total`, with infinity for the resources that an autoscaler adds."""
+        return self.cache.autoscaler.unbounded(self.total)
 
     @property
     def total_used(self) -> FloatArray:

@@ -51,7 +51,8 @@ def standing(job: Job) -> Hashable:
     """
     is_plain = not (job.role_minimum or job.policies or job.gated_count or job.partially_bound)
     is_plain = is_plain and (job.obj is None or job.obj.spec.topology_affinity is None)
-    return (job.queue, job.priority, job.preemptable) if is_plain and job.is_all_pending() else job
+    scale_up = None if job.scale_up is None else (job.scale_up.may_evict, job.scale_up.is_denied)
+    return (job.queue, job.priority, job.preemptable, scale_up) if is_plain and job.is_all_pending() else job
 
 
 def signature_version(ssn: Session) -> Hashable:

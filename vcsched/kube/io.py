@@ -28,6 +28,7 @@ from vcsched.kube.lease import Election
 from vcsched.kube.link import Deleted, Inbound, Link, Upsert
 from vcsched.kube.objects import KINDS, Node, Object, Pod, Queue, Workload
 from vcsched.kube.settings import IOSettings, Stats
+from vcsched.kube.watch.autoscalers import AutoscalerWatches
 from vcsched.kube.watch.filters import Filter, own_or_bound, own_part
 from vcsched.kube.watch.known import Known
 from vcsched.kube.watch.reflector import Reflector
@@ -72,6 +73,13 @@ class IO:
         self._client = Client(self._login, qps=settings.qps, burst=settings.burst, fence=self.fence)
         self._verbs = Verbs(self._client)
         self._workloads = WorkloadWatches(self._client, link, settings, self._reflect)
+        self._autoscalers = AutoscalerWatches(
+            self._client,
+            link.put,
+            settings.node_autoscaling,
+            lambda each: self._spawn(self._reflect(each)),
+            settings.pace,
+        )
         self._ungrouped = UngroupedPods(self._workloads.gate.put if settings.gangs_from else link.put)
         self._stateless: set[str] = set()  # own queues whose state no controller had set when they were last seen
         own_names = settings.own_names
@@ -197,10 +205,11 @@ class IO:
     def _filters(self) -> Mapping[type[Object], Filter]:
         """What is kept of the kinds of which not everything is."""
         names, member = self._settings.own_names, self._settings.member
+        requests = self._settings.request_scheduler
         if self._agreement is None or member is None:
-            return {Pod: own_or_bound(names)}
+            return {Pod: own_or_bound((*names, requests))}
         ring = Ring(member.base, self._agreement.count)
-        return own_part(names, lambda key: ring.owner(key) == member.ordinal)
+        return own_part(names, lambda key: ring.owner(key) == member.ordinal, requests)
 
     async def _follow(self, kinds: Iterable[type[Object]]) -> None:
         if self._writer is None:
@@ -226,6 +235,7 @@ class IO:
         if self._writer is None:
             if self._settings.gangs_from:
                 self._spawn(self._workloads.run())
+            self._autoscalers.begin()
             self._begin_to_write({reflector.kind: reflector.known for reflector in new})
         for reflector in new:
             self._spawn(self._reflect(reflector))
@@ -269,6 +279,8 @@ class IO:
         """Run a reflector, and start it again with a new list after an unexpected error."""
         if reflector.kind is Pod and self._settings.gangs_from:
             await self._workloads.head_start()
+        if reflector.kind is Pod:
+            await self._autoscalers.head_start()
         while True:
             try:
                 await reflector.run()

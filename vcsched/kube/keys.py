@@ -145,6 +145,14 @@ KUEUE_SAFE_TO_FORCE_DELETE = "kueue.x-k8s.io/safe-to-forcefully-delete"
 TASK_STAGES = "vcsched.io/task-stages"
 """PodGroup annotation, set by the vcjob controller: a pod of each task as JSON, if the minimum includes a task with
 `dependsOn`."""
+SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict"
+"""Pod annotation: Set to `false` at the bind of a job's pod on a cluster that scales, unless the pod has it."""
+DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
+"""Pod annotation: Set to `true` at the bind of a job's pod on a cluster that scales, unless the pod has it."""
+NODE_REQUEST = "vcsched.io/node-request"
+"""Pod label, written by vcsched: Marks the request pods of one job, which ask an autoscaler for nodes."""
+NODE_REQUEST_FOR = "vcsched.io/node-request-for"
+"""Pod annotation, written by vcsched: The PodGroup for which a request pod asks."""
 GPU_NODES = "vcsched.io/gpu-nodes"
 """PodGroup annotation, set by the vcjob controller: the `nodeSelector`, `affinity` and `tolerations` of its GPU pods as
 JSON. It tells the scheduler the job's GPU types before the pods exist."""
@@ -190,6 +198,8 @@ NODE_GROUP = "volcano.sh/nodegroup-name"
 OFFLINE_JOB_EVICTING = "volcano.sh/offline-job-evicting"
 """Node annotation: Volcano's agent sets it while it evicts offline jobs. It is only shown in dumps."""
 
+KARPENTER, CLUSTER_AUTOSCALER = "karpenter", "cluster-autoscaler"  # as the sources of events
+KARPENTER_POOL = "karpenter.sh/nodepool"
 HOSTNAME = "kubernetes.io/hostname"
 POD_SECURITY_LEVEL = "pod-security.kubernetes.io/enforce"  # a label of a Namespace
 NAMESPACE_NAME = "kubernetes.io/metadata.name"  # a label of every Namespace

@@ -89,7 +89,25 @@ class Measured(msgspec.Struct, gc=False):
     loads: dict[str, Any]
 
 
-Inbound = Upsert | Deleted | Unreadable | Synced | Unwatched | Wrote | Question | Measured
+class Autoscalers(msgspec.Struct, gc=False, tag=True, array_like=True):
+    """The node autoscalers that are detected. `limits` changes with their pools, and `labels` has the values that these
+    are known to give to nodes."""
+
+    names: tuple[str, ...] = ()
+    limits: str = ""
+    labels: dict[str, list[str]] = {}
+
+
+class ScaleUpAnswer(msgspec.Struct, gc=False, tag=True, array_like=True):
+    """At a unix time, an autoscaler has ordered or refused a node for the pod with this namespace and uid."""
+
+    pod: tuple[str, str]
+    at: float
+    is_purchase: bool
+    text: str
+
+
+Inbound = Upsert | Deleted | Unreadable | Synced | Unwatched | Wrote | Question | Measured | Autoscalers | ScaleUpAnswer
 
 # ---------------------------------------------------------------- to the I/O side
 
@@ -297,7 +315,16 @@ class WriteConfigMap(msgspec.Struct, gc=False, tag=True, tag_field="message_type
     data: dict[str, str]
 
 
-FeatureWrite = RemoveGate | SwapIntents | LockNode | SetStatus | ReadConfigMap | WriteConfigMap
+class SetRequestPod(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):
+    """Create a request pod unless it exists, and mark it as unschedulable. Without a manifest, delete it."""
+
+    no: int
+    namespace: str
+    name: str
+    manifest: dict[str, Any] | None
+
+
+FeatureWrite = RemoveGate | SwapIntents | LockNode | SetStatus | ReadConfigMap | WriteConfigMap | SetRequestPod
 
 
 class Event(msgspec.Struct, gc=False, tag=True, tag_field="message_type"):

@@ -97,6 +97,8 @@ class IOSettings:
     log_level: int = logging.INFO
     gangs_from: tuple[str, ...] = ()  # "groups", "owners": which kinds of `kube.workloads` are watched
     workload_kinds: str = ""  # further ones, for `kube.workloads.described`
+    node_autoscaling: str = "false"  # or "auto" or "true"
+    request_scheduler: str = "volcano-node-request"  # the scheduler name of our request pods
 
 
 @dataclass(frozen=True)

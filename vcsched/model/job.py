@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from vcsched.kube.objects import NetworkTopology, PodGroup, PodGroupCondition, PodGroupStatus, SubGroupPolicy
     from vcsched.model.derived import Derived, Stages
     from vcsched.model.queue import Queue
+    from vcsched.model.scale_up import ScaleUp
     from vcsched.model.subjob import SubJob
     from vcsched.model.task import Counts, Task
     from vcsched.model.waiting.blocked import Blocked
@@ -118,6 +119,7 @@ class Job:
         "role_counts",
         "role_minimum",
         "row",
+        "scale_up",
         "stages",
         "stated_minimum",
         "status_sent",
@@ -191,6 +193,7 @@ class Job:
         self.deferral: Deferral | None = None
         self.reserved: Reserved | None = None
         self.reserved_by_guess = False  # the time of `reserved` rests on pods of unknown run time
+        self.scale_up: ScaleUp | None = None  # while it is pending on a cluster with an autoscaler
         self.verdict: Said | None = None
         self.bind_failures = 0  # in a row
         self.pause = NO_PAUSE  # while it lasts, the job is not placed

@@ -13,6 +13,7 @@
 {{- end }}{{ end }}
 {{- range $file := $files }}
 {{- $text := $.Files.Get (print "files/admission/" $file) | replace "in ['volcano']" (printf "in ['%s']" (join "', '" $names)) }}
+{{- $text = replace "volcano-system:vcsched-scheduler" (printf "%s:%s-scheduler" $.Release.Namespace $.Release.Name) $text }}
 {{- range splitList "\n---\n" $text }}
 {{- $object := fromYaml . }}
 {{- if not (and $ignoresLists (eq $object.metadata.name "vcsched-allowed-namespaces")) }}

@@ -12,6 +12,7 @@
 {{- range $key, $value := $sharing }}{{ $_ := set $on (trimPrefix "deviceshare." $key) (regexMatch "^(t|T|1)" (toString $value)) }}{{ end }}
 {{- $flags := include "vcsched.schedulerFlags" . }}
 {{- $isSharded := regexMatch "sharding-mode[= ](hard|soft)" $flags }}
+{{- $mayScale := not (or (eq (toString .Values.custom.scheduler_node_autoscaling) "false") (regexMatch "--node-autoscaling[= ]false" $flags)) }}
 {{- $gangsFrom := regexFindAll "--gangs-from[= ]\\S+" $flags -1 | join " " }}
 
 {{- /* A right is left out if "GROUP/RESOURCE VERBS" matches a pattern whose value is false. */}}
@@ -21,6 +22,7 @@
   "^nodeinfo.volcano.sh/" (and (has "numa-aware" $plugins) (not (regexMatch "ResourceTopology=[fF0]" $flags)))
   "^topology.volcano.sh/" (or (has "network-topology-aware" $plugins) (has "group-topology-affinity" $plugins) (contains "--plugins-dir" $flags))
   "^/configmaps get" (or $on.VGPUEnable $on.AscendHAMiVNPUEnable)
+  "^karpenter.sh/|^/(configmaps|events) list" $mayScale
   "^/nodes get patch" (or $isSharded $on.NodeLockEnable $on.AscendHAMiVNPUEnable)
   "^shard.volcano.sh/" $isSharded
   "^/pods patch" (regexMatch "SchedulingGatesQueueAdmission=[tT1]" $flags)
@@ -42,7 +44,7 @@
 {{- $object := fromYaml . }}
 {{- if eq $object.kind "ClusterRole" }}
 {{- range $rule := $object.rules }}
-{{- if and (eq (first .resources) "configmaps") (get $sharing "deviceshare.KnownGeometriesCMName") }}{{ $_ := set . "resourceNames" (list (get $sharing "deviceshare.KnownGeometriesCMName")) }}{{ end }}
+{{- if and (eq (first .resources) "configmaps") (has "get" .verbs) (get $sharing "deviceshare.KnownGeometriesCMName") }}{{ $_ := set . "resourceNames" (list (get $sharing "deviceshare.KnownGeometriesCMName")) }}{{ end }}
 {{- range $resource := .resources }}
 {{- $right := printf "%s/%s %s" (first $rule.apiGroups) $resource (join " " $rule.verbs) }}
 {{- range $pattern, $needed := $isNeeded }}
@@ -56,6 +58,9 @@
 {{- $local := list }}
 {{- if .Values.custom.leader_elect_enable }}
 {{- $local = include "vcsched.leaseRules" (include "vcsched.schedulerLease" .) | fromJsonArray }}
+{{- end }}
+{{- if $mayScale }}
+{{- $local = append $local (dict "apiGroups" (list "") "resources" (list "pods") "verbs" (list "create")) }}
 {{- end }}
 {{- range $conf.tiers }}{{ range .plugins }}
 {{- $arguments := .arguments | default dict }}

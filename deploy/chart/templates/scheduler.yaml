@@ -56,6 +56,9 @@ data:
             {{- with $custom.scheduler_force_delete }}
             - --force-delete={{ . }}
             {{- end }}
+            {{- if has (toString $custom.scheduler_node_autoscaling) (list "true" "false") }}
+            - --node-autoscaling={{ $custom.scheduler_node_autoscaling }}
+            {{- end }}
             {{- with $custom.scheduler_workload_kinds }}
             - {{ print "--workload-kinds=" (toJson .) | quote }}
             {{- end }}

@@ -59,6 +59,8 @@ def upsert(cache: SchedulerCache, obj: NodeObject) -> str:
         new_resources = show_capacity(cache, node, capacity) or new_resources
     if is_new:
         pods.node_came_or_went(cache, node.tasks.values())
+    if cache.autoscaler.is_on:
+        cache.autoscaler.node_changed(node)
     if new_resources:
         cache.resources_came()
     return flaw or maintenance_flaw(obj.metadata.annotations)
@@ -108,6 +110,7 @@ def _remove(cache: SchedulerCache, node: Node) -> None:
         kind.node_gone(node)
     cluster_state.gpu_types.read_node(node, {})
     cluster_state.health.node_changed(node, is_gone=True)
+    cache.autoscaler.node_gone(node)
     cache.accounting.drop_node(node)
     cluster_state.node_at[node.row] = None
     del cluster_state.nodes_by_name[node.name]

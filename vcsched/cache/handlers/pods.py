@@ -58,6 +58,8 @@ def upsert(cache: SchedulerCache, pod: Pod) -> str:
     ours = pod.spec.scheduler_name in cache.options.scheduler_names
     if not ours:
         _follow_nomination(cache, pod)
+        if pod.spec.scheduler_name == cache.options.request_scheduler:
+            cache.autoscaler.request_pods.seen(pod)
     if not ours and not pod.spec.node_name:
         if known is not None:
             remove(cache, known)
@@ -100,6 +102,8 @@ def delete(cache: SchedulerCache, key: str, uid: str) -> None:
         remove(cache, known)
         if known.status != SUCCEEDED:
             cache.successors.lost(known)
+    else:
+        cache.autoscaler.request_pods.gone(uid)
 
 
 def _update(cache: SchedulerCache, task: Task, pod: Pod, ours: bool) -> None:

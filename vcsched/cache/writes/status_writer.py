@@ -117,7 +117,7 @@ class StatusWriter:
         return True
 
     def nominate(self, task: Task, node: str) -> None:
-        """Write the node for which a pod waits, so that autoscalers keep it. The pod's conditions stay as they are."""
+        """Write the node for which a pod waits. The pod's conditions stay as they are."""
         said = task.marked or _said_by(task)
         task.marked = Mark(said.reason, said.text, said.obstacle, node)
         self._clearing.discard(task.uid)

@@ -54,6 +54,8 @@ class Options:
     schedule_at_once: bool
     gangs_from: tuple[str, ...] = ()
     force_delete: str = "annotated"
+    node_autoscaling: str = "auto"
+    node_wait: float = 900.0
     workload_kinds: str = ""
     resync_period: float
     default_queue: str
@@ -135,6 +137,8 @@ FLAGS: tuple[Flag, ...] = (
     Flag(
         "force-delete", STRING, "annotated", "pods to end on a dead node: annotated, batch (those of all jobs), never"
     ),
+    Flag("node-autoscaling", STRING, "auto", "whether an autoscaler adds nodes: auto (detect it), true, false"),
+    Flag("node-wait", DURATION, 900.0, "how long a job waits for an autoscaler's nodes"),
     Flag("resync-period", DURATION, 0.0, "accepted, watches need no resync"),
     Flag("default-queue", STRING, "default", "queue of PodGroups that name none; created at startup"),
     Flag("version", BOOL, False, "print the version and exit"),
@@ -227,6 +231,12 @@ def read_options(command: str, arguments: Sequence[str]) -> tuple[Options, tuple
         sys.stderr.write("Flag --lock-object-namespace has been deprecated, use --leader-elect-resource-namespace\n")
     if options.force_delete not in ("annotated", "batch", "never"):
         sys.stderr.write(f'--force-delete is "{options.force_delete}"; write annotated, batch or never\n')
+        raise SystemExit(2)
+    if options.node_autoscaling not in ("auto", "true", "false"):
+        sys.stderr.write(f'--node-autoscaling is "{options.node_autoscaling}"; write auto, true or false\n')
+        raise SystemExit(2)
+    if not 0 < options.node_wait <= 86400:
+        sys.stderr.write("--node-wait must be above 0s and at most 24h\n")
         raise SystemExit(2)
     if unknown := [name for name in options.gangs_from if name not in ("groups", "owners")]:
         sys.stderr.write(f'--gangs-from has "{unknown[0]}"; write groups, owners, or groups,owners\n')

@@ -6,6 +6,7 @@ Pure functions of the options; nothing is started here. Spec 02 §1.2, §8, §9.
 from __future__ import annotations
 
 import logging
+import os
 from collections.abc import Iterable
 from dataclasses import replace
 
@@ -14,6 +15,7 @@ from vcsched.cache.held.registry import HELD_KINDS
 from vcsched.cache.options import CacheOptions
 from vcsched.daemon.options.flags import Options
 from vcsched.daemon.options.gates import FeatureGates, server_minor
+from vcsched.daemon.own_pod import own_pod
 from vcsched.kube.objects import (
     CSIDriver,
     CSIStorageCapacity,
@@ -97,11 +99,21 @@ def cache_options_of(options: Options, member: Member | None = None) -> CacheOpt
         ignored_provisioners=options.ignored_provisioners,
         scores_capacity=gates.is_on("StorageCapacityScoring"),
         force_delete=options.force_delete,
+        node_autoscaling=options.node_autoscaling,
+        node_wait_s=options.node_wait,
+        request_scheduler=_request_scheduler(options, member),
+        own_pod=own_pod(os.environ, options.leader_elect_resource_namespace),
         sharding_mode=options.scheduler_sharding_mode if options.is_sharded else "none",
         sharding_name=options.scheduler_sharding_name,
         gate_removals=workers if gates.is_on("SchedulingGatesQueueAdmission") else 0,
         compares_tolerations=gates.is_on("TaintTolerationComparisonOperators"),
     )
+
+
+def _request_scheduler(options: Options, member: Member | None) -> str:
+    """Return the scheduler name of request pods, which tells those of several schedulers apart."""
+    shard = [options.scheduler_sharding_name] if options.is_sharded else []
+    return "-".join([*options.scheduler_name[:1], *shard, *([str(member.ordinal)] if member else []), "node-request"])
 
 
 def for_server(options: CacheOptions, gates: FeatureGates) -> CacheOptions:
@@ -128,6 +140,8 @@ def io_settings_of(options: Options, member: Member | None = None) -> IOSettings
         member=member,
         gangs_from=gangs_from(options, member),
         workload_kinds=options.workload_kinds,
+        node_autoscaling=options.node_autoscaling,
+        request_scheduler=_request_scheduler(options, member),
         log_level=logging.getLogger().level,
     )
 

@@ -31,7 +31,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
     of which the cluster has most, else cpu."""
     total = dict(zip(cache.cluster_state.space.names, cache.cluster_state.total("alloc").tolist(), strict=False))
     name = args.get("resource") or resources_shown(cache.cluster_state)[0]
-    if not total.get(name):
+    if not (total.get(name) or (cache.autoscaler.is_on and name in total)):
         return None
     waiting = all_waiting(cache)
     waits, live = Counter([job.queue_name for job in waiting]), jobs_by_queue(cache, waiting)
@@ -45,6 +45,7 @@ def queues(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, Any])
         unavailable=whole.unavailable,
         types=types,
         warnings=sorted(ignored_annotations(cache.cluster_state.queues.values())),
+        autoscaled=cache.autoscaler.is_on,
     )
 
 

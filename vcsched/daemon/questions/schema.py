@@ -322,7 +322,8 @@ class TypeShares(Answer):
 class Queues(Versioned):
     """`queues`: each after its parent. `offered`: the resources that nodes have. `ignored`: the fields of a queue that
     no plugin reads, each with the cause. `unavailable`: the part of `total` that is idle on nodes that take no pods.
-    `types`: the same for each GPU type of the resource. `warnings`: the annotations that are ignored."""
+    `types`: the same for each GPU type of the resource. `warnings`: the annotations that are ignored. `autoscaled`: an
+    autoscaler may add nodes with other resources."""
 
     resource: str
     total: str
@@ -332,6 +333,7 @@ class Queues(Versioned):
     unavailable: str = ""
     types: list[TypeShares] = []
     warnings: list[str] = []
+    autoscaled: bool = False
 
 
 # ------------------------------------------------------------------ what if, and when

@@ -1,6 +1,7 @@
 """Why a job could not start even if all other jobs had ended. `submit` refuses such a job.
 
-Taints, cordons and affinities are not considered, so a job without such an obstacle may still wait for ever.
+Taints, cordons and affinities are not considered, so a job without such an obstacle may still wait for ever. Nor are
+the nodes where an autoscaler may add others.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ def never(scheduler: Scheduler, job: Job, *, has_capabilities: bool) -> str:
         if limit < (needed := amount * pods) and (limit > 0 or is_typed(name)):
             return f"queue {job.queue_name} may use {name} {human(name, limit)}; the job needs {human(name, needed)}"
     over_types = _over_all_types(state, job.queue, task, pods) if has_capabilities else ""
-    return over_types or _lack_of_nodes(state, task, pods)
+    return "" if scheduler.cache.autoscaler.is_on else over_types or _lack_of_nodes(state, task, pods)
 
 
 def _over_all_types(state: ClusterState, queue: Queue, task: Task, pods: int) -> str:

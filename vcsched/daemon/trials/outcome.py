@@ -23,7 +23,7 @@ from vcsched.framework.topology.topology import asks_for_topology
 from vcsched.kube.link import Deleted
 from vcsched.kube.objects import Pod
 from vcsched.model.status import RELEASING
-from vcsched.model.waiting.codes import LATER_STAGE, VOLUMES, WAITS
+from vcsched.model.waiting.codes import LATER_STAGE, NEW_NODES, VOLUMES, WAITS
 from vcsched.model.work import hours_lost
 
 if TYPE_CHECKING:
@@ -85,7 +85,7 @@ def what_helps(cache: SchedulerCache, scheduler: Scheduler, args: Mapping[str, A
     life, state = Life(cache, scheduler, args.get("hidden", ())), cache.cluster_state
     if (job := state.jobs.get(key)) is None:  # it was deleted while the question waited
         return Helps([], 0)
-    if scheduler.diagnoser.diagnose(job).code in ("", WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
+    if scheduler.diagnoser.diagnose(job).code in ("", NEW_NODES, WAITS, VOLUMES, LATER_STAGE) or job.queue is None:
         return Helps([], 0)
     life.happen(_terminated(state))
     tries = _Tries(life, key)

@@ -100,7 +100,8 @@ def _estimate(cache: SchedulerCache, scheduler: Scheduler, job: Job, args: Mappi
         awaited = f"{job.awaited.sentence}; " if job.awaited is not None else ""
         why = Reason("no pods", f"{awaited}it has no pods yet, so its requests are unknown")
         return Estimate(called(job), started=False, why=why)
-    if incomplete(cache, job) is not None:  # a simulation creates no pods
+    awaits_nodes = job.scale_up is not None and job.scale_up.awaits
+    if awaits_nodes or incomplete(cache, job) is not None:  # a simulation creates no nodes or pods
         return Estimate(called(job), started=False, why=reason(scheduler.diagnoser.diagnose(job)))
     life, until = Life(cache, scheduler), time.monotonic() + COURSE_S + RANGE_S
 

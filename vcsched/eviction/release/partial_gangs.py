@@ -115,7 +115,8 @@ class PartialGangs:
         gang, when = self._gangs[job], ""
         # A replacement comes first, and may evict only once it exists.
         replaced = ssn.cluster_state.replacing.get(job, 0.0) if job in ssn.cache.successors.expected else 0.0
-        gang.due = max([gang.since + self.limit_s, replaced, *tolerated])
+        bought = job.scale_up.deadline if job.scale_up is not None and job.scale_up.awaits else 0.0
+        gang.due = max([gang.since + self.limit_s, replaced, bought, *tolerated])
         if gang.due > ssn.steady:
             self._look_at = min(self._look_at, gang.due)
             when = f"from {time_text(ssn.now + gang.due - ssn.steady, ssn.now)}, "

@@ -118,7 +118,7 @@ class ReleaseSearch:
         ssn, layout = self._ssn, self._ssn.topology.request(job)
         if job in ssn.cache.successors.expected or ssn.cache.stranded.running(job):
             return False  # a pod on a dead node may never be replaced
-        if job.pause.lasts(ssn.steady) or ssn.topology.is_searched_as_in_volcano(job):
+        if job.pause.lasts(ssn.steady) or ssn.topology.is_searched_as_in_volcano(job) or ssn.awaits_nodes(job):
             return False
         return (layout is None or not layout.flaw) and ssn.valid(job)
 

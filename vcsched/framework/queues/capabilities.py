@@ -12,6 +12,7 @@ from vcsched.model.queue import ROOT
 
 if TYPE_CHECKING:
     from vcsched.cache.cluster_state import ClusterState
+    from vcsched.columns.table import Cells
     from vcsched.conf.configuration import Configuration
     from vcsched.model.queue import Queue
 
@@ -23,6 +24,10 @@ class Capability(NamedTuple):
     queue: str
     most: list[float]
     members: dict[str, int]
+
+    def left(self, charged: Cells, column: int) -> float:
+        """Return what the members' charges leave of a resource."""
+        return self.most[column] - sum([charged[column][row] for row in self.members.values()], 0.0)
 
 
 class Capabilities:

@@ -84,7 +84,8 @@ class Guarantees:
         self._ssn, self._reserved, self._usages = ssn, ReservedIdle(ssn), {}
         if self.columns:
             ssn.set_preemptor = self.set_preemptor
-            self._total = (np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service).tolist()
+            total = np.array(left_by_others(ssn)) + ssn.usable.unusable - ssn.usable.out_of_service
+            self._total = ssn.cache.autoscaler.unbounded(total, but=ssn.cache.autoscaler.exhausted).tolist()
 
     def set_preemptor(self, job: Job | None) -> None:
         """Record what is lent of the guarantees before a job evicts. None ends its search."""

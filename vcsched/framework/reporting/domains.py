@@ -43,7 +43,7 @@ def recounted(supply: Supply, demand: JobDemand, why: Why, *, lacks_nodes: bool)
         kind = demand.kinds[0]
         label, slots = in_best_domain(supply.state, why.domain, supply.slots(kind))
         if not slots.total:  # all domains are equal, so name one with nodes that the pods can use
-            usable = kind.nodes.slots(supply.state.nodes.alloc[:, : len(kind.nodes.mask)], kind.task.request)
+            usable = kind.nodes.slots(supply.allocatable(), kind.task.request)
             label = in_best_domain(supply.state, why.domain, Slots(usable, float(usable.sum())))[0]
         if label and slots.total < kind.count:
             why = messages.NO_DOMAIN(**why.facts | {"domain": label, "fitting": int(slots.total), "uncounted": ""})

@@ -98,6 +98,10 @@ class NodeRequests:
         why = messages.NO_NEW_NODES(queue=full.name, resource=name, limit=human(name, float(full.most[short])))
         return Denied({task.uid for task in tasks[count:]}, why)
 
+    def withdraw(self, job: Job) -> None:
+        """Leave to other jobs what this one was allowed to ask for."""
+        self._release(job.key)
+
     def caps_that_changed(self, ssn: Session) -> list[Cap]:
         """Return the capabilities with requests whose queues have changed in this session."""
         if not self._of_job:

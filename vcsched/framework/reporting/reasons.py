@@ -24,6 +24,7 @@ from vcsched.framework.reporting.filters import refused_by_filters
 from vcsched.framework.reporting.findings import Findings
 from vcsched.framework.reporting.holders import held_in_sums, held_on_nodes
 from vcsched.framework.reporting.missing_pods import incomplete
+from vcsched.framework.reporting.scale_ups import NODES_MAY_HELP, with_scale_up
 from vcsched.framework.reporting.supply import JobDemand, Supply
 from vcsched.model.amounts.resources import dearest_first
 from vcsched.model.job_names import kind_and_name
@@ -46,7 +47,6 @@ if TYPE_CHECKING:
 OF_RESOURCES: Final = (codes.LIMIT, codes.SHARE, codes.QUOTA, codes.NO_ROOM, codes.TOPOLOGY, codes.HELD)
 """The codes of the refusals that are judged again."""
 
-_OF_NODES: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
 _OF_FILTERS: Final = (messages.REFUSED, messages.REFUSED_OR_FULL)
 
 
@@ -63,6 +63,11 @@ class Diagnoser:
 
     def diagnose(self, job: Job, *, is_brief: bool = False) -> Diagnosis:
         """Return why a job waits. With `is_brief`, costly notes that only the full sentence has are left out."""
+        found, cache = self.on_present_nodes(job, is_brief=is_brief), self._cache
+        return found if job.scale_up is None else with_scale_up(found, job.scale_up, cache.clock(), cache.steady())
+
+    def on_present_nodes(self, job: Job, *, is_brief: bool) -> Diagnosis:
+        """Return why a job waits, apart from what it has asked of an autoscaler."""
         why = self._apart_from_resources(job)
         is_refused = job.refusal is not None or job.reserved is not None or bool(job.fit_errors)
         if why is None and is_refused and (job.pending or (job.pending_phase and not job.is_ready())):
@@ -108,7 +113,7 @@ class Diagnoser:
             short = finding.shortage
             found = Diagnosis(self._passing_causes(demand, limits, short, fit))
         self._add_context(found, demand, task)
-        if any(cause.stage in _OF_NODES for cause in found.causes):
+        if any(cause.stage in NODES_MAY_HELP for cause in found.causes):
             found.notes += closed_nodes(self._state, demand)
         if short is not None and not (is_brief or limits):
             found.notes += self._whereabouts(demand, str(short.facts["resource"]))

@@ -52,6 +52,7 @@ def write_statuses(ssn: Session) -> None:
         _rebalance(ssn, cap)
     if ssn.cache.options.is_live:
         ssn.review.advance(ssn)
+        ssn.cache.autoscaler.request_pods.advance()
 
 
 def _rebalance(ssn: Session, cap: Cap) -> None:
@@ -68,6 +69,9 @@ def _rebalance(ssn: Session, cap: Cap) -> None:
 
 def _mark_again(ssn: Session, key: str) -> None:
     job = ssn.jobs[key]
+    if ssn.scale_ups is not None:
+        _write_job(ssn, job)
+        return
     _mark_pods(ssn, job, ssn.diagnoser.diagnose(job))
 
 
@@ -95,6 +99,8 @@ def _write_job(ssn: Session, job: Job) -> None:
         phase = _settle_phase(ssn, job, found)
     if job.refusal is not None and job.refusal.stage == codes.WAITS:
         job.refusal = None  # of an earlier session
+    if ssn.scale_ups is not None:
+        ssn.scale_ups.judge(job)
     counts, whole = job.counts, ssn.compat.whole_texts
     unready = not job.is_ready() and phase != "Completed"
     waiting = counts[PENDING] or counts[PIPELINED] or counts[ALLOCATED]

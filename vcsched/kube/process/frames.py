@@ -21,7 +21,18 @@ from typing import Any
 
 import msgspec
 
-from vcsched.kube.link import Deleted, Inbound, Outbound, Synced, Unreadable, Unwatched, Upsert, Wrote
+from vcsched.kube.link import (
+    Autoscalers,
+    Deleted,
+    Inbound,
+    Outbound,
+    ScaleUpAnswer,
+    Synced,
+    Unreadable,
+    Unwatched,
+    Upsert,
+    Wrote,
+)
 from vcsched.kube.objects import KINDS, Object, key_of
 
 log = logging.getLogger(__name__)
@@ -65,7 +76,7 @@ class _Wrote(msgspec.Struct, tag="wrote", array_like=True, gc=False):
     obj: msgspec.Raw
 
 
-_Plain = _Deleted | _Refused | _Synced | _Unwatched | _Wrote
+_Plain = _Deleted | _Refused | _Synced | _Unwatched | _Wrote | Autoscalers | ScaleUpAnswer
 
 _encode = msgspec.msgpack.Encoder().encode
 _OBJECTS = [msgspec.msgpack.Decoder(list[kind]) for kind in _KINDS]  # type: ignore[valid-type]
@@ -191,6 +202,8 @@ def _plain(message: Inbound) -> _Plain:
         return _Synced(_CODES[message.kind])
     if isinstance(message, Unwatched):
         return _Unwatched(_CODES[message.kind], message.reason)
+    if isinstance(message, Autoscalers | ScaleUpAnswer):
+        return message
     raise TypeError(f"{type(message).__name__} does not pass between processes")
 
 
@@ -214,6 +227,8 @@ def _message(plain: _Plain) -> Inbound:
     if isinstance(plain, _Wrote):
         obj = None if plain.kind < 0 else _OBJECT[plain.kind].decode(plain.obj)
         return Wrote(plain.no, plain.ok, plain.status, plain.reason, obj, plain.seconds, plain.ended)
+    if isinstance(plain, Autoscalers | ScaleUpAnswer):
+        return plain
     kind = _KINDS[plain.kind]
     if isinstance(plain, _Deleted):
         return Deleted(kind, plain.key, plain.uid)

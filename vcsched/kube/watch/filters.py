@@ -26,7 +26,9 @@ def own_or_bound(scheduler_names: Iterable[str]) -> Callable[[Pod], bool]:
     return keep
 
 
-def own_part(scheduler_names: Iterable[str], owns: Callable[[str], bool]) -> Mapping[type[Object], Filter]:
+def own_part(
+    scheduler_names: Iterable[str], owns: Callable[[str], bool], request_scheduler: str | None = None
+) -> Mapping[type[Object], Filter]:
     """Where several schedulers divide the cluster by a hash: our nodes with all pods there, and our jobs.
 
     A job belongs to who owns the name of its first owner: pods and PodGroup of a Job or vcjob have the same.
@@ -35,7 +37,7 @@ def own_part(scheduler_names: Iterable[str], owns: Callable[[str], bool]) -> Map
 
     def keep_pod(pod: Pod) -> bool:
         node = pod.spec.node_name or (pod.spec.scheduler_name not in own and pod.status.nominated_node_name)
-        if node and owns(node):
+        if (node and owns(node)) or pod.spec.scheduler_name == request_scheduler:
             return True
         return pod.spec.scheduler_name in own and owns(_owner(pod.metadata, pod.metadata.annotations.get(GROUP_NAME)))
 

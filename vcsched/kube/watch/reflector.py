@@ -96,6 +96,8 @@ class Reflector(Generic[O]):
         room: Callable[[], Awaitable[None]] | None = None,
         resource: Resource | None = None,
         selector: str = "",
+        fields: str = "",
+        namespace: str = "",
     ) -> None:
         self.kind = kind
         self.known: Known[O] = Known(kind, put, keep)
@@ -106,6 +108,9 @@ class Reflector(Generic[O]):
         self._room = room
         self._vital = vital
         self._selection = {"labelSelector": selector} if selector else {}
+        self._selection |= {"fieldSelector": fields} if fields else {}
+        self._namespace = namespace
+        self.is_optional = kind in OPTIONAL  # then its absence is no warning
         self._pace = pace or Pace()
         self._resource = resource or KINDS[kind]
         self._path = ""  # of the API version that was listed last
@@ -156,7 +161,7 @@ class Reflector(Generic[O]):
         """List the newest API version of the kind that the cluster serves."""
         versions = self._resource.version, *OLDER_VERSIONS.get(self.kind, ())
         for version in versions:
-            self._path = self._resource._replace(version=version).path()
+            self._path = self._resource._replace(version=version).path(self._namespace)
             try:
                 return await self._list()
             except ApiError as error:
@@ -315,7 +320,7 @@ class Reflector(Generic[O]):
         if text == self._said:
             return
         if text:
-            log.log(logging.INFO if self.kind in OPTIONAL else logging.WARNING, "%s", text)
+            log.log(logging.INFO if self.is_optional else logging.WARNING, "%s", text)
         else:
             log.info("%s: listed and watched now", self._resource.plural)
         self._said = text

@@ -1,7 +1,7 @@
-"""The requests of optional features: scheduling gates, shards, node locks, NamespaceQueues and the ConfigMaps of
-plugins.
+"""The requests of optional features: scheduling gates, shards, node locks, NamespaceQueues, request pods and the
+ConfigMaps of plugins.
 
-Each uses only verbs that Volcano's role has, too (spec 08 §8.1).
+All but the creation of pods use only verbs that Volcano's role has, too (spec 08 §8.1).
 """
 
 from __future__ import annotations
@@ -15,15 +15,29 @@ import msgspec
 from vcsched.kube import keys
 from vcsched.kube.http.client import MERGE_PATCH, STRATEGIC_PATCH, Client
 from vcsched.kube.http.errors import ApiError
-from vcsched.kube.link import FeatureWrite, LockNode, ReadConfigMap, RemoveGate, SetStatus, SwapIntents, WriteConfigMap
+from vcsched.kube.link import (
+    Condition,
+    FeatureWrite,
+    LockNode,
+    ReadConfigMap,
+    RemoveGate,
+    SetRequestPod,
+    SetStatus,
+    SwapIntents,
+    WriteConfigMap,
+)
 from vcsched.kube.objects import KINDS, ConfigMap, NamespaceQueue, Node, NodeShard, Object, Pod, decode
 from vcsched.kube.watch.known import Known
+from vcsched.kube.write import bodies
 
 Fresh = Callable[[type[Object], str, str, str], Awaitable[dict[str, Any]]]
 """Reads the newest version of an object, given kind, namespace, name and uid."""
 
 LOCK_LIFETIME = timedelta(minutes=5)
 
+_ASKS = Condition(
+    keys.POD_SCHEDULED, "False", keys.REASON_UNSCHEDULABLE, "it asks an autoscaler for a node, and never runs"
+)
 _encode = msgspec.json.encode
 
 
@@ -53,9 +67,27 @@ class FeatureWriter:
             await self._swap_intents(message)
         elif isinstance(message, LockNode):
             await self._lock_node(message)
+        elif isinstance(message, SetRequestPod):
+            await self._set_request_pod(message)
         else:
             await self._set_status(message)
         return None
+
+    async def _set_request_pod(self, write: SetRequestPod) -> None:
+        pods = KINDS[Pod]
+        try:
+            if write.manifest is None:
+                await self._client.delete(pods.path(write.namespace, write.name), None, self._try_s)
+            else:
+                await self._client.create(pods.path(write.namespace), _encode(write.manifest), self._try_s)
+        except ApiError as error:
+            if error.status != (404 if write.manifest is None else 409):
+                raise
+        if write.manifest is not None:
+            body = _encode({"status": {"conditions": [bodies.condition(_ASKS)]}})
+            await self._client.patch(
+                pods.path(write.namespace, write.name, "status"), body, STRATEGIC_PATCH, self._try_s
+            )
 
     async def _remove_gate(self, write: RemoveGate) -> None:
         gates = [{"name": keys.QUEUE_ALLOCATION_GATE, "$patch": "delete"}]

@@ -62,6 +62,9 @@ QUOTA: Final[str] = _code(
 )
 LIMIT: Final[str] = _code("queue limit", "Wait for jobs of the queue to end, or raise its `capability`.")
 NO_ROOM: Final[str] = _code("no room", "Wait for jobs to end, add nodes, or enable preemption.", nodes_help=True)
+NEW_NODES: Final[str] = _code(
+    "waiting for nodes", "Wait. The job has asked an autoscaler, and starts when its nodes are ready.", nodes_help=True
+)
 RESERVED: Final[str] = _code("reserved", "Wait. Nodes are being drained for this job.", nodes_help=True)
 HELD: Final[str] = _code(
     "held",

@@ -15,12 +15,13 @@ class Diagnosis:
     say what they refer to, and `notes` add pauses and whatever stops an eviction. Without causes, nothing is known
     against the job. `key` and `sentence` are built on first use, so the lists must be complete by then."""
 
-    __slots__ = ("_key", "_sentence", "causes", "notes", "scopes")
+    __slots__ = ("_key", "_sentence", "asks", "causes", "notes", "scopes")
 
     def __init__(self, causes: list[Why]) -> None:
         self.causes = causes
         self.scopes: list[Why] = []
         self.notes: list[Why] = []
+        self.asks: bool | None = None  # whether its pods ask an autoscaler; None: if nodes would remove all causes
         self._key = self._sentence = ""
 
     @property
@@ -57,7 +58,7 @@ class Diagnosis:
     @property
     def nodes_help(self) -> bool:
         """Whether an autoscaler should add nodes."""
-        return all(cause.is_lack_of_nodes for cause in self.causes)
+        return all(cause.is_lack_of_nodes for cause in self.causes) if self.asks is None else self.asks
 
     @property
     def reason(self) -> str:

@@ -222,6 +222,10 @@ A_GUESS: Final = " (a guess)"  # follows a time that rests on pods of unknown ru
 _RESERVED: Final = "nodes are reserved for it, and it starts when they are free"
 RESERVED: Final = Message(codes.RESERVED, "{nodes} reserved for it and expected to be free at {time}", _RESERVED)
 RESERVED_OVERDUE: Final = Message(codes.RESERVED, _RESERVED)
+_REQUESTED: Final = "it asks the autoscaler for nodes{where}"
+NODES_REQUESTED: Final = Message(codes.NEW_NODES, _REQUESTED + ", and waits until {time} at the latest", _REQUESTED)
+_ORDERED: Final = "the autoscaler is adding nodes{where}"
+NODES_ORDERED: Final = Message(codes.NEW_NODES, _ORDERED + "{progress}; it waits until {time} at the latest", _ORDERED)
 NOMINATED: Final = Message(
     codes.WAITS,
     "{nominated} of {pods} pods are nominated; waiting for {leaving} to terminate",
@@ -268,6 +272,10 @@ BORROWER_PROTECTED: Final = Message("", "pods of queue {queue} are protected fro
 OWNER_PROTECTED: Final = Message(
     "", "nodes that it needs have pods of queue {queue}, which are within its share and protected by {protection}", ""
 )
+_NOT_GROWN: Final = "the node pool did not grow enough"
+NOT_GROWN: Final = Message("", _NOT_GROWN + ": {cause}", _NOT_GROWN)
+STILL_ASKS: Final = Message("", _NOT_GROWN + ": {cause}; it keeps asking", _NOT_GROWN + ", and it keeps asking")
+ASKS_LATER: Final = Message("", _NOT_GROWN + ": {cause}; it asks again by {time}", _NOT_GROWN)
 RECLAIM_OFF: Final = Message("", "reclaim is off, so it waits for their pods to end", "")
 PAUSED: Final = Message("", "{cause}, so it is tried again in {wait}", "")
 OVERTAKEN: Final = Message(

@@ -72,6 +72,7 @@ def flat_limits(ssn: Session, queues: Iterable[Queue], tolerance: FloatArray) ->
     absent[: MEMORY + 1] = False
     stated, named = _stated(ssn, queues, guarantee)
     capped = np.where(absent, stated, np.minimum(stated, most))
+    most = np.where(np.isinf(ssn.attainable)[:, None], capability, most)
     most[unlimited_types(ssn)] = np.inf
     deserved = np.maximum(capped, guarantee)
     return _limits(most, deserved, guarantee, capability, named, tolerance)
@@ -93,7 +94,7 @@ def tree_limits(ssn: Session, tree: Tree, queues: Iterable[Queue], tolerance: Fl
         named[:, root] = named[:, top].any(axis=1)
         typed = list(ssn.type_columns.typed)  # a type is limited only if the root names it
         of_types, capability[typed, root] = capability[typed, root], np.inf
-        _open_root(ssn.total, capability, most, root, tolerance)
+        _open_root(ssn.attainable, capability, most, root, tolerance)
         most[typed, root] = capability[typed, root] = of_types
     for rows, parents in tree.levels:
         promised = np.array([np.bincount(parents, weights=part, minlength=n) for part in guarantee[:, rows]])

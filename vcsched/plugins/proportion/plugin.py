@@ -189,9 +189,13 @@ class Proportion(Plugin):
             ssn.usable.requested(), table.capability[:, :n], ssn.usable.guarantees(), *ssn.usable.shared_groups,
         )  # fmt: skip
         is_same = bool(self._inputs) and all(map(np.array_equal, self._inputs, inputs))
-        if is_same and np.array_equal(self._total, ssn.total) and np.array_equal(self._asked, table.requested[:, :n]):
+        if (
+            is_same
+            and np.array_equal(self._total, ssn.attainable)
+            and np.array_equal(self._asked, table.requested[:, :n])
+        ):
             return
-        self._total, self._asked = ssn.total, table.requested[:, :n].copy()
+        self._total, self._asked = ssn.attainable, table.requested[:, :n].copy()
         kept_free = np.where(alive & (not ssn.compat.shares_are_limits), ssn.usable.guarantees(), 0.0)
         self._guarantees.set_amounts(kept_free)
         summed = self._types.with_sums(np.minimum(kept_free, ssn.total[:, None]))
@@ -199,8 +203,8 @@ class Proportion(Plugin):
         self._with_demand, self._own = {}, None
         shared, total, *others = self._inputs
         self.allowance, self.limit = divide(self._tolerance, total, *others)
-        if not np.array_equal(total, ssn.total):  # pods for a tainted pool may be created only after admission
-            self.limit = admission_limits(ssn.total, others[0], others[1], others[4], others[5])
+        if not np.array_equal(total, self._total):  # pods for a tainted pool may be created only after admission
+            self.limit = admission_limits(self._total, others[0], others[1], others[4], others[5])
         self.limit[unlimited_types(ssn)] = np.inf
         self._contested = np.flatnonzero(others[3].sum(axis=1) > shared).tolist()
         in_use = np.where(others[1], weights, 0.0)

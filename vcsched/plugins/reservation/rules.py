@@ -335,7 +335,7 @@ def _exceeds(ssn: Session, capability: Capability, increased: Request, own: Requ
     charged = ssn.queue_table.cells.charged
     for (column, amount), (_, alone) in zip(increased.items, own.items, strict=True):
         if amount > alone and capability.most[column] < inf:
-            left = capability.most[column] - sum([charged[column][row] for row in capability.members.values()])
+            left = capability.left(charged, column)
             if alone < left + EPSILON <= amount:
                 return True
     return False

@@ -36,6 +36,7 @@ export const title = (resource) =>
 // How a stage of a reason is told where there is no room for the sentence.
 const STAGES = {
   "no room": "There is no room now",
+  "waiting for nodes": "Waiting for new nodes",
   "queue share": "The rest is for other queues",
   quota: "The quota of the namespace is full",
   bind: "The API server refuses it",

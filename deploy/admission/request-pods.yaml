@@ -1,0 +1,30 @@
+# The scheduler may create pods only to ask an autoscaler for nodes. They can run nothing and read no secret.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: vcsched-request-pods
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [pods]
+        operations: [CREATE]
+  matchConditions:
+    - name: by-the-scheduler
+      expression: request.userInfo.username == 'system:serviceaccount:volcano-system:vcsched-scheduler'
+  validations:
+    - expression: >-
+        object.spec.containers.all(c, c.image == 'vcsched.invalid/node-request')
+        && !has(object.spec.initContainers) && !has(object.spec.volumes)
+      message: the scheduler may create only request pods; exempt their namespace from webhooks that change pods
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: vcsched-request-pods
+spec:
+  policyName: vcsched-request-pods
+  validationActions: [Deny]

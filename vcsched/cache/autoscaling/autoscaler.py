@@ -1,0 +1,165 @@
+"""Whether the cluster has a node autoscaler, which resources it adds, and what it has answered."""
+
+from __future__ import annotations
+
+import logging
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from vcsched.cache.autoscaling.request_pods import RequestPods
+from vcsched.kube import keys
+from vcsched.kube.link import Autoscalers, ScaleUpAnswer
+from vcsched.model.amounts.gpu_types import is_gpu
+from vcsched.model.amounts.resources import dearest_first
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from vcsched.cache.cache import SchedulerCache
+    from vcsched.columns.table import FloatArray
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+log = logging.getLogger(__name__)
+
+_REMOVAL_TAINTS: Final = frozenset({
+    "ToBeDeletedByClusterAutoscaler",
+    "karpenter.sh/disrupted",
+    "aws-node-termination-handler/spot-itn",
+    "aws-node-termination-handler/asg-lifecycle-termination",
+    "cloud.google.com/impending-node-termination",
+})  # fmt: skip
+_IDLE_TAINT: Final = "DeletionCandidateOfClusterAutoscaler"
+
+
+def is_leaving(node: Node) -> bool:
+    """Return whether a node is marked for removal, or is a spot node that has got its notice."""
+    obj = node.obj
+    return obj.metadata.deletion_timestamp is not None or any(each.key in _REMOVAL_TAINTS for each in obj.spec.taints)
+
+
+def main_resource(task: Task) -> str:
+    """Return the resource by which a pod's nodes are chosen."""
+    return next(iter(dearest_first(task.request.by_name)), keys.PODS)
+
+
+def created(node: Node) -> float:
+    at = node.obj.metadata.creation_timestamp
+    return 0.0 if at is None else at.timestamp()
+
+
+class Autoscaler:
+    """`scaling` has the columns of the resources that bought nodes offer, or that no node offers. The others are those
+    of fixed pools. `exhausted` are the columns of which a queue was refused nodes within its guarantee."""
+
+    def __init__(self, cache: SchedulerCache) -> None:
+        self._cache = cache
+        self.is_allowed = True  # by the configuration
+        self.is_on = False
+        self.found = Autoscalers()
+        self._gone_at = -inf  # the steady time until which `found` counts
+        self.scaling: frozenset[int] = frozenset()
+        self.exhausted: frozenset[int] = frozenset()
+        self.leaving: dict[str, Node] = {}
+        self.answers: dict[tuple[str, str], ScaleUpAnswer] = {}  # the latest, by the namespace and uid of the pod
+        self.expected: frozenset[bool] = frozenset()  # whether the nodes that jobs await have GPUs
+        self.request_pods = RequestPods(cache)
+        self._expected_at: dict[str, frozenset[bool]] = {}  # by node name: `expected` when it appeared
+        self._bought: dict[str, Node] = {}
+        self._version: object = None
+
+    def take(self, message: Autoscalers | ScaleUpAnswer) -> None:
+        if isinstance(message, ScaleUpAnswer):
+            self._take_answer(message)
+        elif message.names:
+            self.found, self._gone_at = message, inf
+        else:  # the Cluster Autoscaler deletes its status whenever it restarts
+            self._gone_at = self._cache.steady() + self._cache.options.node_wait_s
+
+    def _take_answer(self, answer: ScaleUpAnswer) -> None:
+        known = self.answers.get(answer.pod)
+        if known is not None and (known.at, not known.is_purchase) > (answer.at, not answer.is_purchase):
+            return
+        self.answers[answer.pod] = answer
+        task = self._cache.cluster_state.tasks.get(answer.pod[1])
+        job = self.request_pods.job_of(answer.pod[1]) if task is None else task.job
+        if job is not None and job.scale_up is not None and (job.scale_up.is_open or answer.is_purchase):
+            job.scale_up.due = 0.0
+
+    def expire_answers(self) -> None:
+        oldest = self._cache.clock() - self._cache.options.node_wait_s
+        self.answers = {pod: answer for pod, answer in self.answers.items() if answer.at >= oldest}
+
+    def detect(self) -> bool:
+        """Bring `is_on` up to date before a session, and return it."""
+        mode = self._cache.options.node_autoscaling
+        is_on = mode == "true" or (mode == "auto" and self.is_allowed and self._cache.steady() < self._gone_at)
+        if is_on != self.is_on:
+            self._switch(is_on)
+        if not is_on:
+            self.answers.clear()
+        return is_on
+
+    def refresh(self) -> None:
+        """Bring `scaling` up to date. Call it only while `is_on`."""
+        state = self._cache.cluster_state
+        if self._version != (version := (state.epoch, state.node_log.position, state.space.width, self.found.names)):
+            self._version = version
+            scales = state.nodes.alloc[:, [node.row for node in self._bought.values()]].any(axis=1)
+            scales |= (state.total("alloc") == 0) | (not self.found.names)
+            if (scaling := frozenset(np.flatnonzero(scales).tolist())) != self.scaling:
+                self.scaling = scaling
+                state.global_version += 1
+
+    def _switch(self, is_on: bool) -> None:
+        state = self._cache.cluster_state
+        log.info("node autoscaler: %s", (" and ".join(self.found.names) or "declared") if is_on else "none")
+        self.is_on, self._version, self.scaling = is_on, None, frozenset()
+        self.leaving, self._bought, self._expected_at = {}, {}, {}
+        state.global_version += 1
+        state.queue_log.invalidate()
+        state.touched.update(state.pending_jobs())
+        for node in state.nodes_by_name.values() if is_on else ():
+            if any(task.job is not None and 0 < task.created < created(node) for task in node.tasks.values()):
+                self._expected_at[node.name] = frozenset([True, False])  # a pod has waited for it
+            self.node_changed(node)
+
+    def node_changed(self, node: Node) -> None:
+        """Record whether a node is leaving, and whether it was bought. Call it only while `is_on`."""
+        self.leaving.pop(node.name, None)
+        if is_leaving(node):
+            self.leaving[node.name] = node
+        self._bought.pop(node.name, None)
+        if self._is_bought(node):
+            self._bought[node.name] = node
+
+    def _is_bought(self, node: Node) -> bool:
+        """The Cluster Autoscaler labels no nodes, so those count that came while such nodes were awaited."""
+        if keys.KARPENTER_POOL in node.labels:
+            return node.labels[keys.KARPENTER_POOL] in self.found.labels.get(keys.KARPENTER_POOL, ())
+        if keys.CLUSTER_AUTOSCALER not in self.found.names:
+            return False
+        if any(taint.key == _IDLE_TAINT for taint in node.obj.spec.taints):
+            self._expected_at[node.name] = frozenset([True, False])
+        has_gpus = any(is_gpu(name) for name in node.obj.status.allocatable)
+        return has_gpus in self._expected_at.setdefault(node.name, self.expected)
+
+    def node_gone(self, node: Node) -> None:
+        for by_name in self.leaving, self._bought, self._expected_at:
+            by_name.pop(node.name, None)
+
+    def adds_nodes_for(self, task: Task) -> bool:
+        """Return whether a pod's main resource, and one of its GPU types, is not that of a fixed pool."""
+        if not self.scaling or self._cache.cluster_state.space.index[main_resource(task)] not in self.scaling:
+            return False
+        types = task.request.types
+        return types is None or not types.scope or not self.scaling.isdisjoint(types.scope)
+
+    def unbounded(self, total: FloatArray, but: Collection[int] = ()) -> FloatArray:
+        """Return amounts of the cluster, with infinity for the resources that scale."""
+        if self.scaling:
+            total = total.copy()
+            total[list(self.scaling.difference(but))] = inf
+        return total

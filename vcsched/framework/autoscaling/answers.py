@@ -1,0 +1,51 @@
+"""What an autoscaler's events about single pods mean for their job."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.cache.autoscaling.autoscaler import main_resource
+from vcsched.model.waiting import codes
+
+if TYPE_CHECKING:
+    from vcsched.framework.autoscaling.shortfall import Shortfall
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.task import Task
+
+_AT_LIMIT: Final = codes.as_reason(codes.LIMIT)
+SETTLE_S: Final = 3.0
+"""The events of one decision come in any order, so a refusal counts only after this time."""
+
+
+class Answers:
+    """The new answers to a job's pods. `refusal` is the text of one that leaves it too few nodes, or "". It dates from
+    the unix time `refused_at`, and `is_for_main` if only pods like the job's dearest were refused."""
+
+    def __init__(self, ssn: Session, job: Job, state: ScaleUp, shortfall: Shortfall) -> None:
+        autoscaler, main = ssn.cache.autoscaler, main_resource(shortfall.task)
+        pods = {pod: task for pod, task in autoscaler.request_pods.of(job).items() if task.node is None}
+        if not shortfall.is_steered:
+            pods |= {(task.namespace, task.uid): task for task in job.pending.values() if _asks(task)}
+        self.has_purchase, self.is_for_main = False, True
+        self.refusal, self.refused_at, self.latest_at = "", inf, state.answered_at
+        refused = 0
+        for pod, task in pods.items():
+            answer = autoscaler.answers.get(pod)
+            if answer is None or answer.at <= state.answered_at:
+                continue
+            self.latest_at = max(self.latest_at, answer.at)
+            if answer.is_purchase:
+                self.has_purchase = self.has_purchase or main_resource(task) == main
+            else:
+                refused += 1
+                self.refusal, self.refused_at = answer.text or "no", min(self.refused_at, answer.at)
+                self.is_for_main = self.is_for_main and task.request is shortfall.task.request
+        if (self.has_purchase or state.is_confirmed) and len(pods) - refused >= len(shortfall.needed):
+            self.refusal = ""  # only pods above its minimum get no node
+
+
+def _asks(task: Task) -> bool:
+    return not (task.is_placeholder or task.gated) and (task.marked is None or task.marked.reason != _AT_LIMIT)

@@ -1,0 +1,70 @@
+"""The specs of request pods. Of a user's pod they have only what decides on its node."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from vcsched.cache.autoscaling.request_pods import NodeRequest, label_of
+from vcsched.kube.keys import HOSTNAME, NODE_REQUEST, PODS
+from vcsched.kube.objects.base import REQUIRED
+from vcsched.model.amounts.resources import quantities
+from vcsched.model.rules.node_affinity import rule_of
+from vcsched.model.rules.selectors import IN, Requirement
+from vcsched.model.rules.volumes.reach import NEWER
+
+if TYPE_CHECKING:
+    from vcsched.framework.session import Session
+    from vcsched.model.job import Job
+    from vcsched.model.task import Task
+
+IMAGE: Final = "vcsched.invalid/node-request"
+_RESTRICTED: Final = {
+    "allowPrivilegeEscalation": False,
+    "runAsNonRoot": True,
+    "capabilities": {"drop": ["ALL"]},
+    "seccompProfile": {"type": "RuntimeDefault"},
+}
+
+
+def can_be_requested(task: Task) -> bool:
+    """Return whether a request pod can stand for a pod. It has no device claims, and a new node has no known name."""
+    terms = rule_of(task.form).terms
+    return task.devices is None and (terms is None or any(not term.names for term in terms))
+
+
+def terms_of(ssn: Session, task: Task) -> list[list[Requirement]]:
+    """Return the alternative conditions on the labels of a pod's node, with those of its bound volumes."""
+    rule = rule_of(task.form)
+    always = list(rule.selector)
+    for claim in task.volume_claims:
+        if (volume := ssn.cluster_state.storage.volumes.get(claim.volume_name)) is not None:
+            always += [Requirement(NEWER.get(key, key), IN, values) for key, values in volume.reach.zones]
+            if volume.reach.rule is not None and volume.reach.rule.terms:
+                always += volume.reach.rule.terms[0].labels
+    return [always] if rule.terms is None else [[*always, *term.labels] for term in rule.terms if not term.names]
+
+
+def request_for(ssn: Session, job: Job, task: Task, further: list[Requirement]) -> NodeRequest:
+    """Return the request for a node that takes a pod and meets further conditions."""
+    amounts = quantities({name: n for name, n in task.form.as_asked().request.by_name.items() if n and name != PODS})
+    affinity: dict[str, Any] = {}
+    if all(terms := [term + further for term in terms_of(ssn, task)]):
+        affinity["nodeAffinity"] = {REQUIRED: {"nodeSelectorTerms": [_term(term) for term in terms]}}
+    if ssn.is_one_per_node is not None and ssn.is_one_per_node(task):
+        siblings = {"matchLabels": {NODE_REQUEST: label_of(job)}}
+        affinity["podAntiAffinity"] = {REQUIRED: [{"labelSelector": siblings, "topologyKey": HOSTNAME}]}
+    resources = {"requests": amounts, "limits": amounts}
+    spec = {
+        "automountServiceAccountToken": False,
+        "containers": [{"name": "request", "image": IMAGE, "resources": resources, "securityContext": _RESTRICTED}],
+        "affinity": affinity,
+        "tolerations": [
+            {"key": each.key, "operator": each.operator or "Equal", "value": each.value, "effect": each.effect}
+            for each in task.form.spec.tolerations
+        ],
+    }
+    return NodeRequest(task, spec)
+
+
+def _term(parts: list[Requirement]) -> dict[str, Any]:
+    return {"matchExpressions": [{"key": p.key, "operator": p.operator, "values": list(p.values)} for p in parts]}

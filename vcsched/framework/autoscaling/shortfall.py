@@ -1,0 +1,199 @@
+"""Which pods of a job lack nodes, and what those nodes must be like beyond what the pods tell an autoscaler."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from vcsched.cache.autoscaling.autoscaler import created, is_leaving, main_resource
+from vcsched.framework.autoscaling.manifests import can_be_requested, request_for, terms_of
+from vcsched.framework.reporting.needs import needed_tasks
+from vcsched.kube import keys
+from vcsched.model.amounts.gpu_types import split_name
+from vcsched.model.amounts.resources import dearness
+from vcsched.model.rules.selectors import IN, NOT_IN, Requirement, requirement
+from vcsched.model.status import ALLOCATED, PIPELINED
+
+if TYPE_CHECKING:
+    from vcsched.cache.autoscaling.request_pods import NodeRequest
+    from vcsched.columns.table import FloatArray
+    from vcsched.framework.session import Session
+    from vcsched.framework.topology.layout import GangPart
+    from vcsched.model.job import Job
+    from vcsched.model.node import Node
+    from vcsched.model.task import Task
+
+_CHOSEN_LABELS: Final = frozenset({
+    keys.ZONE, keys.REGION, keys.OLD_ZONE, keys.OLD_REGION, keys.GPU_PRODUCT, "node.kubernetes.io/instance-type",
+    "cloud.google.com/gke-nodepool", "eks.amazonaws.com/nodegroup", "kubernetes.azure.com/agentpool",
+})  # fmt: skip
+"""Labels whose values an autoscaler knows before it buys. Asked for a rack, it may buy until it reaches its maximum."""
+
+
+class Room(NamedTuple):
+    """By domain, how many pods of a form the nodes take when empty and now. `newest` is when the youngest node with a
+    free slot was created."""
+
+    capacity: dict[str, float]
+    free: dict[str, float]
+    newest: float
+
+    def used(self, domain: str) -> float:
+        return self.capacity.get(domain, 0.0) - self.free.get(domain, 0.0)
+
+
+def slots_of(ssn: Session, job: Job, task: Task, amounts: FloatArray) -> FloatArray:
+    """Return by row how many such pods fit `amounts` (float64[C, n]) on the nodes that they can use."""
+    state = ssn.cluster_state
+    slots = ssn.usable.pools().slots(task.form, ssn.usable.groups_of(job), amounts, state.health.runs_into(task))
+    slots[state.attribute(is_leaving).select(slice(state.nodes.n)).where(bool)] = 0.0
+    return slots
+
+
+def room_of(ssn: Session, job: Job, task: Task, label: str) -> Room:
+    """Return the room for a pod by the values of a label. Without a label, all nodes are in the domain ""."""
+    state, n = ssn.cluster_state, ssn.node_table.n
+    free = slots_of(ssn, job, task, np.maximum(state.nodes.idle[:, :n], 0.0))
+    column = state.label(label)
+
+    def by_domain(slots: FloatArray) -> dict[str, float]:
+        sums = np.bincount(column.ids[:n], weights=slots).tolist()
+        return {value or "": each for value, each in zip(column.values, sums, strict=False) if each}
+
+    nodes = [state.node_at[row] for row in np.flatnonzero(free).tolist()]
+    newest = max([created(node) for node in nodes if node is not None], default=0.0)
+    return Room(by_domain(slots_of(ssn, job, task, state.nodes.alloc[:, :n])), by_domain(free), newest)
+
+
+def domains_of(ssn: Session, job: Job) -> tuple[str, dict[Task, str]]:
+    """Return the label of the domain that an autoscaler can choose for a job's pods, or "". Also return for each pod
+    that it confines the domain in which the others of its part run, or "" if none do."""
+    layout = ssn.topology.layout(job)
+    parts = [] if layout is None else list(layout.gang.walk())
+    known = _CHOSEN_LABELS.union(ssn.cache.autoscaler.found.labels) if parts else _CHOSEN_LABELS
+    label = next((_label(part) for part in parts if _label(part) in known), "")
+    homes: dict[Task, str] = {}
+    for part in [part for part in parts if label and _label(part) == label]:
+        nodes = [ssn.cluster_state.node_at[row] for row in part.rows()]
+        values = {node.labels.get(label, "") for node in nodes if node is not None}
+        if len(values) > 1 or "" in values:
+            return "", {}
+        homes = dict.fromkeys(part.tasks, min(values, default="")) | homes
+    return label, homes
+
+
+def _label(part: GangPart) -> str:
+    rule = part.constraint
+    if rule is None or not rule.is_hard:
+        return ""
+    return rule.key[-rule.limit] if 0 < rule.limit <= len(rule.key) else ""
+
+
+def requests_in_place(ssn: Session, job: Job, tasks: list[Task]) -> list[NodeRequest]:
+    """Return the requests for pods that have a node, each within its domain."""
+    label, homes = domains_of(ssn, job)
+    return [
+        request_for(ssn, job, task, [Requirement(label, IN, (homes[task],))] if homes.get(task) else [])
+        for task in tasks
+        if can_be_requested(task)
+    ]
+
+
+def requests_to_keep(ssn: Session, job: Job) -> list[NodeRequest]:
+    """Return the requests that keep the nodes which look empty, but are held for a job's later stage or until its
+    victims have terminated. An autoscaler packs requests in its own way, so each held placeholder gets one."""
+    if not (job.awaits_stage or job.counts[PIPELINED]):
+        return []
+    unbound = [task for task in job.tasks.values() if task.node is not None and _is_unbound(task)]
+    alone = [task for task in unbound if ssn.cache.autoscaler.adds_nodes_for(task) and _looks_empty(task.node)]
+    return requests_in_place(ssn, job, unbound if alone and not job.counts[PIPELINED] else alone)
+
+
+def _is_unbound(task: Task) -> bool:
+    return task.is_placeholder or task.status in (ALLOCATED, PIPELINED)
+
+
+def _looks_empty(node: Node | None) -> bool:
+    return node is not None and all(task.job is None or _is_unbound(task) for task in node.tasks.values())
+
+
+class Shortfall:
+    """The `needed` pods of a job. `task` is the largest of those with the dearest resource, and `pods` are like it."""
+
+    def __init__(self, ssn: Session, job: Job) -> None:
+        self._ssn, self._job = ssn, job
+        self.needed = needed_tasks(job)
+        self.task = max({task.form: task for task in self.needed}.values(), key=_size)
+        self.pods = len([task for task in self.needed if task.request is self.task.request])
+        self.can_request = not ssn.cache.autoscaler.request_pods.are_forbidden and all(
+            can_be_requested(task) for task in self.needed
+        )
+        self.label = ""
+        self._homes: dict[Task, str] = {}
+        self._of_queue: list[Requirement] = []
+        if self.can_request:
+            self.label, self._homes = domains_of(ssn, job)
+            self._of_queue = self._node_groups() + self._allowed_types()
+        self.is_steered = bool(self.label or self._of_queue)
+        self.has_choice = any(self._homes.get(task) == "" for task in self.needed)
+
+    def next_domain(self, room: Room, refused: set[str]) -> str:
+        """Return the domain to ask for: its own, or the one that lacks the fewest nodes. It is "" if none is known."""
+        ssn, label = self._ssn, self.label
+        if not self.has_choice:
+            return self._homes.get(self.task, "")
+        of_pools = ssn.cache.autoscaler.found.labels.get(label, [])
+        known = {value for value in ssn.cluster_state.label(label).values if value}.union(of_pools) - refused
+        for task in {task if task.volume_claims else task.form: task for task in self.needed}.values():
+            known = {value for value in known if task not in self._homes or self._accepts(task, label, value)}
+
+        def merit(value: str) -> tuple[float, bool, bool]:
+            return room.free.get(value, 0.0), value in of_pools, value in room.capacity
+
+        return max(sorted(known), key=merit, default="")
+
+    def requests(self, tasks: list[Task], domain: str, refused: set[str]) -> list[NodeRequest]:
+        """Return the request pods for those pods that cannot ask themselves. While no domain is known, a single one
+        asks for a node, which then shows one."""
+        ssn, job = self._ssn, self._job
+        if self.has_choice and not domain:
+            elsewhere = [requirement(self.label, NOT_IN, refused)] if refused else []
+            return [request_for(ssn, job, self.task, self._of_queue + elsewhere)]
+        found = []
+        for task in tasks if self.can_request else []:
+            if self.is_steered or task.is_placeholder:
+                value = (self._homes[task] or domain) if task in self._homes else ""
+                inside = [Requirement(self.label, IN, (value,))] if value else []
+                found.append(request_for(ssn, job, task, self._of_queue + inside))
+        return found
+
+    def _accepts(self, task: Task, label: str, value: str) -> bool:
+        return any(all(part.accepts(value) for part in term if part.key == label) for term in terms_of(self._ssn, task))
+
+    def _node_groups(self) -> list[Requirement]:
+        """Return the queue's node groups, if an autoscaler could take another node for a fitting one."""
+        ssn, groups = self._ssn, self._ssn.usable.groups_of(self._job)
+        if not groups or None in groups:
+            return []
+        pools, form = ssn.usable.pools(), self.task.form
+        fits_others = pools.reach(form, None).slots > pools.reach(form, groups).slots
+        if not fits_others and keys.NODE_GROUP not in ssn.cache.autoscaler.found.labels:
+            return []
+        return [requirement(keys.NODE_GROUP, IN, [group for group in groups if group])]
+
+    def _allowed_types(self) -> list[Requirement]:
+        """Rule out the GPU types that the pods accept, but of which a capability leaves them too little."""
+        ssn, barred = self._ssn, []
+        for capability in ssn.diagnoser.capabilities.by_queue().get(self._job.queue_name, []):
+            for column in ssn.type_columns.typed:
+                resource, types = split_name(ssn.space.names[column])
+                asked = self.pods * self.task.request.get(resource)
+                if asked and asked > capability.left(ssn.queue_table.cells.charged, column):
+                    barred += [each for each in types if self._accepts(self.task, keys.GPU_PRODUCT, each)]
+        return [requirement(keys.GPU_PRODUCT, NOT_IN, barred)] if barred else []
+
+
+def _size(task: Task) -> tuple[tuple[bool, bool, tuple[int, str]], float]:
+    name = main_resource(task)
+    return dearness(name), task.request.get(name)

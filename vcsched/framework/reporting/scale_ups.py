@@ -1,0 +1,54 @@
+"""What a job's request to an autoscaler adds to its reason."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Final
+
+from vcsched.kube.keys import POD_SCHEDULED
+from vcsched.model.waiting import codes, messages
+from vcsched.model.waiting.diagnosis import Diagnosis
+from vcsched.model.waiting.words import time_text
+
+if TYPE_CHECKING:
+    from vcsched.model.job import Job
+    from vcsched.model.scale_up import ScaleUp
+    from vcsched.model.waiting.notes import Message
+
+NODES_MAY_HELP: Final = (codes.UNAVAILABLE, codes.UNFIT, codes.NO_ROOM, codes.TOPOLOGY, codes.RESERVED, codes.HELD)
+_ORDERED: Final = re.compile(messages.NODES_ORDERED.brief.format(where=r"(?: with \S+=([\w.-]+))?"))
+
+
+def with_scale_up(found: Diagnosis, state: ScaleUp, now: float, steady: float) -> Diagnosis:
+    """Return the diagnosis of a job, given that for the present nodes."""
+    if state.is_denied:
+        found.asks = True  # `NodeRequests` tells its pods otherwise, and has it judged again
+    if found.code not in NODES_MAY_HELP or state.is_denied or not (state.awaits or state.cause):
+        return found
+    if state.awaits:
+        why = (messages.NODES_ORDERED if state.is_confirmed else messages.NODES_REQUESTED)(
+            where=f" with {state.label}={state.domain}" if state.domain else "",
+            progress=f"; those that are ready take {state.fitting} of its {state.pods} pods" if state.pods > 1 else "",
+            time=time_text(now + state.deadline - steady, now),
+        )
+        scopes, found = found.scopes, Diagnosis([why])
+        found.scopes = scopes
+    elif state.asks or not state.pause.lasts(steady):
+        found.notes.append((messages.STILL_ASKS if state.asks else messages.NOT_GROWN)(cause=state.cause))
+    else:
+        found.notes.append(
+            messages.ASKS_LATER(cause=state.cause, time=time_text(now + state.pause.until - steady, now))
+        )
+    found.asks = state.asks and not state.is_steered
+    return found
+
+
+def last_reported(job: Job) -> tuple[Message | None, str]:
+    """Return `NODES_ORDERED` and its domain, or `NOT_GROWN`, if the condition of a job's pod has one of them."""
+    task = next((task for task in job.pending.values() if not task.is_placeholder), None)
+    for condition in () if task is None else task.pod.status.conditions:
+        if condition.type == POD_SCHEDULED and (ordered := _ORDERED.search(condition.message)):
+            return messages.NODES_ORDERED, ordered[1] or ""
+        if condition.type == POD_SCHEDULED and messages.NOT_GROWN.brief in condition.message:
+            return messages.NOT_GROWN, ""
+    return None, ""

@@ -1,0 +1,152 @@
+"""Detects Karpenter and the Cluster Autoscaler, and follows what they report about pending pods.
+
+Karpenter shows in its NodePools, and the Cluster Autoscaler in its status ConfigMap. Only that of `kube-system` counts,
+because any user could create one elsewhere. Events are watched only for an autoscaler that is detected or declared.
+"""
+
+# ruff: noqa: RUF012 (msgspec copies the empty dict of a field for each object)
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from datetime import datetime
+from typing import Any
+
+import msgspec
+
+from vcsched.kube.http.client import Client
+from vcsched.kube.keys import CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_POOL
+from vcsched.kube.link import Autoscalers, Deleted, Inbound, ScaleUpAnswer, Synced, Upsert
+from vcsched.kube.objects import KINDS, ConfigMap, NodeSelectorRequirement, Object, ObjectMeta, key_of
+from vcsched.kube.objects.base import Meta, Quantities, Wire, part
+from vcsched.kube.objects.kinds import Resource
+from vcsched.kube.settings import Pace
+from vcsched.kube.watch.reflector import Reflector
+from vcsched.kube.watch.workloads import HEAD_START_S
+
+_NODE_POOLS = Resource("karpenter.sh", "v1", "nodepools", False, "NodePool")
+_EVENTS = Resource("", "v1", "events", True, "Event")
+_MAX_SIZE = re.compile(r"maxSize[:=] ?(\d+)")  # the status is YAML since 1.30, and free text before
+_REFUSALS = ("FailedScheduling", "NotTriggerScaleUp")
+_NEW_CLAIM = re.compile(r"nodeclaim/[^\s,]+$")  # a node that exists is named after its claim
+_MOST_TEXT = 300
+
+
+class _NodeSpec(Wire, frozen=True, kw_only=True):
+    requirements: tuple[NodeSelectorRequirement, ...] = ()
+
+
+class _NodeTemplate(Wire, frozen=True, kw_only=True):
+    metadata: ObjectMeta = part(ObjectMeta)
+    spec: _NodeSpec = part(_NodeSpec)
+
+
+class _PoolSpec(Wire, frozen=True, kw_only=True):
+    limits: Quantities = {}
+    replicas: int | None = None  # set for a pool of fixed size
+    template: _NodeTemplate = part(_NodeTemplate)
+
+
+class _NodePool(Object, frozen=True, kw_only=True):
+    spec: _PoolSpec = part(_PoolSpec)
+
+
+class _Event(Object, frozen=True, kw_only=True):
+    involved_object: Meta = part(Meta)
+    reason: str = ""
+    message: str = ""
+    last_timestamp: datetime | None = None
+
+
+class AutoscalerWatches:
+    """Puts `Autoscalers` and `ScaleUpAnswer` on the link. `start` runs a reflector in the background."""
+
+    def __init__(
+        self,
+        client: Client,
+        put: Callable[[Inbound], None],
+        mode: str,
+        start: Callable[[Reflector[Any]], object],
+        pace: Pace | None = None,
+    ) -> None:
+        self._client, self._put, self._mode, self._start, self._pace = client, put, mode, start, pace
+        self._objects: dict[str, Object] = {}
+        self._sent = Autoscalers()
+        self._followed: set[str] = set()  # the autoscalers whose events are watched
+        self._unlisted: set[type] = set()
+        self._listed = asyncio.Event()
+
+    def begin(self) -> None:
+        if self._mode == "false":
+            return
+        self._unlisted = {_NodePool, ConfigMap}
+        self._watch(_NodePool, _NODE_POOLS, self._take_object)
+        status = "metadata.name=cluster-autoscaler-status"
+        self._watch(ConfigMap, KINDS[ConfigMap], self._take_object, status, "kube-system")
+        if self._mode == "true":
+            self._follow_events((KARPENTER, CLUSTER_AUTOSCALER))
+
+    async def head_start(self) -> None:
+        """Wait a moment for the first lists, so that the first session does not take the cluster for a fixed one."""
+        if self._unlisted:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(HEAD_START_S):
+                    await self._listed.wait()
+
+    def _watch(
+        self, kind: type[Any], resource: Resource, take: Callable[[Inbound], None], fields: str = "", inside: str = ""
+    ) -> None:
+        watch = Reflector(self._client, kind, take, pace=self._pace, resource=resource, fields=fields, namespace=inside)
+        watch.known.decode = msgspec.json.Decoder(kind).decode
+        watch.is_optional = kind is not _Event
+        self._start(watch)
+
+    def _take_object(self, message: Inbound) -> None:
+        if isinstance(message, Upsert):
+            self._objects[key_of(message.obj)] = message.obj
+        elif isinstance(message, Deleted):
+            self._objects.pop(message.key, None)
+        elif isinstance(message, Synced):
+            self._unlisted.discard(message.kind)
+            if not self._unlisted:
+                self._listed.set()
+        if (found := _summary([self._objects[key] for key in sorted(self._objects)])) != self._sent:
+            self._sent = found
+            self._put(found)
+            self._follow_events(found.names)
+
+    def _follow_events(self, names: tuple[str, ...]) -> None:
+        for name in sorted(set(names) - self._followed):
+            self._followed.add(name)
+            self._watch(_Event, _EVENTS, self._take_event, f"involvedObject.kind=Pod,source={name}")
+
+    def _take_event(self, message: Inbound) -> None:
+        if not isinstance(message, Upsert) or (event := message.obj).last_timestamp is None:
+            return
+        is_new_claim = event.reason == "Nominated" and _NEW_CLAIM.search(event.message) is not None
+        is_purchase = is_new_claim or event.reason == "TriggeredScaleUp"
+        if is_purchase or event.reason in _REFUSALS:
+            pod, at = (event.metadata.namespace, event.involved_object.uid), event.last_timestamp.timestamp()
+            self._put(ScaleUpAnswer(pod, at, is_purchase, event.message[:_MOST_TEXT]))
+
+
+def _summary(objects: list[Object]) -> Autoscalers:
+    names: set[str] = set()
+    limits: list[str] = []
+    labels: dict[str, set[str]] = {}
+    for obj in objects:
+        if isinstance(obj, ConfigMap):
+            names.add(CLUSTER_AUTOSCALER)
+            limits += sorted(_MAX_SIZE.findall(obj.data.get("status", "")))
+        elif isinstance(obj, _NodePool) and obj.spec.replicas is None:
+            names.add(KARPENTER)
+            limits.append(repr(obj.spec))
+            for key, value in (obj.spec.template.metadata.labels | {KARPENTER_POOL: obj.metadata.name}).items():
+                labels.setdefault(key, set()).add(value)
+            for each in obj.spec.template.spec.requirements:
+                if each.operator == "In":
+                    labels.setdefault(each.key, set()).update(each.values)
+    return Autoscalers(tuple(sorted(names)), " ".join(limits), {key: sorted(each) for key, each in labels.items()})

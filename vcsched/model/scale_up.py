@@ -1,0 +1,99 @@
+"""What a job has asked of a node autoscaler, and what came of it. `framework.autoscaling` decides on it."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from vcsched.model.waiting.pause import NO_PAUSE, BackOff
+
+if TYPE_CHECKING:
+    from vcsched.model.task import Task
+
+BACK_OFF: Final = BackOff(300.0, 1800.0)
+"""The pauses after attempts that bought nothing. Autoscalers repeat no refusal of a pod within five minutes."""
+_DAY_S: Final = 86_400.0
+_BUDGET_S: Final = 3_000.0  # a job that has kept nodes empty for so long asks once a day
+_SCALE_DOWN_S: Final = 600.0  # the Cluster Autoscaler's default time until it removes an empty node
+
+
+class ScaleUp:
+    """The attempts of one pending job. An attempt ends when the job starts, or with a pause.
+
+    A job `awaits` nodes in its first attempt, and in later ones once a purchase is confirmed. It then evicts nobody.
+    Times are steady times, unless they are compared with those of objects.
+    """
+
+    def __init__(self, *, has_started: bool) -> None:
+        self.has_started = has_started  # it asks for pods above its minimum
+        self.asks = False
+        self.keeps_asking = False  # during a pause, because a single pod can keep no node empty
+        self.is_steered = False  # request pods ask in place of its own
+        self.awaits = False
+        self.is_unhelped = False  # nodes would not start it, and no capability is the cause
+        self.is_denied = False  # the jobs that ask before it would fill a capability
+
+        self.task: Task | None = None  # one of its dearest pods
+        self.pods = 0  # how many of those it needs
+        self.fitting = 0  # for how many of them nodes are held
+        self.label = ""  # of the domain that its nodes must share
+        self.domain = ""
+        self.refused_domains: set[str] = set()
+
+        self.since = inf  # the start of the attempt; infinity outside of one
+        self.deadline = inf
+        self.due = inf  # when it is judged again although it has not changed
+        self.asked_at = inf  # the start of the latest attempt as a unix time
+        self.answered_at = -inf  # the unix time of the last answer that has been dealt with
+        self.running = 0  # its pods on nodes when the attempt began
+        self.is_confirmed = False  # nodes have been ordered in the latest attempt
+
+        self.cause = ""  # why no nodes came; "" until an attempt has failed
+        self.pause = NO_PAUSE
+        self.was_refused = False
+        self.most: dict[str, float] = {}  # by domain: the most slots since the autoscaler refused more
+        self.used: dict[str, float] = {}  # by domain: the slots that were in use then
+        self.uncharged_s = 0.0  # the cost of the failed attempt, if its nodes turn out to stay empty
+        self._wasted_s = 0.0
+
+    @property
+    def is_open(self) -> bool:
+        """Whether an attempt is in progress."""
+        return self.since < inf
+
+    @property
+    def may_evict(self) -> bool:
+        return self.is_unhelped or (bool(self.cause) and not self.awaits)
+
+    def begin(self, steady: float, now: float, wait_s: float, running: int) -> None:
+        """Begin an attempt."""
+        self.since, self.deadline, self.asked_at, self.running = steady, steady + wait_s, now, running
+        self.awaits, self.is_confirmed, self.fitting = not self.cause, False, 0
+        self.most, self.uncharged_s = {}, 0.0
+        self.end_pause()
+
+    def rest(self) -> None:
+        """Stop asking, without a pause."""
+        self.since = self.deadline = self.due = inf
+        self.asks = self.keeps_asking = self.awaits = False
+
+    def fail(self, cause: str, steady: float, *, was_refused: bool = False) -> None:
+        """End the attempt with a pause."""
+        self.uncharged_s = steady - self.since + _SCALE_DOWN_S if self.is_confirmed else 0.0
+        self.cause, self.was_refused, self.pause = cause, was_refused, BACK_OFF.after(self.pause, cause, steady)
+        self._lengthen_pause(steady)
+        self.rest()
+
+    def charge(self, steady: float) -> None:
+        """Count the cost of the failed attempt, because nodes were bought for nothing."""
+        self._wasted_s, self.uncharged_s = self._wasted_s + self.uncharged_s, 0.0
+        self._lengthen_pause(steady)
+
+    def _lengthen_pause(self, steady: float) -> None:
+        """After prompt refusals this gives about 15 minutes, 2, 7, 16 and then 24 hours, so that a job keeps nodes
+        empty for less than 5 % of a day."""
+        until = steady + _DAY_S * min(1.0, self._wasted_s / _BUDGET_S) ** 3
+        self.pause = self.pause._replace(until=max(until, self.pause.until))
+
+    def end_pause(self) -> None:
+        self.pause, self.due = self.pause._replace(until=0.0), 0.0
